@@ -32,7 +32,9 @@ final class Change {
                 ConfigReader.nodes(Map.of(witness ? "WITNESSES" : "CANDIDATES", text.replaceFirst("=", "@")));
         if (nodes.size() != 1) {
             throw new ParameterException(
-                    spec.commandLine(), "'" + text + "' is no NAME=ADDRESS; write for example m3=10.77.0.13 (IPv4)");
+                    spec.commandLine(),
+                    "'" + text
+                            + "' is no NAME=ADDRESS; write for example m3=10.77.0.13 or m3=10.77.0.13+fd00::13 (a candidate needs IPv4)");
         }
         return nodes.getFirst();
     }

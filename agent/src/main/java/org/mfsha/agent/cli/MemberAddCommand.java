@@ -14,7 +14,7 @@ import picocli.CommandLine.Spec;
         name = "add",
         description = "Add a node. Its agent must run already: `mfsha invite --for NODE | ssh root@HOST mfsha join`"
                 + " prepares the host. Clients notice nothing. Every node's mfsha.cfg is changed. If it fails,"
-                + " it can be repeated.")
+                + " it can be repeated. A node of the cluster gets or loses further addresses in the same way.")
 final class MemberAddCommand implements Callable<Integer> {
     @Mixin
     private Asking asking;
@@ -22,7 +22,9 @@ final class MemberAddCommand implements Callable<Integer> {
     @Mixin
     private Change change;
 
-    @Parameters(paramLabel = "NAME=ADDRESS", description = "the new node (NAME@ADDRESS is the same)")
+    @Parameters(
+            paramLabel = "NAME=ADDRESS",
+            description = "the new node (NAME@ADDRESS is the same); + stands between several addresses")
     private String node;
 
     @Option(names = "--witness", description = "it only votes; otherwise it can be the master, too")
@@ -43,7 +45,7 @@ final class MemberAddCommand implements Callable<Integer> {
                         "node",
                         added.name(),
                         "address",
-                        added.address().getHostAddress(),
+                        added.addresses().toString(),
                         "witness",
                         witness));
     }

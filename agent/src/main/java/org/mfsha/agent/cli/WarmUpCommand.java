@@ -23,6 +23,7 @@ import org.mfsha.agent.status.RecordJson;
 import org.mfsha.agent.status.Status;
 import org.mfsha.agent.status.StatusText;
 import org.mfsha.agent.transport.DatagramTransport;
+import org.mfsha.agent.transport.Link;
 import org.mfsha.agent.transport.StreamClient;
 import org.mfsha.agent.transport.StreamLimits;
 import org.mfsha.agent.transport.StreamServer;
@@ -78,8 +79,8 @@ final class WarmUpCommand implements Callable<Integer> {
         DatagramSecurity security = new DatagramSecurity(key, "a", 1, new SecureRandom());
         DatagramSecurity other = new DatagramSecurity(key, "b", 1, new SecureRandom());
         try (DatagramTransport transport = new DatagramTransport(
-                new InetSocketAddress(loopback, 0),
-                Map.of("b", new InetSocketAddress(loopback, UNUSED_PORT)),
+                List.of(new InetSocketAddress(loopback, 0)),
+                Map.of("b", List.of(new InetSocketAddress(loopback, UNUSED_PORT))),
                 security,
                 _ -> {})) {
             byte[] datagram = other.seal("a", new byte[100]);
@@ -99,7 +100,8 @@ final class WarmUpCommand implements Callable<Integer> {
             }
             InetSocketAddress address =
                     new InetSocketAddress(any.getAddress(), server.port().orElseThrow());
-            try (InputStream answer = client.request("a", address, "echo", "x".getBytes(StandardCharsets.UTF_8))) {
+            try (InputStream answer =
+                    client.request("a", new Link(any, address), "echo", "x".getBytes(StandardCharsets.UTF_8))) {
                 answer.readAllBytes();
             }
         }

@@ -3,7 +3,6 @@ package org.mfsha.agent.cluster;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.net.Inet4Address;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -13,6 +12,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigEdit;
@@ -96,7 +96,7 @@ public final class Members {
                 .map(node -> new Member(
                         new NodeId(node.name()),
                         node.kind() == NodeKind.CANDIDATE,
-                        node.address().getHostAddress()))
+                        node.addresses().toString()))
                 .toList());
     }
 
@@ -110,7 +110,13 @@ public final class Members {
                 .sorted(Comparator.comparing(Node::kind))
                 .toList();
         Map<String, String> values = new HashMap<>(config.source().values());
-        var cluster = new ClusterConfig(old.self(), nodes, old.agentPort(), old.election(), old.settleMillis());
+        // Its kind is that of this process; its further addresses may be others by now.
+        Node self = nodes.stream()
+                .filter(node -> node.name().equals(old.self().name())
+                        && node.kind() == old.self().kind())
+                .findFirst()
+                .orElse(old.self());
+        var cluster = new ClusterConfig(self, nodes, old.agentPort(), old.election(), old.settleMillis());
         values.putAll(lists(cluster));
         values.values().removeIf(String::isEmpty);
         return config.of(cluster, new Source(config.source().file(), values));
@@ -119,7 +125,7 @@ public final class Members {
     private static Node node(Member member) {
         return new Node(
                 member.id().name(),
-                Inet4Address.ofLiteral(member.address()),
+                Addresses.parse(member.address()),
                 member.candidate() ? NodeKind.CANDIDATE : NodeKind.WITNESS);
     }
 

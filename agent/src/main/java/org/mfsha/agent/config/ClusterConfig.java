@@ -42,12 +42,12 @@ public record ClusterConfig(Node self, List<Node> nodes, int agentPort, Election
 
     /** Whether a node of the cluster has this address. */
     public boolean hasNodeAt(InetAddress address) {
-        return nodes.stream().anyMatch(node -> node.address().equals(address));
+        return nodes.stream().anyMatch(node -> node.isAt(address));
     }
 
     /** Where a node's agent is spoken to. */
-    public InetSocketAddress agentAddress(Node node) {
-        return new InetSocketAddress(node.address(), agentPort);
+    public List<InetSocketAddress> agentAddresses(Node node) {
+        return node.addresses().at(agentPort);
     }
 
     public Optional<Node> node(String name) {

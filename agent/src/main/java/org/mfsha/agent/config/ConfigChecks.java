@@ -1,10 +1,11 @@
 package org.mfsha.agent.config;
 
 import java.net.Inet4Address;
+import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -52,19 +53,28 @@ final class ConfigChecks {
             settings.report(
                     Key.CANDIDATES, "CANDIDATES names no node", "write for example m1@10.77.0.11, m2@10.77.0.12");
         }
-        Map<String, Node> names = new HashMap<>();
-        Map<Inet4Address, Node> addresses = new HashMap<>();
+        Map<String, Node> names = new LinkedHashMap<>();
+
         for (Node node : nodes) {
-            Node sameName = names.putIfAbsent(node.name(), node);
-            if (sameName != null) {
+            if (names.containsKey(node.name())) {
                 settings.report(
                         keyOf(node), "the name " + node.name() + " is used twice", "give every node its own name");
+            } else {
+                names.values().forEach(other -> checkPair(node, other));
+                names.put(node.name(), node);
             }
-            Node sameAddress = addresses.putIfAbsent(node.address(), node);
-            if (sameAddress != null && sameName == null) {
-                String what = node + " has the same address as " + sameAddress.name();
-                settings.report(keyOf(node), what, "give every node its own address");
-            }
+        }
+    }
+
+    private void checkPair(Node node, Node other) {
+        if (node.addresses().all().stream().anyMatch(other::isAt)) {
+            settings.report(
+                    keyOf(node), node + " has the same address as " + other.name(), "give every node its own address");
+        } else if (!node.addresses().canReach(other.addresses())) {
+            settings.report(
+                    keyOf(node),
+                    node + " cannot reach " + other,
+                    "give one of them both an IPv4 and an IPv6 address, with + between them");
         }
     }
 
@@ -129,10 +139,12 @@ final class ConfigChecks {
     }
 
     private void checkSelf(Node self) {
-        if (host.addresses().stream().noneMatch(assigned -> assigned.address().equals(self.address()))) {
-            String what = "no interface of this host has " + self.name() + "'s address "
-                    + self.address().getHostAddress() + " now";
-            warn(Key.NODE_NAME, what, "check NODE_NAME; the agent waits for the address");
+        for (InetAddress address : self.addresses().all()) {
+            if (!host.has(address)) {
+                String what = "no interface of this host has " + self.name() + "'s address " + Addresses.text(address)
+                        + " now";
+                warn(Key.NODE_NAME, what, "check NODE_NAME; the agent waits for the address");
+            }
         }
     }
 
@@ -184,7 +196,7 @@ final class ConfigChecks {
 
     private void checkAddress(AddressConfig shared, List<Node> nodes) {
         nodes.stream()
-                .filter(node -> node.address().equals(shared.address()))
+                .filter(node -> node.isAt(shared.address()))
                 .findFirst()
                 .ifPresent(node -> settings.report(
                         Key.SHARED_ADDRESS,

@@ -2,6 +2,7 @@ package org.mfsha.agent.config;
 
 import java.io.IOException;
 import java.net.Inet4Address;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -227,6 +228,13 @@ public final class ConfigReader {
         return nodes(unchecked(settings));
     }
 
+    /** The shared address that some settings name, if it is understood. */
+    public static Optional<Inet4Address> sharedAddress(Map<String, String> settings) {
+        return unchecked(settings)
+                .text(Key.SHARED_ADDRESS)
+                .flatMap(text -> Settings.address(text.replaceFirst("/.*", "")));
+    }
+
     /** Where some settings say that the cluster's key is, or the default. */
     public static Path keyFile(Map<String, String> settings) {
         return local(unchecked(settings)).keyFile();
@@ -286,15 +294,9 @@ public final class ConfigReader {
         return Optional.of(new AddressConfig(
                 address.get(),
                 Math.toIntExact(prefix.get()),
-                interfaceName(settings, self).orElse("")));
-    }
-
-    private Optional<String> interfaceName(Settings settings, Optional<Node> self) {
-        return settings.text(Key.INTERFACE)
-                .or(() -> self.flatMap(node -> host.addresses().stream()
-                        .filter(assigned -> assigned.address().equals(node.address()))
-                        .map(Host.Assigned::interfaceName)
-                        .findFirst()));
+                settings.text(Key.INTERFACE)
+                        .or(() -> self.flatMap(node -> host.interfaceOf(node, address)))
+                        .orElse("")));
     }
 
     private static TimingConfig timing(Settings settings) {
@@ -353,12 +355,12 @@ public final class ConfigReader {
                     "take another HTTP_PORT, or 0 for none: the agents need theirs for themselves");
         }
         String listen = settings.text(Key.HTTP_LISTEN).orElseThrow();
-        Optional<Inet4Address> address = Settings.address(listen.equals("*") ? ANY_ADDRESS : listen);
+        Optional<InetAddress> address = Addresses.literal(listen.equals("*") ? ANY_ADDRESS : listen);
         if (address.isEmpty()) {
             settings.report(
                     Key.HTTP_LISTEN,
                     "HTTP_LISTEN = " + listen + " is no address",
-                    "write * for all of this host's, or one of them, such as 127.0.0.1 (IPv4)");
+                    "write * for all IPv4 addresses of this host, :: for those of IPv6 too, or one, such as 127.0.0.1");
         }
         return new HttpConfig(address.or(() -> Settings.address(ANY_ADDRESS)).orElseThrow(), port);
     }

@@ -1,8 +1,10 @@
 package org.mfsha.agent.config;
 
 import java.net.Inet4Address;
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 
 /** What this machine tells of itself. Tests answer instead of it. */
 public interface Host {
@@ -25,6 +27,26 @@ public interface Host {
 
     /** The IPv4 addresses of all interfaces; empty when they cannot be listed. */
     List<Assigned> addresses();
+
+    /** Whether an interface has this address, of either version of IP. */
+    default boolean has(InetAddress address) {
+        return addresses().stream().anyMatch(assigned -> assigned.address().equals(address));
+    }
+
+    /** The interface of a node that runs here: the one in the clients' network if that is known, else that of its first address. */
+    default Optional<String> interfaceOf(Node node, Optional<Inet4Address> shared) {
+        List<Assigned> own = addresses().stream()
+                .filter(assigned -> node.isAt(assigned.address()))
+                .toList();
+        return own.stream()
+                .filter(assigned -> shared.filter(assigned::hasInNetwork).isPresent())
+                .findFirst()
+                .or(() -> own.stream()
+                        .filter(assigned ->
+                                assigned.address().equals(node.addresses().primary()))
+                        .findFirst())
+                .map(Assigned::interfaceName);
+    }
 
     boolean hasInterface(String name);
 

@@ -2,6 +2,7 @@ package org.mfsha.agent.config;
 
 import java.io.IOException;
 import java.net.Inet4Address;
+import java.net.InetAddress;
 import java.net.InterfaceAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
@@ -34,6 +35,16 @@ final class LocalHost implements Host {
 
     private static Assigned assigned(NetworkInterface device, InterfaceAddress address) {
         return new Assigned(device.getName(), (Inet4Address) address.getAddress(), address.getNetworkPrefixLength());
+    }
+
+    @Override
+    public boolean has(InetAddress address) {
+        try {
+            return NetworkInterface.getByInetAddress(address) != null;
+        } catch (SocketException e) {
+            LOG.log(System.Logger.Level.WARNING, "cannot look for the address " + address, e);
+            return false;
+        }
     }
 
     @Override

@@ -114,12 +114,9 @@ final class Settings {
     private Optional<Node> node(Key key, NodeKind kind, String item) {
         int at = item.indexOf('@');
         String name = at < 0 ? item : item.substring(0, at);
-        Optional<Inet4Address> address = at < 0 ? Optional.empty() : address(item.substring(at + 1));
-        if (address.isEmpty()) {
-            report(
-                    key,
-                    key + ": " + item + " is not NAME@ADDRESS",
-                    "write for example m1@10.77.0.11 (IPv4, no host name)");
+        String example = "write for example m1@10.77.0.11, or m1@10.77.0.11+fd00::11 (no host names)";
+        if (at < 0) {
+            report(key, key + ": " + item + " is not NAME@ADDRESS", example);
             return Optional.empty();
         }
         if (!NAME.matcher(name).matches() || name.length() > MAX_NAME_CHARS) {
@@ -127,19 +124,17 @@ final class Settings {
             report(key, key + ": '" + name + "' cannot be a node's name", fix);
             return Optional.empty();
         }
-        return Optional.of(new Node(name, address.get(), kind));
+        try {
+            return Optional.of(new Node(name, Addresses.parse(item.substring(at + 1)), kind));
+        } catch (IllegalArgumentException e) {
+            report(key, key + ": " + item + ": " + e.getMessage(), example);
+            return Optional.empty();
+        }
     }
 
     /** An IPv4 address in dotted form; never asks a name server. */
     static Optional<Inet4Address> address(String text) {
-        if (!text.matches("\\d{1,3}(\\.\\d{1,3}){3}")) {
-            return Optional.empty();
-        }
-        try {
-            return Optional.of(Inet4Address.ofLiteral(text));
-        } catch (IllegalArgumentException e) {
-            return Optional.empty();
-        }
+        return Addresses.literal(text).filter(Inet4Address.class::isInstance).map(Inet4Address.class::cast);
     }
 
     static Optional<Long> parseLong(String text) {

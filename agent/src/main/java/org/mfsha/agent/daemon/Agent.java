@@ -109,6 +109,7 @@ public final class Agent implements AutoCloseable {
 
     private static final long HEARTBEAT_MILLIS = 500;
     private static final long ADDRESS_MILLIS = 200;
+    private static final long PING_MILLIS = 250;
     private static final long TRIM_MILLIS = 1_000;
     private static final Duration ADDRESS_LOOK = Duration.ofSeconds(3);
     private static final Duration OPERATION_LIMIT = Duration.ofSeconds(60);
@@ -132,7 +133,7 @@ public final class Agent implements AutoCloseable {
     private final ElectorVerbs electorVerbs;
     private final ReloadVerb reload;
     private final WebServer web;
-    private Optional<StreamServer> requests = Optional.empty();
+    private List<StreamServer> requests = List.of();
     private Optional<ControlServer> control = Optional.empty();
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(
             task -> Thread.ofPlatform().daemon().name("timer").unstarted(task));
@@ -253,7 +254,9 @@ public final class Agent implements AutoCloseable {
                                 switchover,
                                 hooks,
                                 cluster.peers()::isSomebodyHot)),
-                Map.entry("member", new MemberVerb(members, rules, cluster.peers(), inbox.strangers(), client)),
+                Map.entry(
+                        "member",
+                        new MemberVerb(members, rules, cluster.peers(), inbox.strangers(), inbox.versions(), client)),
                 Map.entry(
                         "leave", new LeaveVerb(self(), cluster.view(), new Leaves(members::cluster, cluster.peers()))),
                 Map.entry(
@@ -326,7 +329,7 @@ public final class Agent implements AutoCloseable {
                 throw new IOException(obstacles);
             }
             findings.addAll(
-                    MasterSettings.of(config.master(), config.cluster().self().address())
+                    MasterSettings.of(config.master(), config.cluster().self().masterAddress())
                             .findings());
             findings.forEach(finding -> LOG.log(Level.WARNING, finding.sentence()));
         }
@@ -420,13 +423,15 @@ public final class Agent implements AutoCloseable {
         // What this node has comes first: a vote without it would let the others lead without it.
         if (candidate.isPresent()) {
             candidate.get().start();
-            requests = Optional.of(new StreamServer(
-                    config.cluster().agentAddress(config.cluster().self()),
-                    self().name(),
-                    key,
-                    StreamLimits.DEFAULT,
-                    source -> cluster.members().cluster().hasNodeAt(source),
-                    this::answer));
+            requests = cluster.network().listening().stream()
+                    .map(own -> new StreamServer(
+                            own,
+                            self().name(),
+                            key,
+                            StreamLimits.DEFAULT,
+                            source -> cluster.members().cluster().hasNodeAt(source),
+                            this::answer))
+                    .toList();
         }
         memory.start();
         core.start();
@@ -438,6 +443,9 @@ public final class Agent implements AutoCloseable {
         var _ = timer.scheduleAtFixedRate(this::tellOthers, 0, HEARTBEAT_MILLIS, TimeUnit.MILLISECONDS);
         var _ = timer.scheduleWithFixedDelay(
                 HeapTrim.ofThisProcess()::look, TRIM_MILLIS, TRIM_MILLIS, TimeUnit.MILLISECONDS);
+        if (cluster.network().listening().size() > 1) {
+            var _ = timer.scheduleWithFixedDelay(cluster.network()::ping, 0, PING_MILLIS, TimeUnit.MILLISECONDS);
+        }
         if (config.cluster().isExternal()) {
             var _ = timer.scheduleWithFixedDelay(this::lookForAddress, 0, ADDRESS_MILLIS, TimeUnit.MILLISECONDS);
         }
@@ -526,6 +534,7 @@ public final class Agent implements AutoCloseable {
                                                 cluster.members().cluster())
                                                 .stream()),
                         hooks.stream().flatMap(duty -> duty.problems().stream()),
+                        cluster.network().problems().stream(),
                         web.problems().stream(),
                         installation.problem().stream(),
                         cluster.members().problems().stream(),
@@ -575,9 +584,7 @@ public final class Agent implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        if (requests.isPresent()) {
-            requests.get().close();
-        }
+        requests.forEach(StreamServer::close);
         if (candidate.isPresent()) {
             candidate.get().close();
         }

@@ -5,10 +5,10 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.net.Inet4Address;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.mfsha.agent.address.KnownConnections;
 import org.mfsha.agent.address.SharedAddress;
@@ -16,6 +16,7 @@ import org.mfsha.agent.archive.keeping.ArchiveDuty;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.config.AddressConfig;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Node;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.operations.Maintenance;
 import org.mfsha.agent.progress.Progress;
@@ -31,7 +32,7 @@ import org.mfsha.agent.verify.VerifyDuty;
 final class Candidate implements AutoCloseable {
     private static final Logger LOG = System.getLogger(Candidate.class.getName());
 
-    private final Inet4Address ownAddress;
+    private final Node self;
     private final SharedAddress address;
     private final ExistingMaster existingMaster;
     private final AddressWatch addressWatch;
@@ -50,7 +51,7 @@ final class Candidate implements AutoCloseable {
     Candidate(Config config, Cluster cluster, KnownConnections connections, boolean newMember) throws IOException {
         Path dataPath = config.local().dataPath();
         AddressConfig shared = config.address().orElseThrow();
-        this.ownAddress = config.cluster().self().address();
+        this.self = config.cluster().self();
         this.address = SharedAddress.open(shared, config.master().ports(), connections);
         this.maintenance = Maintenance.open(
                 dataPath.resolve("maintenance"), config.cluster().self().name());
@@ -74,7 +75,7 @@ final class Candidate implements AutoCloseable {
                 connections,
                 existingMaster,
                 cluster,
-                () -> maintenance.obstacle().or(addressWatch::obstacle));
+                () -> maintenance.obstacle().or(addressWatch::obstacle).or(() -> whyCutOff(cluster)));
         this.verifications = VerificationLog.open(dataPath.resolve("verifications.jsonl"));
         var progress = new Progress();
         var verifier = new Verifier(store, launcher, progress);
@@ -92,7 +93,7 @@ final class Candidate implements AutoCloseable {
     boolean isSomebodyConnected() {
         try {
             return address.established().stream()
-                    .anyMatch(connection -> !connection.client().getAddress().equals(ownAddress));
+                    .anyMatch(connection -> !self.isAt(connection.client().getAddress()));
         } catch (IOException e) {
             LOG.log(Level.WARNING, "this host''s connections cannot be seen: {0}", e.getMessage());
             return true; // Nothing that should be done about it.
@@ -102,6 +103,13 @@ final class Candidate implements AutoCloseable {
     /** Clients may find the shared address here only now. */
     void announce() {
         address.announce();
+    }
+
+    /** Only while a leader is heard, and two seconds longer: a node that clients may not reach is better than no leader. */
+    private static Optional<String> whyCutOff(Cluster cluster) {
+        return cluster.network()
+                .whyCutOff()
+                .filter(_ -> cluster.peers().leaderPosition().isPresent());
     }
 
     /** With an external elector too: whoever gets the address waits until this node stops. */

@@ -10,6 +10,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.Role;
+import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigReader;
@@ -81,7 +82,7 @@ final class Problems {
         }
         warnings.get().forEach(warning -> problems.add(warning.toString()));
         if (config.cluster().self().kind() == NodeKind.CANDIDATE) {
-            Stream.of(MasterSettings.of(config.master(), config.cluster().self().address()), emergencySaves.get())
+            Stream.of(MasterSettings.of(config.master(), config.cluster().self().masterAddress()), emergencySaves.get())
                     .flatMap(check -> check.findings().stream())
                     .map(Finding::sentence)
                     .forEach(problems::add);
@@ -113,7 +114,7 @@ final class Problems {
         return strangers.stream()
                 .filter(stranger -> System.nanoTime() - stranger.lastNanos() < RECENT_NANOS)
                 .map(stranger -> {
-                    String source = stranger.source().getHostAddress();
+                    String source = Addresses.text(stranger.source());
                     if (stranger.why() != Rejection.UNDECRYPTABLE) {
                         return source + " is ignored (" + stranger.count()
                                 + " messages so far): its agent was started"

@@ -98,7 +98,7 @@ public final class HostChecks {
     private void lookAtCandidate() {
         Path cfg = config.master().cfg();
         look("kernel", () -> KernelCheck.ofThisHost(config.local().dataPath()));
-        checks.add(MasterSettings.of(config.master(), config.cluster().self().address()));
+        checks.add(MasterSettings.of(config.master(), config.cluster().self().masterAddress()));
         look("exports", () -> ExportsCheck.of(cfg));
         String self = config.cluster().self().name();
         look(

@@ -5,10 +5,14 @@ import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.net.Inet4Address;
+import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.UnsupportedAddressTypeException;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,6 +25,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.HttpConfig;
@@ -37,6 +42,9 @@ public final class WebServer implements AutoCloseable {
     private static final int BACKLOG = 64;
     private static final int THREAD_REST_SECONDS = 10;
     private static final int LOOK_SECONDS = 2;
+    /** ::ffff:0.0.0.0 (RFC 4291, 2.5.5.2): a socket of IPv6 that is bound there takes connections of IPv4 only. */
+    private static final String ANY_IPV4 = "00000000000000000000ffff00000000";
+
     /** Browsers leave it out of a page's origin. */
     private static final int USUAL_PORT = 80;
     /** For answers that are being written: whoever does not read them takes a place for a minute. */
@@ -92,8 +100,12 @@ public final class WebServer implements AutoCloseable {
 
     private Routes routes(Config config) {
         Map<String, String> agents = config.cluster().nodes().stream()
-                .collect(Collectors.toUnmodifiableMap(Node::name, node -> origin(node.address())));
-        Set<String> origins = new HashSet<>(agents.values());
+                .collect(Collectors.toUnmodifiableMap(
+                        Node::name, node -> origin(node.addresses().primary())));
+        Set<String> origins = config.cluster().nodes().stream()
+                .flatMap(node -> node.addresses().all().stream())
+                .map(this::origin)
+                .collect(Collectors.toCollection(HashSet::new));
         config.address().ifPresent(shared -> origins.add(origin(shared.address())));
         return new Routes(
                 latest,
@@ -103,7 +115,11 @@ public final class WebServer implements AutoCloseable {
 
     /** As a browser writes it. The port is taken to be the same everywhere: the file may be, on every node. */
     private String origin(InetAddress address) {
-        return "http://" + address.getHostAddress() + (config.port() == USUAL_PORT ? "" : ":" + config.port());
+        return "http://" + host(address) + (config.port() == USUAL_PORT ? "" : ":" + config.port());
+    }
+
+    private static String host(InetAddress address) {
+        return address instanceof Inet6Address ? "[" + Addresses.text(address) + "]" : Addresses.text(address);
     }
 
     /** Begins, unless it is switched off. A port that is taken is tried again every second. */
@@ -144,7 +160,7 @@ public final class WebServer implements AutoCloseable {
                     listen(address);
                 } catch (IOException e) {
                     problems = List.of("nothing is told over HTTP, because "
-                            + config.address().getHostAddress() + ":" + config.port() + " cannot be had ("
+                            + host(config.address()) + ":" + config.port() + " cannot be had ("
                             + e.getMessage() + "): free it, or set another HTTP_PORT and restart this node's agent");
                 }
             } while (listening.isEmpty() && !closed.await(1, TimeUnit.SECONDS));
@@ -154,8 +170,7 @@ public final class WebServer implements AutoCloseable {
     }
 
     private void listen(InetSocketAddress address) throws IOException {
-        probe(address);
-        HttpServer server = HttpServer.create(address, BACKLOG);
+        HttpServer server = HttpServer.create(probe(address), BACKLOG);
         server.createContext("/", this::answer);
         server.setExecutor(new ThreadPoolExecutor(
                 0,
@@ -182,11 +197,22 @@ public final class WebServer implements AutoCloseable {
         }
     }
 
-    /** The JDK's server leaves a socket open whenever it cannot bind it; so it is only made when it can. */
-    private static void probe(InetSocketAddress address) throws IOException {
-        try (ServerSocket socket = new ServerSocket()) {
-            socket.setReuseAddress(true);
+    /**
+     * The JDK's server leaves a socket open whenever it cannot bind it; so it is only made when it can.
+     *
+     * @return what to bind. Where there is IPv6 Java takes 0.0.0.0 for all its addresses too, and those are often public.
+     */
+    private static InetSocketAddress probe(InetSocketAddress address) throws IOException {
+        try (ServerSocketChannel socket = ServerSocketChannel.open()) {
             socket.bind(address, 1);
+            boolean widened = address.getAddress() instanceof Inet4Address
+                    && ((InetSocketAddress) socket.getLocalAddress()).getAddress() instanceof Inet6Address;
+            return widened
+                    ? new InetSocketAddress(
+                            Inet6Address.getByAddress(null, HexFormat.of().parseHex(ANY_IPV4), 0), address.getPort())
+                    : address;
+        } catch (UnsupportedAddressTypeException e) {
+            throw new IOException("this host has no IPv6", e);
         }
     }
 

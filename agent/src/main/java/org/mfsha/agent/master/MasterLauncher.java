@@ -1,6 +1,7 @@
 package org.mfsha.agent.master;
 
 import java.io.IOException;
+import java.net.Inet4Address;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,6 +16,7 @@ import java.util.function.BooleanSupplier;
 import org.mfsha.agent.config.AddressConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Host;
+import org.mfsha.agent.config.Node;
 import org.mfsha.agent.store.Ownership;
 import org.mfsha.moosefs.config.ChangelogSaveMode;
 import org.mfsha.moosefs.config.MasterConfigFile;
@@ -46,6 +48,7 @@ public final class MasterLauncher {
 
     private final Config config;
     private final AddressConfig shared;
+    private volatile boolean servesMetaloggersEverywhere;
     private final Path runDirectory;
     private final RunFiles files;
     private final BooleanSupplier isInherited;
@@ -105,7 +108,7 @@ public final class MasterLauncher {
         }
         command.addAll(List.of(
                 "--own-address",
-                config.cluster().self().address().getHostAddress(),
+                ownAddress().getHostAddress(),
                 "--interface",
                 shared.interfaceName(),
                 "--address",
@@ -133,6 +136,15 @@ public final class MasterLauncher {
                 .mapToInt(Host.Assigned::prefixLength)
                 .findFirst()
                 .orElse(shared.prefixLength());
+    }
+
+    /**
+     * The address of this node without which the master that was started last must not serve, and at which this agent reaches it. With
+     * several networks it is the one among the clients, so that any other may fail.
+     */
+    public Inet4Address ownAddress() {
+        Node self = config.cluster().self();
+        return shared.beside(self).filter(_ -> servesMetaloggersEverywhere).orElseGet(self::masterAddress);
     }
 
     /** A way to have a master that serves save its metadata. */
@@ -208,9 +220,10 @@ public final class MasterLauncher {
         Map<String, String> overrides = new HashMap<>(more);
         overrides.putAll(config.master().ports().settings());
         overrides.put(MasterConfigFile.DATA_PATH, image.toString());
-        overrides.put(
-                MasterConfigFile.METALOGGERS_HOST,
-                MetaloggersHost.of(chosen, config.cluster().self().address()).effective());
+        MetaloggersHost metaloggers =
+                MetaloggersHost.of(chosen, config.cluster().self().masterAddress());
+        servesMetaloggersEverywhere = metaloggers.isEverywhere();
+        overrides.put(MasterConfigFile.METALOGGERS_HOST, metaloggers.effective());
         overrides.put(MasterConfigFile.CHUNKSERVERS_HOST, address);
         overrides.put(MasterConfigFile.CLIENTS_HOST, address);
         MasterConfigFile derived = ChangelogSaveMode.inForeground(chosen.with(overrides));

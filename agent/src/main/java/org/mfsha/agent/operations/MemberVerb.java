@@ -1,6 +1,5 @@
 package org.mfsha.agent.operations;
 
-import java.net.Inet4Address;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -14,11 +13,13 @@ import org.mfsha.agent.cluster.ElectionPeers;
 import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.PeerBoard;
 import org.mfsha.agent.cluster.Role;
+import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.NodeKind;
 import org.mfsha.agent.control.VerbException;
 import org.mfsha.agent.peer.PeerStatus;
 import org.mfsha.agent.peer.RosterCodec;
+import org.mfsha.agent.peer.SpokenVersions;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.Roster;
 import org.mfsha.core.election.Coordinator;
@@ -36,10 +37,18 @@ public final class MemberVerb implements ClusterVerb {
     private final ElectionPeers rules;
     private final PeerBoard peers;
     private final PeerBoard strangers;
+    private final SpokenVersions versions;
     private final CoreClient core;
 
     /** @param strangers who is heard and does not belong to the cluster */
-    public MemberVerb(Members members, ElectionPeers rules, PeerBoard peers, PeerBoard strangers, CoreClient core) {
+    public MemberVerb(
+            Members members,
+            ElectionPeers rules,
+            PeerBoard peers,
+            PeerBoard strangers,
+            SpokenVersions versions,
+            CoreClient core) {
+        this.versions = versions;
         this.members = members;
         this.rules = rules;
         this.peers = peers;
@@ -71,13 +80,14 @@ public final class MemberVerb implements ClusterVerb {
                     () -> new VerbException("there is no node " + name + "; nodes are " + names(nodes().stream())));
             return remove(node, rehearsal, progress);
         }
-        Node node = new Node(
-                name,
-                Inet4Address.ofLiteral(String.valueOf(arguments.get("address"))),
-                Boolean.TRUE.equals(arguments.get("witness")) ? NodeKind.WITNESS : NodeKind.CANDIDATE);
+        Node node = node(name, arguments);
         if (known.isPresent()) {
             if (known.get().equals(node)) {
                 return name + " is a node of the cluster already: " + names(nodes().stream());
+            }
+            if (known.get().kind() == node.kind()
+                    && known.get().addresses().primary().equals(node.addresses().primary())) {
+                return changeAddresses(known.get(), node, rehearsal, progress);
             }
             throw new VerbException(name + " is a node of the cluster already, as the "
                     + known.get().kind().name().toLowerCase(java.util.Locale.ROOT) + " " + known.get()
@@ -86,12 +96,57 @@ public final class MemberVerb implements ClusterVerb {
         return add(node, rehearsal, progress);
     }
 
-    private String add(Node node, boolean rehearsal, Consumer<String> progress) throws VerbException {
+    private static Node node(String name, Map<String, Object> arguments) throws VerbException {
+        try {
+            return new Node(
+                    name,
+                    Addresses.parse(String.valueOf(arguments.get("address"))),
+                    Boolean.TRUE.equals(arguments.get("witness")) ? NodeKind.WITNESS : NodeKind.CANDIDATE);
+        } catch (IllegalArgumentException e) {
+            throw new VerbException(name + ": " + e.getMessage());
+        }
+    }
+
+    /** Its agent listens as before until it is restarted, so each node must keep its first link to it. */
+    private String changeAddresses(Node before, Node node, boolean rehearsal, Consumer<String> progress)
+            throws VerbException {
+        requireAddresses(node);
         for (Node other : nodes()) {
-            if (other.address().equals(node.address())) {
-                throw new VerbException(other + " has that address");
+            if (other.addresses().ipv4().isEmpty()
+                    && !before.addresses().firstIpv6().equals(node.addresses().firstIpv6())) {
+                throw new VerbException(
+                        other + " reaches " + before + " at its first IPv6 address only: keep that one");
             }
         }
+        List<Node> after = nodes().stream()
+                .map(other -> other.name().equals(node.name()) ? node : other)
+                .toList();
+        return bring(after, node.name(), "at " + node.addresses(), rehearsal, progress)
+                + (rehearsal ? "" : ". Restart its agent: mfsha step-down && systemctl restart mfsha");
+    }
+
+    /** No agent would start again with a list that breaks these rules. */
+    private void requireAddresses(Node node) throws VerbException {
+        if (members.config()
+                .address()
+                .filter(shared -> node.isAt(shared.address()))
+                .isPresent()) {
+            throw new VerbException("the shared address cannot be a node's own");
+        }
+        for (Node other : nodes()) {
+            if (!other.name().equals(node.name())
+                    && node.addresses().all().stream().anyMatch(other::isAt)) {
+                throw new VerbException(other + " has that address");
+            }
+            if (!node.addresses().canReach(other.addresses())) {
+                throw new VerbException(
+                        node + " could not reach " + other + ": give one of them both an IPv4 and an IPv6 address");
+            }
+        }
+    }
+
+    private String add(Node node, boolean rehearsal, Consumer<String> progress) throws VerbException {
+        requireAddresses(node);
         requireReady(node);
         List<Node> after = Stream.concat(nodes().stream(), Stream.of(node))
                 .sorted(Comparator.comparing(Node::kind))
@@ -107,11 +162,12 @@ public final class MemberVerb implements ClusterVerb {
         Optional<PeerStatus> status =
                 strangers.of(id).filter(PeerBoard.Heard::isReachable).map(PeerBoard.Heard::status);
         if (status.isEmpty()) {
+            String host = Addresses.text(node.addresses().primary());
             throw new VerbException(
                     "nothing is heard of " + node + ". Make that host a node and start its agent first:\n"
                             + "  mfsha invite --for " + node + (node.kind() == NodeKind.WITNESS ? " --witness" : "")
-                            + " | ssh root@" + node.address().getHostAddress() + " mfsha join\n"
-                            + "  ssh root@" + node.address().getHostAddress() + " systemctl enable --now mfsha\n"
+                            + " | ssh root@" + host + " mfsha join\n"
+                            + "  ssh root@" + host + " systemctl enable --now mfsha\n"
                             + "then ask again");
         }
         boolean witness = status.get().role().equals(Role.WITNESS.word());
@@ -166,7 +222,10 @@ public final class MemberVerb implements ClusterVerb {
         Roster roster = Members.roster(nodes);
         if (RosterCodec.size(roster) > RosterCodec.MAX_BYTES) {
             throw new VerbException(
-                    "the nodes' names are too long together for the messages between agents: take a shorter one");
+                    "the nodes' names and addresses are too long together for the messages between agents: take a shorter name, or fewer addresses");
+        }
+        if (RosterCodec.needsLatestVersion(roster) && !RosterCodec.needsLatestVersion(Members.roster(nodes()))) {
+            requireLatestVersion();
         }
         int mayFail = nodes.size() - (nodes.size() / 2 + 1);
         if (!rehearsal) {
@@ -185,6 +244,17 @@ public final class MemberVerb implements ClusterVerb {
                     + ". Clients would notice nothing. Nothing was done";
         }
         return name + " is " + done + ". The nodes are " + outcome;
+    }
+
+    /** An agent that cannot read the list could never vote again. */
+    private void requireLatestVersion() throws VerbException {
+        for (Node peer : members.cluster().peers()) {
+            if (!versions.knowsLatest(new NodeId(peer.name()), System.nanoTime())) {
+                throw new VerbException(
+                        peer.name()
+                                + " is not heard, or its mfsha is too old for such addresses: upgrade and restart its agent first");
+            }
+        }
     }
 
     /** Has a list accepted, or only asks whether that would be tried. */

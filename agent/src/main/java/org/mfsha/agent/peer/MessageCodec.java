@@ -27,10 +27,7 @@ import org.mfsha.core.protocol.Message.Renew;
 import org.mfsha.core.protocol.Pause;
 import org.mfsha.core.protocol.Report;
 
-/**
- * The election's messages as bytes. In version {@value PeerCodec#FORMER_VERSION} of the protocol leaders do not say whether nodes that
- * are in sync have everything.
- */
+/** The election's messages as bytes. */
 final class MessageCodec {
     private static final int RENEW = 1;
     private static final int GRANT = 2;
@@ -54,7 +51,7 @@ final class MessageCodec {
 
     private MessageCodec() {}
 
-    static void write(DataOutputStream out, Message message, int version) throws IOException {
+    static void write(DataOutputStream out, Message message) throws IOException {
         switch (message) {
             case Renew(long epoch, long round, boolean leased, Report report, Pause pause, InSync inSync) -> {
                 head(out, RENEW, epoch);
@@ -62,7 +59,7 @@ final class MessageCodec {
                 out.writeBoolean(leased);
                 write(out, report);
                 write(out, pause);
-                write(out, inSync, version);
+                write(out, inSync);
             }
             case Grant(long epoch, long round, long acceptedEpoch, Report report, long pauseSerial) -> {
                 head(out, GRANT, epoch);
@@ -80,7 +77,7 @@ final class MessageCodec {
                 out.writeBoolean(rehearsal);
                 write(out, report);
             }
-            case Promise promise -> writePromise(out, promise, version);
+            case Promise promise -> writePromise(out, promise);
             case Rejection(long epoch, long promised, boolean liveLeader, long retryNanos) -> {
                 head(out, REJECTION, epoch);
                 out.writeLong(promised);
@@ -111,18 +108,17 @@ final class MessageCodec {
         }
     }
 
-    static Message read(DataInputStream in, int version) throws IOException {
+    static Message read(DataInputStream in) throws IOException {
         int kind = in.readUnsignedByte();
         long epoch = in.readLong();
         return switch (kind) {
             case RENEW ->
-                new Renew(
-                        epoch, in.readLong(), in.readBoolean(), readReport(in), readPause(in), readInSync(in, version));
+                new Renew(epoch, in.readLong(), in.readBoolean(), readReport(in), readPause(in), readInSync(in));
             case GRANT -> new Grant(epoch, in.readLong(), in.readLong(), readReport(in), in.readLong());
             case REFUSAL -> new Refusal(epoch, in.readLong());
             case PROPOSE -> new Propose(epoch, in.readBoolean(), readReport(in));
-            case PROMISE -> readPromise(in, epoch, false, version);
-            case PROMISE_WITH_NODES -> readPromise(in, epoch, true, version);
+            case PROMISE -> readPromise(in, epoch, false);
+            case PROMISE_WITH_NODES -> readPromise(in, epoch, true);
             case REJECTION -> new Rejection(epoch, in.readLong(), in.readBoolean(), in.readLong());
             case ACCEPT -> new Accept(epoch, in.readLong(), LineageCodec.readShort(in), readReport(in));
             case ACCEPT_WITH_NODES ->
@@ -139,7 +135,7 @@ final class MessageCodec {
         out.writeLong(epoch);
     }
 
-    private static void writePromise(DataOutputStream out, Promise promise, int version) throws IOException {
+    private static void writePromise(DataOutputStream out, Promise promise) throws IOException {
         head(out, promise.roster().equals(Roster.CONFIGURED) ? PROMISE : PROMISE_WITH_NODES, promise.epoch());
         out.writeBoolean(promise.rehearsal());
         out.writeLong(promise.lastGrant().epoch());
@@ -151,12 +147,11 @@ final class MessageCodec {
             write(out, promise.handback().get());
         }
         write(out, promise.report());
-        write(out, promise.inSync(), version);
+        write(out, promise.inSync());
         RosterCodec.write(out, promise.roster());
     }
 
-    private static Promise readPromise(DataInputStream in, long epoch, boolean withNodes, int version)
-            throws IOException {
+    private static Promise readPromise(DataInputStream in, long epoch, boolean withNodes) throws IOException {
         boolean rehearsal = in.readBoolean();
         var lastGrant = new LastGrant(in.readLong(), in.readLong());
         Lineage accepted = LineageCodec.readShort(in);
@@ -169,11 +164,11 @@ final class MessageCodec {
                 accepted,
                 handback,
                 readReport(in),
-                readInSync(in, version),
+                readInSync(in),
                 withNodes ? RosterCodec.read(in) : Roster.CONFIGURED);
     }
 
-    private static void write(DataOutputStream out, InSync inSync, int version) throws IOException {
+    private static void write(DataOutputStream out, InSync inSync) throws IOException {
         out.writeLong(inSync.epoch());
         out.writeLong(inSync.serial());
         write(out, inSync.position());
@@ -181,12 +176,10 @@ final class MessageCodec {
         for (NodeId node : inSync.nodes()) {
             out.writeUTF(node.name());
         }
-        if (version > PeerCodec.FORMER_VERSION) {
-            out.writeBoolean(inSync.synchronous());
-        }
+        out.writeBoolean(inSync.synchronous());
     }
 
-    private static InSync readInSync(DataInputStream in, int version) throws IOException {
+    private static InSync readInSync(DataInputStream in) throws IOException {
         long epoch = in.readLong();
         long serial = in.readLong();
         Position position = readPosition(in);
@@ -194,7 +187,7 @@ final class MessageCodec {
         for (int count = in.readUnsignedByte(); count > 0; count--) {
             nodes.add(new NodeId(in.readUTF()));
         }
-        return new InSync(epoch, serial, position, nodes, version > PeerCodec.FORMER_VERSION && in.readBoolean());
+        return new InSync(epoch, serial, position, nodes, in.readBoolean());
     }
 
     private static void write(DataOutputStream out, Pause pause) throws IOException {

@@ -26,10 +26,10 @@ import org.mfsha.moosefs.config.MasterPorts;
  */
 public final class PeerCodec {
     /** The version that agents of this kind speak to each other. */
-    public static final int VERSION = 6;
+    public static final int VERSION = 7;
 
-    /** The one before, that they also know. */
-    public static final int FORMER_VERSION = 5;
+    /** The one before, that they also know. It lacks only nodes with several addresses or with IPv6 ({@link RosterCodec}). */
+    public static final int FORMER_VERSION = 6;
 
     private static final int DECISION = 1;
     private static final int HEARTBEAT = 2;
@@ -57,7 +57,7 @@ public final class PeerCodec {
                 case Decision(long rules, var decision) -> {
                     out.writeByte(DECISION);
                     out.writeLong(rules);
-                    MessageCodec.write(out, decision, version);
+                    MessageCodec.write(out, decision);
                 }
                 case Heartbeat(long rules, PeerStatus status) -> {
                     out.writeByte(HEARTBEAT);
@@ -99,7 +99,7 @@ public final class PeerCodec {
             }
             int kind = in.readUnsignedByte();
             PeerMessage message = switch (kind) {
-                case DECISION -> new Decision(in.readLong(), MessageCodec.read(in, version));
+                case DECISION -> new Decision(in.readLong(), MessageCodec.read(in));
                 case HEARTBEAT -> new Heartbeat(in.readLong(), readStatus(in));
                 case CONNECTIONS -> readConnections(in);
                 case PAUSE -> new PauseNews(in.readLong(), readNotice(in));

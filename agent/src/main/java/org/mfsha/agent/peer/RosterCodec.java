@@ -3,10 +3,11 @@ package org.mfsha.agent.peer;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.net.Inet4Address;
+import java.io.OutputStream;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
+import org.mfsha.agent.config.Addresses;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.Roster;
 import org.mfsha.core.Roster.Member;
@@ -18,37 +19,74 @@ public final class RosterCodec {
 
     private static final int IPV4_BYTES = 4;
 
+    /** In the count of nodes: addresses are counted, and have a length. Agents that know one IPv4 address only refuse such a list. */
+    private static final int ANY_ADDRESSES = 0x80;
+
     private RosterCodec() {}
+
+    /** Whether a node has anything but one IPv4 address: agents of the former version would not understand that. */
+    public static boolean needsLatestVersion(Roster roster) {
+        return roster.members().stream()
+                .map(member -> Addresses.parse(member.address()))
+                .anyMatch(own -> own.all().size() > 1 || own.hasIpv6());
+    }
 
     /** How many bytes a list takes. */
     public static int size(Roster roster) {
-        return 1
-                + roster.members().stream()
-                        .mapToInt(member -> Short.BYTES + member.id().name().length() + 1 + IPV4_BYTES)
-                        .sum();
+        var out = new DataOutputStream(OutputStream.nullOutputStream());
+        try {
+            write(out, roster);
+        } catch (IOException e) {
+            throw new IllegalStateException("writing to nowhere failed", e);
+        }
+        return out.size();
     }
 
     static void write(DataOutputStream out, Roster roster) throws IOException {
         if (roster.equals(Roster.CONFIGURED)) {
             return;
         }
-        out.writeByte(roster.members().size());
+        boolean any = needsLatestVersion(roster);
+        out.writeByte(roster.members().size() | (any ? ANY_ADDRESSES : 0));
         for (Member member : roster.members()) {
             out.writeUTF(member.id().name());
             out.writeBoolean(member.candidate());
-            out.write(Inet4Address.ofLiteral(member.address()).getAddress());
+            Addresses addresses = Addresses.parse(member.address());
+            if (any) {
+                write(out, addresses);
+            } else {
+                out.write(addresses.primary().getAddress());
+            }
+        }
+    }
+
+    private static void write(DataOutputStream out, Addresses addresses) throws IOException {
+        out.writeByte(addresses.all().size());
+        for (InetAddress address : addresses.all()) {
+            out.writeByte(address.getAddress().length);
+            out.write(address.getAddress());
         }
     }
 
     static Roster read(DataInputStream in) throws IOException {
-        int count = in.readUnsignedByte();
+        int head = in.readUnsignedByte();
         List<Member> members = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
+        for (int i = 0; i < (head & ~ANY_ADDRESSES); i++) {
             members.add(new Member(
                     new NodeId(in.readUTF()),
                     in.readBoolean(),
-                    InetAddress.getByAddress(in.readNBytes(IPV4_BYTES)).getHostAddress()));
+                    readAddresses(in, (head & ANY_ADDRESSES) != 0).toString()));
         }
         return new Roster(members);
+    }
+
+    private static Addresses readAddresses(DataInputStream in, boolean any) throws IOException {
+        List<InetAddress> all = new ArrayList<>();
+        for (int left = any ? in.readUnsignedByte() : 1; left > 0; left--) {
+            byte[] bytes = new byte[any ? in.readUnsignedByte() : IPV4_BYTES];
+            in.readFully(bytes);
+            all.add(InetAddress.getByAddress(bytes));
+        }
+        return new Addresses(all);
     }
 }

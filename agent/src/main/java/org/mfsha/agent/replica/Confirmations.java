@@ -8,12 +8,13 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.net.Inet4Address;
+import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
-import org.mfsha.agent.config.ClusterConfig;
-import org.mfsha.agent.config.Node;
+import org.mfsha.agent.cluster.Network;
+import org.mfsha.agent.transport.Link;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.replica.Leader;
 import org.mfsha.linux.net.ConfirmationKey;
@@ -29,23 +30,32 @@ final class Confirmations {
     private static final Logger LOG = System.getLogger(Confirmations.class.getName());
     private static final long REPEAT_MILLIS = 1_000;
 
-    private final Supplier<ClusterConfig> cluster;
+    private final Network network;
     private final Confirmer confirmer = new Confirmer();
     private Optional<Leader> followed = Optional.empty();
     private Optional<CountDownLatch> asked = Optional.empty();
 
-    Confirmations(Supplier<ClusterConfig> cluster) {
-        this.cluster = cluster;
+    Confirmations(Network network) {
+        this.network = network;
     }
 
-    /** What a leader asks with. */
-    static byte[] question(NodeId leader, long epoch, ConfirmationKey key) throws IOException {
+    /**
+     * What a leader asks with.
+     *
+     * @param link over which it wants the confirmations
+     * @throws IOException for a link of IPv6: changes do not come straight from mfsmaster there
+     */
+    static byte[] question(NodeId leader, long epoch, ConfirmationKey key, Link link) throws IOException {
+        if (!(link.local().getAddress() instanceof Inet4Address own)) {
+            throw new IOException("it answers over IPv6 only");
+        }
         var bytes = new ByteArrayOutputStream();
         var out = new DataOutputStream(bytes);
         out.writeUTF(leader.name());
         out.writeLong(epoch);
         out.writeLong(key.first());
         out.writeLong(key.second());
+        out.write(own.getAddress());
         return bytes.toByteArray();
     }
 
@@ -82,6 +92,7 @@ final class Confirmations {
         var leader = new NodeId(question.readUTF());
         long epoch = question.readLong();
         var key = new ConfirmationKey(question.readLong(), question.readLong());
+        byte[] asking = question.readAllBytes();
         var over = new CountDownLatch(1);
         var out = new DataOutputStream(response);
         synchronized (this) {
@@ -89,11 +100,10 @@ final class Confirmations {
                     .isEmpty()) {
                 return;
             }
+            Link link = linkTo(leader, asking);
             dismiss();
             asked = Optional.of(over);
-            ClusterConfig nodes = cluster.get();
-            Node asking = nodes.node(leader.name()).orElseThrow();
-            out.writeInt(confirmer.start(nodes.agentAddress(nodes.self()), nodes.agentAddress(asking), key));
+            out.writeInt(confirmer.start(link.local(), link.remote(), key));
         }
         try {
             do {
@@ -107,6 +117,16 @@ final class Confirmations {
         } finally {
             end(over);
         }
+    }
+
+    /** @param address the leader's end of it; none from an agent that knows of one link only */
+    private Link linkTo(NodeId leader, byte[] address) throws IOException {
+        return network.linksTo(leader).all().stream()
+                .filter(link -> address.length == 0
+                        || Arrays.equals(link.remote().getAddress().getAddress(), address))
+                .findFirst()
+                .orElseThrow(() -> new IOException(
+                        "this node does not know that address of " + leader + ": make CANDIDATES the same everywhere"));
     }
 
     private synchronized void end(CountDownLatch over) {

@@ -7,11 +7,7 @@ import org.mfsha.core.replica.Leader;
  * Whom this node follows.
  *
  * @param leader who leads, and its history
- * @param master its mfsmaster's port for metaloggers, on its own address
+ * @param master its mfsmaster's port for metaloggers, at the address of its node that answers best
+ * @param detour whether that is not the node's primary address, so that mfsmaster may not listen there
  */
-record FollowedLeader(Leader leader, InetSocketAddress master) {
-    /** The same, whose mfsmaster has another port for metaloggers. */
-    FollowedLeader at(int port) {
-        return new FollowedLeader(leader, new InetSocketAddress(master.getAddress(), port));
-    }
-}
+record FollowedLeader(Leader leader, InetSocketAddress master, boolean detour) {}

@@ -19,10 +19,8 @@ import org.mfsha.agent.address.KnownConnections;
 import org.mfsha.agent.address.SharedAddress;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.EventQueue;
-import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.MasterConfig;
-import org.mfsha.agent.config.Node;
 import org.mfsha.agent.control.VerbException;
 import org.mfsha.agent.master.ForeignMaster;
 import org.mfsha.agent.master.GuardedMaster;
@@ -37,6 +35,7 @@ import org.mfsha.agent.takeover.Adoption;
 import org.mfsha.agent.takeover.ConfirmingStandby;
 import org.mfsha.agent.takeover.Serving;
 import org.mfsha.agent.takeover.Takeover;
+import org.mfsha.agent.transport.Link;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.protocol.Event;
@@ -194,78 +193,72 @@ final class LeaderDuties {
     }
 
     private Serving begin(Standby standby, long epoch, MasterConfig settings, Takeover.Started started) {
-        return Serving.begin(
-                standby,
-                address,
-                known,
-                settings,
-                launcher,
-                config.cluster().self().address(),
-                started,
-                new Serving.Surroundings() {
-                    @Override
-                    public void advanced() {
-                        events.selfChanged();
-                    }
+        return Serving.begin(standby, address, known, settings, launcher, started, new Serving.Surroundings() {
+            @Override
+            public void advanced() {
+                events.selfChanged();
+            }
 
-                    @Override
-                    public void hangs(String why) {
-                        events.post(new Event.MasterHangs(epoch, why));
-                    }
+            @Override
+            public void hangs(String why) {
+                events.post(new Event.MasterHangs(epoch, why));
+            }
 
-                    @Override
-                    public void answers() {
-                        events.post(new Event.MasterAnswers(epoch));
-                    }
+            @Override
+            public void answers() {
+                events.post(new Event.MasterAnswers(epoch));
+            }
 
-                    @Override
-                    public void handOver() throws IOException {
-                        letAnotherNodeLead();
-                    }
+            @Override
+            public void handOver() throws IOException {
+                letAnotherNodeLead();
+            }
 
-                    @Override
-                    public Set<NodeId> otherCandidates() {
-                        return config.cluster().candidates().stream()
-                                .filter(node -> !node.equals(config.cluster().self()))
-                                .map(node -> new NodeId(node.name()))
-                                .collect(Collectors.toSet());
-                    }
+            @Override
+            public Optional<String> whyCutOff() {
+                return cluster.network().whyCutOff();
+            }
 
-                    @Override
-                    public ConfirmingStandby confirming(NodeId standby, long epoch, ConfirmationKey key)
-                            throws IOException {
-                        ClusterConfig nodes = config.cluster();
-                        var self = new NodeId(nodes.self().name());
-                        Node known = nodes.node(standby.name()).orElseThrow();
-                        InputStream answer = cluster.network()
-                                .ask(standby, Confirmations.REQUEST, Confirmations.question(self, epoch, key));
-                        try {
-                            var from = new InetSocketAddress(known.address(), new DataInputStream(answer).readInt());
-                            return new ConfirmingStandby(nodes.agentAddress(nodes.self()), from, answer);
-                        } catch (IOException | RuntimeException e) {
-                            answer.close();
-                            throw e;
-                        }
-                    }
+            @Override
+            public Set<NodeId> otherCandidates() {
+                return config.cluster().candidates().stream()
+                        .filter(node -> !node.equals(config.cluster().self()))
+                        .map(node -> new NodeId(node.name()))
+                        .collect(Collectors.toSet());
+            }
 
-                    @Override
-                    public void confirming(long epoch, SynchronousStandbys.Awaited awaited) {
-                        events.post(new Event.Confirming(epoch, awaited.standbys(), awaited.toldBefore()));
-                    }
+            @Override
+            public ConfirmingStandby confirming(NodeId standby, long epoch, ConfirmationKey key) throws IOException {
+                var self = new NodeId(config.cluster().self().name());
+                Link link = cluster.network().linkTo(standby);
+                InputStream answer = cluster.network()
+                        .ask(standby, link, Confirmations.REQUEST, Confirmations.question(self, epoch, key, link));
+                try {
+                    var from = new InetSocketAddress(link.remote().getAddress(), new DataInputStream(answer).readInt());
+                    return new ConfirmingStandby(link.local(), from, answer);
+                } catch (IOException | RuntimeException e) {
+                    answer.close();
+                    throw e;
+                }
+            }
 
-                    @Override
-                    public long leaseUntilNanos() {
-                        return servingLease.untilNanos(epoch);
-                    }
+            @Override
+            public void confirming(long epoch, SynchronousStandbys.Awaited awaited) {
+                events.post(new Event.Confirming(epoch, awaited.standbys(), awaited.toldBefore()));
+            }
 
-                    @Override
-                    public void share(long epoch, List<ClientConnection> connections) {
-                        for (PeerMessage part :
-                                KnownConnections.messages(epoch, collections.incrementAndGet(), connections)) {
-                            cluster.network().broadcast(_ -> part);
-                        }
-                    }
-                });
+            @Override
+            public long leaseUntilNanos() {
+                return servingLease.untilNanos(epoch);
+            }
+
+            @Override
+            public void share(long epoch, List<ClientConnection> connections) {
+                for (PeerMessage part : KnownConnections.messages(epoch, collections.incrementAndGet(), connections)) {
+                    cluster.network().broadcast(_ -> part);
+                }
+            }
+        });
     }
 
     /** Nobody is asked, and no good moment awaited: this node has a trouble of its own. */

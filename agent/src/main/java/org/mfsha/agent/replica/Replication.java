@@ -23,6 +23,7 @@ import org.mfsha.agent.standby.Standby;
 import org.mfsha.agent.store.EvidenceNote;
 import org.mfsha.agent.store.ImageStore;
 import org.mfsha.agent.takeover.Serving;
+import org.mfsha.agent.transport.Link;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
@@ -96,7 +97,7 @@ final class Replication {
         this.peers = cluster.peers();
         this.events = cluster.events();
         this.sources = new ImageSources(existingMaster, builder, cluster.history()::lost);
-        this.confirmations = new Confirmations(() -> config.get().cluster());
+        this.confirmations = new Confirmations(cluster.network());
     }
 
     /** What was on disk when this agent started. */
@@ -115,9 +116,7 @@ final class Replication {
         LOG.log(Level.INFO, "{0} leads epoch {1}", leader, String.valueOf(lineage.epoch()));
         abandonFetch();
         thread.run("follow " + leader, () -> {
-            InetSocketAddress master = new InetSocketAddress(
-                    config.get().cluster().node(leader.name()).orElseThrow().address(), metaloggers(leader));
-            shared.following = Optional.of(new FollowedLeader(new Leader(leader, lineage), master));
+            shared.following = Optional.of(locate(new Leader(leader, lineage)));
             Optional<ForeignMaster> stranger = existingMaster.dismiss();
             if (stranger.isPresent()) {
                 duties.takeAddressFrom(stranger.get());
@@ -136,12 +135,16 @@ final class Replication {
         });
     }
 
-    /** At which port a leader's mfsmaster tells its changes, as far as that is known. */
-    private int metaloggers(NodeId leader) {
-        return peers.of(leader)
+    /** Where a leader's mfsmaster tells its changes, as far as that is known now. */
+    private FollowedLeader locate(Leader leader) throws IOException {
+        Link link = cluster.network().linkTo(leader.id());
+        int port = peers.of(leader.id())
                 .map(word -> word.status().masterPorts())
                 .orElse(config.get().master().ports())
                 .metaloggers();
+        boolean detour =
+                !link.equals(cluster.network().linksTo(leader.id()).all().getFirst());
+        return new FollowedLeader(leader, new InetSocketAddress(link.remote().getAddress(), port), detour);
     }
 
     /** Until the position is reached, or this node is told to do something else. */
@@ -302,7 +305,7 @@ final class Replication {
                                 sessionListener(standby, Optional.empty())));
     }
 
-    /** That a node leads may be heard before its ports are. */
+    /** That a node leads may be heard before its ports are, and a network may fail. */
     private boolean isReplicating() {
         return session.filter(ReplicationSession::isAlive)
                 .filter(open -> shared.following.isEmpty()
@@ -364,7 +367,7 @@ final class Replication {
             @Override
             public void broken(String why, boolean differs) {
                 thread.run("replace a standby that cannot go on", () -> {
-                    if (!shared.following.equals(leader)
+                    if (!shared.following.map(FollowedLeader::leader).equals(leader.map(FollowedLeader::leader))
                             || !shared.state.ifHot().equals(Optional.of(standby))) {
                         return; // Another one has its place already, or there is another leader.
                     }
@@ -541,8 +544,12 @@ final class Replication {
     /** What nothing announces: time for a new image, a leader reached, a first installation allowed. */
     void check() throws IOException {
         rollback.settle();
-        shared.following = shared.following.map(
-                leader -> leader.at(metaloggers(leader.leader().id())));
+        Optional<Leader> leader = shared.following
+                .map(FollowedLeader::leader)
+                .filter(known -> config.get().cluster().node(known.id().name()).isPresent());
+        if (leader.isPresent()) {
+            shared.following = Optional.of(locate(leader.get()));
+        }
         ReplicaState before = shared.state;
         takeSteps();
         secureInTheBackground();

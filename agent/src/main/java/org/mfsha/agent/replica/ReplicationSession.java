@@ -3,6 +3,7 @@ package org.mfsha.agent.replica;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
@@ -70,7 +71,7 @@ final class ReplicationSession implements Adoption.Changes {
                 following.master(),
                 standby,
                 confirmer,
-                new AgentsChanges(following.leader(), standby, peerChanges, listener),
+                new AgentsChanges(following.leader(), following.detour(), standby, peerChanges, listener),
                 listener);
     }
 
@@ -121,7 +122,7 @@ final class ReplicationSession implements Adoption.Changes {
      * Changes from the leader's agent. Asked for before its master's are followed: only when the agent says that it
      * serves in exactly the epoch this node follows does this node's data take that epoch's number.
      */
-    private record AgentsChanges(Leader leader, Standby standby, PeerChanges peers, Listener listener)
+    private record AgentsChanges(Leader leader, boolean standsIn, Standby standby, PeerChanges peers, Listener listener)
             implements ChangeStream.GapFiller {
         @Override
         public ChangeStream.Filling ask(long version) throws IOException {
@@ -152,6 +153,9 @@ final class ReplicationSession implements Adoption.Changes {
         private final ReceivedChanges changes;
 
         ReceivedConnection(Confirmer confirmer, InetSocketAddress master) throws IOException {
+            if (!(master.getAddress() instanceof Inet4Address)) {
+                throw new IOException("mfsmaster knows no IPv6; its agent tells the changes instead");
+            }
             this.master = master;
             this.changes = ReceivedChanges.connect(confirmer, master, MetaloggerClient.CONNECT_TIMEOUT);
         }

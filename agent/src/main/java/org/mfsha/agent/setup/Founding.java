@@ -40,21 +40,26 @@ public final class Founding {
 
     private Map<String, String> decide(Wishes wishes) {
         String name = wishes.name().orElse(here.hostName());
-        Optional<Member> self = Optional.empty();
+        Optional<String> self = Optional.empty();
         Map<String, String> settings = new LinkedHashMap<>();
         settings.put("NODE_NAME", name);
         Optional<Inet4Address> shared = shared(wishes.shared());
         if (shared.isPresent()) {
             boolean isRouted = AddressConfig.LOOPBACK.equals(wishes.more().get("INTERFACE"));
             Optional<Assigned> own = isRouted ? anyBut(shared.get()) : own(shared.get());
-            self = own.map(assigned -> new Member(name, assigned.address()));
+            self = own.map(assigned -> name + "@" + assigned.address().getHostAddress());
             own.ifPresent(assigned -> settings.put("INTERFACE", assigned.interfaceName()));
             int prefix = prefix(wishes.shared(), own.filter(_ -> !isRouted));
             settings.put("SHARED_ADDRESS", shared.get().getHostAddress() + "/" + prefix);
         }
         // The one that has the metadata comes first: only the first candidate may bring it in.
         List<String> candidates = new ArrayList<>();
-        self.map(Member::toString).ifPresent(candidates::add);
+        Optional<String> found = self;
+        wishes.candidates().stream()
+                .filter(word -> word.startsWith(name + "@") && word.contains("+"))
+                .findFirst()
+                .or(() -> found)
+                .ifPresent(candidates::add);
         candidates.addAll(others(wishes.candidates(), name));
         if (candidates.size() < 2 && problems.isEmpty()) {
             problems.add("nobody could take over from " + name + ": name at least one other host that can be the master"
@@ -67,13 +72,6 @@ public final class Founding {
         }
         settings.putAll(wishes.more());
         return settings;
-    }
-
-    private record Member(String name, Inet4Address address) {
-        @Override
-        public String toString() {
-            return name + "@" + address.getHostAddress();
-        }
     }
 
     private Optional<Inet4Address> shared(Optional<String> wish) {
@@ -164,12 +162,18 @@ public final class Founding {
             String host = at < 0 ? word : word.substring(at + 1);
             String name = at < 0 ? host.replaceFirst("\\..*", "") : word.substring(0, at);
             if (!name.equals(self)) {
-                Optional<Inet4Address> address = here.names().resolve(host).filter(found -> !found.isLoopbackAddress());
+                // Several addresses, and those of IPv6, are for the reader of configurations to judge.
+                Optional<String> address = host.contains("+") || host.contains(":")
+                        ? Optional.of(host)
+                        : here.names()
+                                .resolve(host)
+                                .filter(found -> !found.isLoopbackAddress())
+                                .map(Inet4Address::getHostAddress);
                 if (address.isEmpty()) {
                     problems.add(host + " does not resolve to an address of another host: write NAME@ADDRESS, such as "
                             + name + "@10.77.0.12");
                 }
-                address.map(found -> new Member(name, found).toString()).ifPresent(members::add);
+                address.map(found -> name + "@" + found).ifPresent(members::add);
             }
         }
         return members;

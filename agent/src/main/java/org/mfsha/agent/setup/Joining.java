@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.mfsha.agent.config.ConfigReader;
-import org.mfsha.agent.config.Host.Assigned;
 import org.mfsha.agent.config.Node;
 
 /** Makes the configuration of a further node of what it is told and of where it stands. */
@@ -27,10 +26,8 @@ public final class Joining {
         List<Node> nodes = ConfigReader.nodes(settings);
         Node self = name.isPresent() ? named(nodes, name.get()) : standing(here, nodes);
         settings.put("NODE_NAME", self.name());
-        here.addresses().stream()
-                .filter(own -> own.address().equals(self.address()))
-                .findFirst()
-                .map(Assigned::interfaceName)
+        here.host()
+                .interfaceOf(self, ConfigReader.sharedAddress(settings))
                 .ifPresent(device -> settings.putIfAbsent("INTERFACE", device));
         return settings;
     }
@@ -44,8 +41,8 @@ public final class Joining {
 
     private static Node standing(Neighbourhood here, List<Node> nodes) throws SetupException {
         List<Node> mine = nodes.stream()
-                .filter(node ->
-                        here.addresses().stream().anyMatch(own -> own.address().equals(node.address())))
+                .filter(node -> node.addresses().all().stream()
+                        .anyMatch(own -> !own.isLoopbackAddress() && here.host().has(own)))
                 .toList();
         if (mine.size() != 1) {
             throw new SetupException("this host has "

@@ -67,6 +67,11 @@ public final class ChangeStream implements AutoCloseable {
     public interface GapFiller {
         /** Asks for changes from a version on. Nobody may wait any more when the answer comes: it changes nothing. */
         Filling ask(long version) throws IOException;
+
+        /** Whether it is asked before each attempt to connect, too, because the master may be out of reach where it is not. */
+        default boolean standsIn() {
+            return false;
+        }
     }
 
     /** An answer to a {@link GapFiller}. */
@@ -247,7 +252,7 @@ public final class ChangeStream implements AutoCloseable {
     private void run() {
         String lastFailure = "";
         while (running) {
-            try (MetaloggerClient connection = ask(() -> connector.connect(master), ChangeStream::closeUnused)) {
+            try (MetaloggerClient connection = connect()) {
                 client = Optional.of(connection);
                 follow(connection);
                 lastFailure = "";
@@ -273,6 +278,14 @@ public final class ChangeStream implements AutoCloseable {
             }
             pauseBeforeReconnecting();
         }
+    }
+
+    private MetaloggerClient connect() throws IOException {
+        if (filler.standsIn()) {
+            fill();
+            listener.has(sink.nextVersion());
+        }
+        return ask(() -> connector.connect(master), ChangeStream::closeUnused);
     }
 
     /** Only what is new: while there is no leader this tries many times a second. */

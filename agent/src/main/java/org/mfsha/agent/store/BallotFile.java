@@ -27,7 +27,7 @@ public final class BallotFile {
     /** {@code nodes candidate:NAME@ADDRESS witness:NAME@ADDRESS}, when the list was changed while the cluster ran. */
     private static final String NODES = "nodes";
 
-    private static final Pattern NODE = Pattern.compile("(candidate|witness):([^@]+)@([0-9.]+)");
+    private static final Pattern NODE = Pattern.compile("(candidate|witness):([^@]+)@([0-9a-f.:+]+)");
 
     private final Path file;
 

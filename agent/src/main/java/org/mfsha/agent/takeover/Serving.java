@@ -3,7 +3,6 @@ package org.mfsha.agent.takeover;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,7 +35,7 @@ public final class Serving implements AutoCloseable {
     private static final long SHARE_MILLIS = 1_000;
 
     /** A switch that restarts takes the standby's link, too, and that must have been told by then. */
-    private static final int LOOKS_WITHOUT_LINK = 3;
+    private static final int LOOKS_CUT_OFF = 3;
 
     /** Large enough that pieces are few, small enough that giving one up makes a difference. */
     private static final long JOURNAL_PIECE_BYTES = 64L << 20;
@@ -61,7 +60,8 @@ public final class Serving implements AutoCloseable {
     private final ClientGate clientGate;
     private volatile Lineage lineage;
     private List<ClientConnection> quietTo = List.of(); // Used by the thread that shares them.
-    private int looksWithoutLink; // Used by the same.
+    private int looksCutOff; // Used by the same.
+    private volatile Optional<String> whyNotHandedOver = Optional.empty();
     private boolean replicationIsAllowed; // Guarded by this.
     private final Surroundings surroundings;
     private volatile Optional<SynchronousAnswers> answers = Optional.empty();
@@ -88,6 +88,9 @@ public final class Serving implements AutoCloseable {
          * @throws IOException saying why that is not possible now
          */
         void handOver() throws IOException;
+
+        /** Why clients do not reach this node though other nodes do; empty when nothing says so. */
+        Optional<String> whyCutOff();
 
         /** The other nodes that may lead. */
         Set<NodeId> otherCandidates();
@@ -141,14 +144,14 @@ public final class Serving implements AutoCloseable {
                 Patience.lossesInARow(lineage),
                 surroundings::hangs,
                 surroundings::answers,
-                this::isHoldingAnswers,
+                // A master that the guard holds says nothing at all, and a second network keeps its lease alive.
+                () -> isHoldingAnswers() && master().problem().isEmpty(),
                 changes::made);
     }
 
     /**
      * Begins a leader's duties, right after its master listens.
      *
-     * @param ownAddress this node's own address; replication never uses the shared one
      * @param started what the takeover has prepared
      */
     public static Serving begin(
@@ -157,7 +160,6 @@ public final class Serving implements AutoCloseable {
             KnownConnections known,
             MasterConfig config,
             MasterLauncher launcher,
-            Inet4Address ownAddress,
             Takeover.Started started,
             Surroundings surroundings) {
         long expectedChunkservers = known.chunkservers(address.ports().chunkservers());
@@ -165,7 +167,7 @@ public final class Serving implements AutoCloseable {
                 promoted,
                 address,
                 started.journal(),
-                new InetSocketAddress(ownAddress, address.ports().metaloggers()),
+                new InetSocketAddress(launcher.ownAddress(), address.ports().metaloggers()),
                 Duration.ofMillis(config.hangMillis()),
                 config.synchronous(),
                 surroundings);
@@ -409,7 +411,7 @@ public final class Serving implements AutoCloseable {
         try {
             do {
                 retries.run("clients would notice a takeover late", () -> shareNow(known, surroundings));
-                retries.run(address.withoutLink(), this::letOneLeadWithLink);
+                retries.run("this node cannot see whether clients reach it", this::handOverIfCutOff);
             } while (!closed.await(SHARE_MILLIS, TimeUnit.MILLISECONDS));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -417,11 +419,21 @@ public final class Serving implements AutoCloseable {
     }
 
     /** Where the nodes have a network of their own the others hear this one, and nobody would take over. */
-    private void letOneLeadWithLink() throws IOException {
-        looksWithoutLink = address.hasLink() ? 0 : looksWithoutLink + 1;
-        if (looksWithoutLink >= LOOKS_WITHOUT_LINK) {
-            surroundings.handOver();
-            LOG.log(Level.WARNING, "this node hands over: {0}", address.withoutLink());
+    private void handOverIfCutOff() throws IOException {
+        Optional<String> why = address.hasLink() ? surroundings.whyCutOff() : Optional.of(address.withoutLink());
+        looksCutOff = why.isEmpty() ? 0 : looksCutOff + 1;
+        try {
+            if (looksCutOff >= LOOKS_CUT_OFF) {
+                surroundings.handOver();
+                LOG.log(Level.WARNING, "this node hands over: {0}", why.orElseThrow());
+            }
+            whyNotHandedOver = Optional.empty();
+        } catch (IOException e) {
+            Optional<String> problem = why.map(what -> what + "; no other node can lead instead: " + e.getMessage());
+            if (whyNotHandedOver.isEmpty()) {
+                LOG.log(Level.ERROR, problem.orElseThrow());
+            }
+            whyNotHandedOver = problem;
         }
     }
 
@@ -457,6 +469,7 @@ public final class Serving implements AutoCloseable {
                         reserve.problem().stream().toList(),
                         master().problem().stream().toList(),
                         health.problem().stream().toList(),
+                        whyNotHandedOver.stream().toList(),
                         whyNotSynchronous.stream().toList(),
                         answers.flatMap(SynchronousAnswers::trouble).stream().toList())
                 .flatMap(List::stream)

@@ -15,6 +15,11 @@ final class Backoff {
         this.closed = closed;
     }
 
+    /** Whether nothing has failed since the last success: a network may be away for days, which is worth one line of the log. */
+    boolean isFirstFailure() {
+        return nextMillis == FIRST_MILLIS;
+    }
+
     void succeeded() {
         nextMillis = FIRST_MILLIS;
     }

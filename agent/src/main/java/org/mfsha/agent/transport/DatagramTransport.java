@@ -1,201 +1,173 @@
 package org.mfsha.agent.transport;
 
-import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.StandardProtocolFamily;
-import java.net.StandardSocketOptions;
-import java.nio.ByteBuffer;
-import java.nio.channels.ClosedSelectorException;
-import java.nio.channels.DatagramChannel;
-import java.nio.channels.SelectionKey;
-import java.nio.channels.Selector;
-import java.time.Duration;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.mfsha.agent.security.DatagramSecurity;
 import org.mfsha.agent.security.Opened;
+import org.mfsha.agent.security.Rejection;
 
 /**
- * Small sealed messages between nodes over UDP. One thread receives;
- * {@link #send} works from any thread, never blocks and never throws for what the network does. The socket is reopened
- * when it breaks, with waits of 50 ms to 1 s, until {@link #close}.
+ * Small sealed messages between nodes over UDP. Each goes over every {@link Link} to its node, and the copy that arrives first counts: a
+ * network that fails delays nothing. {@link #send} never blocks and never throws for what the network does. Thread-safe.
  */
 public final class DatagramTransport implements AutoCloseable {
     /** Longest payload: with header and tag it still fits an Ethernet frame. */
     public static final int MAX_PAYLOAD_BYTES = 1200;
 
-    private static final System.Logger LOG = System.getLogger(DatagramTransport.class.getName());
-    private static final int MAX_DATAGRAM_BYTES = MAX_PAYLOAD_BYTES + DatagramSecurity.MAX_OVERHEAD_BYTES;
+    // The transport's own payloads; messages are longer.
     private static final byte[] GREETING = {};
+    private static final byte[] PING = {0};
+    private static final byte[] PONG = {1};
 
-    private final InetSocketAddress local;
-    /** Where nodes listen that were heard, or heard of, and are no peers. */
-    private final Map<String, InetSocketAddress> others = new ConcurrentHashMap<>();
-
-    private volatile Map<String, InetSocketAddress> peers;
+    private final List<InetSocketAddress> local;
+    private final Map<InetSocketAddress, DatagramPort> ports;
     private final DatagramSecurity security;
     private final Consumer<Received> inbox;
     private final Counters counters = new Counters();
-    private final CountDownLatch closed = new CountDownLatch(1);
-    private final Thread receiver;
-    private volatile Optional<DatagramChannel> channel = Optional.empty();
-    private volatile Optional<Selector> selector = Optional.empty();
-    private volatile Optional<String> closedBecause = Optional.of("not opened yet");
+
+    /** The way to nodes that were heard, or heard of, and are no peers. */
+    private final Map<String, Links> others = new ConcurrentHashMap<>();
+
+    private volatile Map<String, Links> peers = Map.of();
+    private volatile Map<InetAddress, Links> peersByAddress = Map.of();
 
     /**
      * Starts to receive.
      *
-     * @param local this node's address and port
+     * @param local where this node listens
      * @param peers where the other nodes listen, by name
      * @param security of this start of this node
-     * @param inbox hears each message from the receiving thread, and does not wait
+     * @param inbox hears one message at a time from a receiving thread, and does not wait
      */
     public DatagramTransport(
-            InetSocketAddress local,
-            Map<String, InetSocketAddress> peers,
+            List<InetSocketAddress> local,
+            Map<String, List<InetSocketAddress>> peers,
             DatagramSecurity security,
             Consumer<Received> inbox) {
-        this.local = local;
-        this.peers = Map.copyOf(peers);
+        this.local = List.copyOf(local);
         this.security = security;
         this.inbox = inbox;
-        this.receiver = Thread.ofPlatform().name("mfsha-datagrams").daemon().unstarted(this::run);
-        receiver.start();
+        this.ports = local.stream()
+                .collect(Collectors.toUnmodifiableMap(
+                        own -> own, own -> new DatagramPort(own, this::greet, this::accept)));
+        reach(peers);
+        ports.values().forEach(DatagramPort::start);
     }
 
     /**
      * Sends a message. Nothing is known about its arrival; a failure is only counted, also where a node's address is not known.
      *
-     * @throws IllegalArgumentException if the payload is longer than 1200 bytes
+     * @throws IllegalArgumentException unless the payload has 2 to 1200 bytes
      */
     public void send(String nodeName, byte[] payload) {
-        if (payload.length > MAX_PAYLOAD_BYTES) {
-            throw new IllegalArgumentException("a payload has at most 1200 bytes, not " + payload.length);
+        if (payload.length <= PING.length || payload.length > MAX_PAYLOAD_BYTES) {
+            throw new IllegalArgumentException("a payload has 2 to 1200 bytes, not " + payload.length);
         }
-        Optional<DatagramChannel> open = channel;
-        Optional<InetSocketAddress> address =
-                Optional.ofNullable(peers.get(nodeName)).or(() -> Optional.ofNullable(others.get(nodeName)));
-        if (open.isEmpty() || address.isEmpty()) {
-            counters.sendFailures.incrementAndGet();
-            return;
-        }
-        ByteBuffer datagram = ByteBuffer.wrap(security.seal(nodeName, payload));
-        try {
-            // The channel does not block: 0 bytes means that the kernel's buffer is full.
-            (open.get().send(datagram, address.get()) > 0 ? counters.sent : counters.sendFailures).incrementAndGet();
-        } catch (IOException e) {
-            counters.sendFailures.incrementAndGet();
-            LOG.log(System.Logger.Level.DEBUG, () -> "cannot send to " + nodeName + ": " + e);
-        }
+        Links links = peers.getOrDefault(nodeName, others.get(nodeName));
+        send(nodeName, payload, links == null ? List.of() : links.all());
     }
 
-    /** The cluster has other nodes from now on. Those before can still be answered. */
-    public void reach(Map<String, InetSocketAddress> nodes) {
+    private void send(String nodeName, byte[] payload, List<Link> links) {
+        byte[] datagram = security.seal(nodeName, payload);
+        boolean sent = false;
+        for (Link link : links) {
+            sent |= ports.get(link.local()).send(datagram, link.remote());
+        }
+        (sent ? counters.sent : counters.sendFailures).incrementAndGet();
+    }
+
+    private void greet() {
+        peers.forEach((name, links) -> send(name, GREETING, links.all()));
+    }
+
+    /** Begins a round of {@link Links}. Each ping and each answer is sealed by itself, so no recording makes a link look alive. */
+    public void ping() {
+        peers.forEach((name, links) -> {
+            links.endRound();
+            links.all().forEach(link -> send(name, PING, List.of(link)));
+        });
+    }
+
+    /** The links to the other nodes, by name. */
+    public Map<String, Links> links() {
+        return peers;
+    }
+
+    /** The cluster has other nodes from now on. Those before can still be answered. For one thread at a time. */
+    public void reach(Map<String, List<InetSocketAddress>> nodes) {
+        Map<String, Links> byName = new HashMap<>();
+        Map<InetAddress, Links> byAddress = new HashMap<>();
+        nodes.forEach((name, addresses) -> {
+            List<Link> all = Link.between(local, addresses);
+            Links links = Optional.ofNullable(peers.get(name))
+                    .filter(known -> known.all().equals(all))
+                    .orElseGet(() -> new Links(all));
+            byName.put(name, links);
+            addresses.forEach(address -> byAddress.put(address.getAddress(), links));
+        });
         others.putAll(peers);
-        peers = Map.copyOf(nodes);
+        peers = Map.copyOf(byName);
+        peersByAddress = Map.copyOf(byAddress);
     }
 
     /** Where a node listens that is no peer, or not yet. */
-    public void meet(String nodeName, InetSocketAddress address) {
-        others.put(nodeName, address);
+    public void meet(String nodeName, List<InetSocketAddress> addresses) {
+        others.put(nodeName, new Links(Link.between(local, addresses)));
     }
 
-    /** Counts since the start, and whether there is a socket. */
+    /** Counts since the start, and whether all sockets are there. */
     public TransportHealth health() {
-        return counters.snapshot(closedBecause);
+        return counters.snapshot(ports.values().stream()
+                .flatMap(port -> port.closedBecause().stream())
+                .findFirst());
     }
 
-    /** Closes the socket and waits up to one second for the receiving thread. */
+    /** Closes the sockets and waits up to one second for each receiving thread. */
     @Override
     public void close() {
-        closed.countDown();
-        selector.ifPresent(Selector::wakeup);
-        try {
-            receiver.join(Duration.ofSeconds(1));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        ports.values().forEach(DatagramPort::close);
     }
 
-    private void run() {
-        Backoff backoff = new Backoff(closed);
-        while (closed.getCount() > 0) {
-            try (DatagramChannel opened = DatagramChannel.open(StandardProtocolFamily.INET);
-                    Selector waiting = Selector.open()) {
-                opened.configureBlocking(false);
-                // Confirmations come to the same port, at sockets of their own (HeldAnswers).
-                opened.setOption(StandardSocketOptions.SO_REUSEPORT, true);
-                opened.bind(local);
-                opened.register(waiting, SelectionKey.OP_READ);
-                publish(opened, waiting);
-                backoff.succeeded();
-                peers.keySet().forEach(peer -> send(peer, GREETING));
-                receive(opened, waiting);
-            } catch (IOException | ClosedSelectorException e) {
-                LOG.log(System.Logger.Level.WARNING, "UDP socket " + local + ": " + e + "; trying again");
-                closedBecause = Optional.of(String.valueOf(e.getMessage()));
-            }
-            channel = Optional.empty();
-            backoff.await();
-        }
-        closedBecause = Optional.of("closed");
-    }
-
-    private void publish(DatagramChannel opened, Selector waiting) {
-        selector = Optional.of(waiting);
-        channel = Optional.of(opened);
-        closedBecause = Optional.empty();
-    }
-
-    private void receive(DatagramChannel opened, Selector waiting) throws IOException {
-        // One byte more than the longest datagram: a truncated one must not look complete.
-        byte[] bytes = new byte[MAX_DATAGRAM_BYTES + 1];
-        ByteBuffer buffer = ByteBuffer.wrap(bytes);
-        while (closed.getCount() > 0) {
-            waiting.select();
-            waiting.selectedKeys().clear();
-            Optional<InetSocketAddress> source = receiveOne(opened, buffer);
-            while (source.isPresent() && closed.getCount() > 0) {
-                accept(source.get(), bytes, buffer.position());
-                source = receiveOne(opened, buffer);
-            }
-        }
-    }
-
-    private static Optional<InetSocketAddress> receiveOne(DatagramChannel opened, ByteBuffer buffer)
-            throws IOException {
-        buffer.clear();
-        return Optional.ofNullable((InetSocketAddress) opened.receive(buffer));
-    }
-
-    private void accept(InetSocketAddress source, byte[] datagram, int length) {
+    private synchronized void accept(Link link, byte[] datagram, int length) {
         long now = System.nanoTime();
-        switch (security.open(datagram, length, node(source.getAddress()), now)) {
+        InetAddress source = link.remote().getAddress();
+        Optional<Links> peer = Optional.ofNullable(peersByAddress.get(source));
+        switch (security.open(datagram, length, peer.map(_ -> source), now)) {
             case Opened.Message(String sender, long session, byte[] payload) ->
-                deliver(new Received(sender, session, payload, now));
+                deliver(link, new Received(sender, session, payload, now));
             case Opened.Unacquainted(String sender) -> {
-                others.put(sender, source); // Every agent sends from where it listens.
-                send(sender, GREETING);
+                others.put(sender, new Links(List.of(link))); // Every agent sends from where it listens.
+                send(
+                        sender,
+                        GREETING,
+                        peers.getOrDefault(sender, others.get(sender)).all());
             }
-            case Opened.Rejected(var reason) -> counters.reject(reason, source.getAddress(), now);
+            case Opened.Rejected(var reason) -> {
+                boolean isCopy = reason == Rejection.REPEATED
+                        && peer.filter(links -> links.all().size() > 1).isPresent();
+                if (!isCopy) {
+                    counters.reject(reason, source, now);
+                }
+            }
         }
     }
 
-    private Optional<InetAddress> node(InetAddress source) {
-        return peers.values().stream()
-                .map(InetSocketAddress::getAddress)
-                .filter(source::equals)
-                .findFirst();
-    }
-
-    private void deliver(Received message) {
-        if (message.payload().length > GREETING.length) {
+    private void deliver(Link link, Received message) {
+        if (message.payload().length > PING.length) {
             counters.received.incrementAndGet();
             inbox.accept(message);
+        } else if (Arrays.equals(message.payload(), PING)) {
+            send(message.sender(), PONG, List.of(link));
+        } else if (Arrays.equals(message.payload(), PONG)) {
+            Optional.ofNullable(peers.get(message.sender())).ifPresent(links -> links.answered(link));
         }
     }
 }

@@ -26,15 +26,14 @@ public final class StreamClient implements AutoCloseable {
      * Sends a request. The answer is read from the returned stream, which the caller closes.
      *
      * @param server name of the asked node
-     * @param address where it listens
+     * @param link the way to it
      * @param request name of the request, at most 128 characters
      * @param body at most 64 KiB
      * @return the answer; its end means that the answer is complete. Reading throws {@link RemoteException} if the other
      *     agent could not fulfil the request, {@link SocketTimeoutException} past a limit, and IOException when cut off
      * @throws IOException if the other agent cannot be reached or does not have the same key
      */
-    public InputStream request(String server, InetSocketAddress address, String request, byte[] body)
-            throws IOException {
+    public InputStream request(String server, Link link, String request, byte[] body) throws IOException {
         if (body.length > StreamServer.MAX_BODY_BYTES || request.length() > SealedChannel.MAX_REQUEST_CHARS) {
             throw new IllegalArgumentException("request " + request + " with " + body.length + " bytes is too long");
         }
@@ -42,7 +41,10 @@ public final class StreamClient implements AutoCloseable {
         Watch watch = new Watch(socket, limits.unauthenticated(), timer);
         try {
             socket.setTcpNoDelay(true);
-            socket.connect(address, Math.toIntExact(limits.unauthenticated().toMillis()));
+            // The server keeps places for the nodes' addresses, and the kernel might choose another one.
+            socket.bind(new InetSocketAddress(link.local().getAddress(), 0));
+            socket.connect(
+                    link.remote(), Math.toIntExact(limits.unauthenticated().toMillis()));
             SealedChannel channel = handshake.connect(socket, server, watch);
             watch.limits(limits.idle(), limits.deadline());
             channel.write(RecordType.REQUEST, request, SealedChannel.MAX_REQUEST_CHARS);
@@ -54,7 +56,7 @@ public final class StreamClient implements AutoCloseable {
             return new Answer(new RecordInput(channel, Long.MAX_VALUE), watch, server + "'s answer to " + request);
         } catch (IOException e) {
             watch.close();
-            throw explained(e, watch, request + " to " + server + " at " + address);
+            throw explained(e, watch, request + " to " + server + " at " + link.remote());
         }
     }
 

@@ -113,7 +113,7 @@ public final class StreamServer implements AutoCloseable {
                     admit(opened.accept());
                 }
             } catch (IOException e) {
-                if (closed.getCount() > 0) {
+                if (closed.getCount() > 0 && backoff.isFirstFailure()) {
                     LOG.log(System.Logger.Level.WARNING, "TCP socket " + local + ": " + e + "; trying again");
                 }
             }

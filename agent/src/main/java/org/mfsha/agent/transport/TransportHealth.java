@@ -13,7 +13,7 @@ import org.mfsha.agent.security.Rejection;
  * @param received messages delivered
  * @param rejected datagrams dropped, by reason
  * @param strangers who is not heeded and should be looked at; at most 64 addresses
- * @param closedBecause why there is no socket now; empty while there is one
+ * @param closedBecause why a socket is missing now; empty while all are there
  */
 public record TransportHealth(
         long sent,

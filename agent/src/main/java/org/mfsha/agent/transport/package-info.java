@@ -3,7 +3,10 @@
  *
  * <p>{@link org.mfsha.agent.transport.DatagramTransport} carries the election and positions. Messages may be late, lost,
  * doubled or reordered; they are never forged, replayed or delivered to another node than the one they were sent to
- * (package security). {@link org.mfsha.agent.transport.StreamServer} and
+ * (package security). Nodes with several networks have a {@link org.mfsha.agent.transport.Link} in each, and
+ * {@link org.mfsha.agent.transport.Links} knows which of them work.
+ *
+ * <p>{@link org.mfsha.agent.transport.StreamServer} and
  * {@link org.mfsha.agent.transport.StreamClient} carry what does not fit: tails of changelogs, configuration files. One
  * connection is one request and one answer, streamed in sealed records:
  *

@@ -182,8 +182,8 @@ final class ConfigReaderTest {
                 .containsExactlyInAnyOrder(
                         "6: HTTP_PORT and AGENT_PORT are both 9430; take another HTTP_PORT, or 0 for none: the agents need"
                                 + " theirs for themselves",
-                        "5: HTTP_LISTEN = localhost is no address; write * for all of this host's, or one of them, such as"
-                                + " 127.0.0.1 (IPv4)");
+                        "5: HTTP_LISTEN = localhost is no address; write * for all IPv4 addresses of this host, :: for"
+                                + " those of IPv6 too, or one, such as 127.0.0.1");
     }
 
     @ParameterizedTest
@@ -316,8 +316,9 @@ final class ConfigReaderTest {
     @CsvSource(delimiter = '|', textBlock = """
             m2@10.77.0.12   | m1@10.77.0.12     | the name m1 is used twice
             m2@10.77.0.12   | m2@10.77.0.11     | has the same address as m1
-            m2@10.77.0.12   | m2@host.example   | is not NAME@ADDRESS
-            m2@10.77.0.12   | m2@10.77.0.256    | is not NAME@ADDRESS
+            m2@10.77.0.12   | m2@host.example   | host.example' is no address
+            m2@10.77.0.12   | m2                | is not NAME@ADDRESS
+            m2@10.77.0.12   | m2@10.77.0.256    | 10.77.0.256' is no address
             m2@10.77.0.12   | m 2@10.77.0.12    | cannot be a node's name
             m1@10.77.0.11,  | x@10.77.0.11,     | NODE_NAME = m1 is neither in CANDIDATES nor in WITNESSES
             10.77.0.100/24  | 10.77.0.12/24     | SHARED_ADDRESS is m2's own address
@@ -443,5 +444,34 @@ final class ConfigReaderTest {
                     .orElse(") " + key + " = ");
             assertThat(example).contains(end);
         }
+    }
+
+    @Test
+    void nodesMayHaveSeveralAddressesAndAWitnessNeedsNoIpv4() throws Exception {
+        Config config = read(GOOD.replace("10.77.0.11", "FD00:0::11 + 10.88.0.1+10.77.0.11")
+                .replace("10.77.0.12", "10.88.0.2+10.77.0.12+fd00::12")
+                .replace("10.77.0.21", "2001:db8:0:0:1:0:0:21"));
+
+        assertThat(config.cluster().nodes())
+                .hasToString(
+                        "[m1@fd00::11+10.88.0.1+10.77.0.11, m2@10.88.0.2+10.77.0.12+fd00::12, w1@2001:db8::1:0:0:21]");
+        AddressConfig shared = config.address().orElseThrow();
+        assertThat(shared.interfaceName()).isEqualTo("eth0");
+        assertThat(shared.beside(config.cluster().self())).contains(Inet4Address.ofLiteral("10.77.0.11"));
+        assertThat(config.warnings()).singleElement().asString().contains("m1's address fd00::11");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "10.77.0.12, fd00::12, a candidate needs an IPv4 address",
+        "10.77.0.21, fd00::21, w1@fd00::21 cannot reach m1@10.77.0.11",
+        "10.77.0.12, 10.77.0.12+, is no address",
+        "10.77.0.12, 10.77.0.12+10.77.0.12, 1 to 3 different addresses",
+        "10.77.0.12, 10.77.0.12+fe80::1, does not name one host",
+        "10.77.0.12, 10.77.0.12+10.77.0.11, has the same address as m1",
+        "10.77.0.12, 10.77.0.12+10.77.0.100, SHARED_ADDRESS is m2"
+    })
+    void addressesThatCannotWorkAreNamed(String good, String bad, String words) throws IOException {
+        assertThat(problems(GOOD.replace(good, bad))).anyMatch(problem -> problem.contains(words));
     }
 }

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ArchiveConfig;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
@@ -59,7 +60,7 @@ final class ProblemsTest {
         Files.createFile(Files.createDirectory(directory.resolve("etc")).resolve("passwd"));
         var security = new DatagramSecurity(new ClusterKey(new byte[32]), "a", 1, new SecureRandom());
         transport = new DatagramTransport(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), Map.of(), security, _ -> {});
+                List.of(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)), Map.of(), security, _ -> {});
         Config config = config(List.of());
         problems = new Problems(() -> config, transport::health, directory);
     }
@@ -100,7 +101,7 @@ final class ProblemsTest {
     @Test
     void aNodeWithAnOldCopyOfItsDiskIsToldApartFromOneWithAnotherKey() throws IOException {
         ClusterConfig cluster = cluster();
-        InetAddress source = cluster.self().address();
+        InetAddress source = cluster.self().masterAddress();
         assertThat(Stream.of(Rejection.OLD_SESSION, Rejection.UNDECRYPTABLE)
                         .map(why -> new Stranger(source, why, 1, System.nanoTime()))
                         .flatMap(stranger -> Problems.strangers(List.of(stranger), cluster).stream()))
@@ -279,7 +280,7 @@ final class ProblemsTest {
     private static ClusterConfig cluster() throws UnknownHostException {
         Inet4Address address = (Inet4Address) InetAddress.getByAddress(new byte[] {127, 0, 0, 1});
         List<Node> nodes = Stream.of("a", "b", "c")
-                .map(name -> new Node(name, address, NodeKind.CANDIDATE))
+                .map(name -> new Node(name, new Addresses(List.of(address)), NodeKind.CANDIDATE))
                 .toList();
         return new ClusterConfig(nodes.getFirst(), nodes, 9500, ElectionMode.MAJORITY, 1_200);
     }

@@ -22,6 +22,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ArchiveConfig;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
@@ -44,7 +45,7 @@ final class WebServerTest {
     private Optional<WebServer> server = Optional.empty();
 
     private WebServer start(int port) {
-        var self = new Node("m1", LOOPBACK, NodeKind.CANDIDATE);
+        var self = new Node("m1", new Addresses(List.of(LOOPBACK)), NodeKind.CANDIDATE);
         var config = new Config(
                 new ClusterConfig(self, List.of(self), 9_430, ElectionMode.MAJORITY, 0),
                 Optional.empty(),

@@ -3,13 +3,13 @@ package org.mfsha.agent.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.net.Inet4Address;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.PeerBoard;
 import org.mfsha.agent.cluster.PeerStatuses;
 import org.mfsha.agent.cluster.Role;
+import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.ElectionMode;
 import org.mfsha.agent.config.Node;
@@ -32,7 +32,7 @@ final class LeavesTest {
     private long now = Leaves.LOOK_NANOS;
 
     private static Node node(String name, int number, NodeKind kind) {
-        return new Node(name, Inet4Address.ofLiteral("10.0.0." + number), kind);
+        return new Node(name, Addresses.parse("10.0.0." + number), kind);
     }
 
     @BeforeEach

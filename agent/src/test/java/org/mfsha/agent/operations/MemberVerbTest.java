@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.Inet4Address;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -24,11 +23,14 @@ import org.mfsha.agent.cluster.PeerStatuses;
 import org.mfsha.agent.cluster.Role;
 import org.mfsha.agent.cluster.ViewBoard;
 import org.mfsha.agent.cluster.Views;
+import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.NodeKind;
 import org.mfsha.agent.control.VerbException;
+import org.mfsha.agent.peer.PeerCodec;
+import org.mfsha.agent.peer.SpokenVersions;
 import org.mfsha.agent.security.KeyFile;
 import org.mfsha.agent.store.ElectionSettings;
 import org.mfsha.agent.transport.Await;
@@ -53,6 +55,7 @@ final class MemberVerbTest {
 
     private final PeerBoard peers = new PeerBoard();
     private final PeerBoard strangers = new PeerBoard();
+    private final SpokenVersions versions = new SpokenVersions();
     private Path file;
     private Config config;
     private Members members;
@@ -80,7 +83,8 @@ final class MemberVerbTest {
     }
 
     private MemberVerb verb(Coordinator.View seen) {
-        return new MemberVerb(members, rules, peers, strangers, new CoreClient(new EventQueue(), new ViewBoard(seen)));
+        return new MemberVerb(
+                members, rules, peers, strangers, versions, new CoreClient(new EventQueue(), new ViewBoard(seen)));
     }
 
     private String text() {
@@ -112,6 +116,9 @@ final class MemberVerbTest {
         peers.accept(new NodeId("m2"), 1, PeerStatuses.of(Role.STANDBY, START), true);
         refuses(remove("m2"), "none of 2 nodes may fail: add another one first");
         refuses(add("m3", "127.0.0.3"), "m2@127.0.0.3 has that address");
+        refuses(add("m2", "127.0.0.3+127.0.0.2"), "m1@127.0.0.2 has that address");
+        refuses(add("m3", "fd00::3"), "needs an IPv4 address");
+        refuses(Map.of("change", "add", "node", "w2", "address", "fd00::3", "witness", true), "could not reach m1");
         refuses(add("m2", "127.0.0.9"), "already, as the candidate m2@127.0.0.3");
         refuses(add("m3", "127.0.0.9"), "mfsha invite --for m3@127.0.0.9 | ssh root@127.0.0.9 mfsha join");
         assertThatThrownBy(() -> verb(Views.idle(Views.HOT)).place(remove("m2")))
@@ -136,13 +143,31 @@ final class MemberVerbTest {
                 "configured differently");
     }
 
+    @Test
+    void noNodeGetsASecondAddressWhileAnAgentCouldNotReadIt() {
+        versions.heard(new NodeId("m1"), PeerCodec.VERSION, System.nanoTime());
+        versions.heard(new NodeId("m2"), PeerCodec.FORMER_VERSION, System.nanoTime());
+
+        refuses(add("m1", "127.0.0.2+fd00::1"), "m2 is not heard, or its mfsha is too old");
+    }
+
+    @Test
+    void theOnlyAddressAtWhichANodeIsReachedByAnotherStays() {
+        members = new Members(
+                config,
+                Members.roster(ConfigReader.nodes(Map.of(
+                        "CANDIDATES", "m1@127.0.0.2+fd00::1, m2@127.0.0.3+fd00::2", "WITNESSES", "self@fd00::3"))));
+
+        refuses(add("m1", "127.0.0.2+fd00::9"), "at its first IPv6 address only");
+    }
+
     // The list that a leader brought
 
     private Roster four() {
         return Members.roster(Stream.concat(
                         members.cluster().candidates().stream(),
                         Stream.concat(
-                                Stream.of(new Node("m3", Inet4Address.ofLiteral("127.0.0.9"), NodeKind.CANDIDATE)),
+                                Stream.of(new Node("m3", Addresses.parse("127.0.0.9"), NodeKind.CANDIDATE)),
                                 members.cluster().witnesses().stream()))
                 .toList());
     }

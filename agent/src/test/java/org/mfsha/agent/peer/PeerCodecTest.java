@@ -50,12 +50,13 @@ final class PeerCodecTest {
 
     /** Agents of the former version understand what they are told in it, and are understood. */
     @Test
-    void theFormerVersionLacksOnlyWhetherReplicationIsSynchronous() throws IOException {
-        var said = new InSync(3, 9, new Position(3, 700), List.of(LONGEST), true);
-        var heard = new InSync(3, 9, new Position(3, 700), List.of(LONGEST), false);
+    void aListOfSingleIpv4AddressesIsWrittenAsTheFormerVersionHasIt() throws IOException {
+        var roster = new Roster(List.of(new Member(new NodeId("a"), true, "10.0.0.7")));
+        var accept = new Message.Accept(4, 5, Lineage.EMPTY, REPORT, roster);
 
-        assertThat(inFormerVersion(new Message.Renew(4, 5, true, REPORT, Pause.NONE, said)))
-                .isEqualTo(new Message.Renew(4, 5, true, REPORT, Pause.NONE, heard));
+        assertThat(PeerCodec.encode(new PeerMessage.Decision(7, accept), PeerCodec.FORMER_VERSION))
+                .endsWith(1, 0, 1, 'a', 1, 10, 0, 0, 7);
+        assertThat(inFormerVersion(accept)).isEqualTo(accept);
     }
 
     private static Message inFormerVersion(Message message) throws IOException {
@@ -215,7 +216,7 @@ final class PeerCodecTest {
     void aPauseThatCannotBeIsRefusedAsAnInputError() {
         var renew = new Message.Renew(1, 1, true, REPORT, new Pause(1, Pause.LONGEST_NANOS, "x"));
         byte[] bytes = PeerCodec.encode(new PeerMessage.Decision(-1, renew), PeerCodec.FORMER_VERSION);
-        int whoIsInSync = 4 * Long.BYTES + Byte.BYTES;
+        int whoIsInSync = 4 * Long.BYTES + 2 * Byte.BYTES;
         int hold = bytes.length - whoIsInSync - "x".length() - Short.BYTES - Long.BYTES;
         bytes[hold] = 0x10; // Decades.
 

@@ -78,7 +78,11 @@ final class RandomPeerMessages {
                 ? Roster.CONFIGURED
                 : new Roster(List.of(
                         new Member(new NodeId("m1"), true, "10.0.0." + random.nextInt(256)),
-                        new Member(new NodeId("w1"), random.nextBoolean(), "10.0.1.1")));
+                        new Member(
+                                new NodeId("w1"),
+                                random.nextBoolean(),
+                                List.of("10.0.1.1", "fd00::1", "10.0.1.1+10.0.2.1+2001:db8::")
+                                        .get(random.nextInt(3)))));
     }
 
     Lineage lineage() {

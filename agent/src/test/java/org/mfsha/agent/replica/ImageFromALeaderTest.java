@@ -116,7 +116,7 @@ final class ImageFromALeaderTest {
     }
 
     private static FollowedLeader following(Lineage lineage) {
-        return new FollowedLeader(new Leader(LEADER, lineage), new InetSocketAddress("10.0.0.1", 9419));
+        return new FollowedLeader(new Leader(LEADER, lineage), new InetSocketAddress("10.0.0.1", 9419), false);
     }
 
     private record LongLease() implements Takeover.Lease {

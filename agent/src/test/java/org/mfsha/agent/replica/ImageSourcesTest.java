@@ -16,6 +16,7 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.config.AddressConfig;
+import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ArchiveConfig;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
@@ -57,7 +58,7 @@ final class ImageSourcesTest {
                 directory.resolve("changelog.0.mfs"),
                 "10: 5|UNLINK(1,a):3\n11: 5|CREATE(1,b12: 5|UNLINK(1,c):4\n13: 5|UNLINK(1,d):5\n");
         var data = new DiskData(directory, List.of(), OWN, OptionalLong.empty(), 77, 14, List.of());
-        var following = new FollowedLeader(new Leader(LEADER, LEADERS), new InetSocketAddress("10.0.0.2", 9419));
+        var following = new FollowedLeader(new Leader(LEADER, LEADERS), new InetSocketAddress("10.0.0.2", 9419), false);
         var step = new Step.MakeImage(Step.Source.LEADER, Optional.of(new Step.Lost(11, 8)));
 
         ImageSources.Order order = sources().order(step, Optional.of(data), Optional.of(following));
@@ -72,7 +73,7 @@ final class ImageSourcesTest {
     }
 
     private ImageSources sources() throws IOException {
-        var self = new Node(SELF.name(), (Inet4Address) InetAddress.getByName("10.0.0.1"), NodeKind.CANDIDATE);
+        var self = new Node(SELF.name(), Addresses.parse("10.0.0.1"), NodeKind.CANDIDATE);
         var config = new Config(
                 new ClusterConfig(self, List.of(self), 9_500, ElectionMode.MAJORITY, 1_200),
                 Optional.of(new AddressConfig((Inet4Address) InetAddress.getByName("10.0.0.100"), 24, "eth0")),
@@ -90,7 +91,7 @@ final class ImageSourcesTest {
                         60,
                         SynchronousStandbys.Mode.OFF),
                 new LocalConfig(directory, directory, directory, directory),
-                new HttpConfig(self.address(), 0),
+                new HttpConfig(self.masterAddress(), 0),
                 new ArchiveConfig(30, 1L << 30, 24, 60),
                 new HooksConfig(directory, 1),
                 List.of());

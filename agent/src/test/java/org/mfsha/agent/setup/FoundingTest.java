@@ -85,4 +85,13 @@ final class FoundingTest {
                 .containsEntry("CANDIDATES", "m1@10.77.0.11, b@10.77.0.13")
                 .containsEntry("SHARED_ADDRESS", "10.77.0.99/24");
     }
+
+    @Test
+    void severalAddressesAndThoseOfIpv6AreTakenAsTheyAreGiven() throws Exception {
+        var wishes = wishes(
+                Optional.empty(), List.of("m2@10.77.0.12+fd00::12", "m1@10.77.0.11+fd00::11"), List.of("w1@fd00::21"));
+        assertThat(Founding.settings(Places.host("m1", "10.77.0.11"), wishes))
+                .containsEntry("CANDIDATES", "m1@10.77.0.11+fd00::11, m2@10.77.0.12+fd00::12")
+                .containsEntry("WITNESSES", "w1@fd00::21");
+    }
 }

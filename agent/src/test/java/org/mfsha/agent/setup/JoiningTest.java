@@ -3,7 +3,6 @@ package org.mfsha.agent.setup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.net.Inet4Address;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -13,6 +12,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.NodeKind;
@@ -56,7 +56,7 @@ final class JoiningTest {
 
     @Test
     void aHostThatTheClusterDoesNotKnowYetIsInvitedAsOneNodeMore() throws Exception {
-        var fresh = new Node("m3", Inet4Address.ofLiteral("10.77.0.13"), NodeKind.CANDIDATE);
+        var fresh = new Node("m3", Addresses.parse("10.77.0.13"), NodeKind.CANDIDATE);
         Invitation more = invitation.including(fresh).including(fresh);
 
         assertThat(Joining.settings(Places.host("other", "10.77.0.13"), more, Optional.empty(), Map.of()))

@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.mfsha.agent.config.AddressConfig;
+import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ArchiveConfig;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
@@ -221,7 +222,7 @@ public final class PrivateHost implements AutoCloseable {
     }
 
     private Config config(Path program) throws IOException {
-        var self = new Node("a", (Inet4Address) InetAddress.getByName("10.0.0.1"), NodeKind.CANDIDATE);
+        var self = new Node("a", Addresses.parse("10.0.0.1"), NodeKind.CANDIDATE);
         Path guard = Path.of(System.getProperty("mfsha.root"), "build", "guard", "mfsha-guard");
         if (!Files.isExecutable(guard)) {
             throw new IOException(guard + " is missing: run make build");
@@ -243,7 +244,7 @@ public final class PrivateHost implements AutoCloseable {
                         60,
                         SynchronousStandbys.Mode.OFF),
                 new LocalConfig(root.resolve("key"), root.resolve("data"), root.resolve("socket"), guard),
-                new HttpConfig(self.address(), 0),
+                new HttpConfig(self.masterAddress(), 0),
                 new ArchiveConfig(30, 1L << 30, 24, 60),
                 new HooksConfig(Path.of("/nonexistent"), 1),
                 List.of());

@@ -71,7 +71,8 @@ final class BallotFileTest {
     @Test
     void theNodesOfAnEpochSurviveARestart() throws IOException {
         var roster = new Roster(List.of(
-                new Member(new NodeId("m1"), true, "10.0.0.1"), new Member(new NodeId("w.1"), false, "10.0.0.3")));
+                new Member(new NodeId("m1"), true, "10.0.0.1"),
+                new Member(new NodeId("w.1"), false, "10.0.0.3+fd00::3")));
         for (Pause pause : List.of(Pause.NONE, new Pause(3, 61, "why"))) {
             var ballot = new Ballot(12, LINEAGE, roster, pause);
             new BallotFile(file()).save(ballot);

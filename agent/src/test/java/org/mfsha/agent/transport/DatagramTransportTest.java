@@ -61,8 +61,8 @@ final class DatagramTransportTest {
 
     private DatagramTransport open(String name, long session, ClusterKey usedKey, BlockingQueue<Received> inbox) {
         return name.equals("a")
-                ? open(name, session, usedKey, inbox, addressA, Map.of("b", addressB))
-                : open(name, session, usedKey, inbox, addressB, Map.of("a", addressA));
+                ? open(name, session, usedKey, inbox, List.of(addressA), Map.of("b", List.of(addressB)))
+                : open(name, session, usedKey, inbox, List.of(addressB), Map.of("a", List.of(addressA)));
     }
 
     private DatagramTransport open(
@@ -70,8 +70,8 @@ final class DatagramTransportTest {
             long session,
             ClusterKey usedKey,
             BlockingQueue<Received> inbox,
-            InetSocketAddress local,
-            Map<String, InetSocketAddress> peers) {
+            List<InetSocketAddress> local,
+            Map<String, List<InetSocketAddress>> peers) {
         DatagramTransport transport = new DatagramTransport(
                 local, peers, new DatagramSecurity(usedKey, name, session, new SecureRandom()), inbox::add);
         opened.add(transport);
@@ -105,7 +105,7 @@ final class DatagramTransportTest {
 
     @Test
     void aNodeThatIsNoPeerYetIsHeardAndCanBeAnswered() throws Exception {
-        DatagramTransport a = open("a", 1, key, inboxA, addressA, Map.of());
+        DatagramTransport a = open("a", 1, key, inboxA, List.of(addressA), Map.of());
         assertThatCode(() -> a.send("b", HELLO)).doesNotThrowAnyException();
 
         assertThat(delivered(b(1), "a", inboxA).sender()).isEqualTo("b");
@@ -138,8 +138,8 @@ final class DatagramTransportTest {
         DatagramTransport a;
         try (DatagramSocket _ = new DatagramSocket(addressA)) {
             a = new DatagramTransport(
-                    addressA,
-                    Map.of("b", addressB),
+                    List.of(addressA),
+                    Map.of("b", List.of(addressB)),
                     new DatagramSecurity(key, "a", 1, new SecureRandom()),
                     inboxA::add);
             opened.add(a);
@@ -223,5 +223,48 @@ final class DatagramTransportTest {
     void misuseIsAnError() {
         DatagramTransport a = a(1);
         assertThatThrownBy(() -> a.send("b", new byte[1201])).isInstanceOf(IllegalArgumentException.class);
+    }
+
+    @Test
+    void overTwoLinksAMessageArrivesOnceAndItsCopyIsNoAlarm() throws Exception {
+        DatagramTransport a = open("a", 1, key, inboxA, withSecond(addressA), Map.of("b", withSecond(addressB)));
+        DatagramTransport b = open("b", 1, key, inboxB, withSecond(addressB), Map.of("a", withSecond(addressA)));
+        delivered(a, "b", inboxB);
+
+        for (byte i = 0; i < 20; i++) {
+            a.send("b", new byte[] {7, i});
+        }
+
+        Await.until("the last one", () -> inboxB.stream().anyMatch(message -> message.payload()[1] == 19));
+        assertThat(inboxB).filteredOn(message -> message.payload()[0] == 7).hasSize(20);
+        assertThat(b.health().rejected()).isEmpty();
+    }
+
+    @Test
+    void theSecondLinkAloneIsEnoughAndPingsFindThatOut() throws Exception {
+        InetSocketAddress second = withSecond(addressB).getLast();
+        DatagramTransport a = open("a", 1, key, inboxA, withSecond(addressA), Map.of("b", withSecond(addressB)));
+        open(
+                "b",
+                1,
+                key,
+                inboxB,
+                List.of(second),
+                Map.of("a", List.of(withSecond(addressA).getLast())));
+        delivered(a, "b", inboxB);
+
+        Links links = a.links().get("b");
+        Await.until("a failed link", () -> {
+            a.ping();
+            return !links.failed().isEmpty();
+        });
+
+        assertThat(links.failed()).containsExactly(new Link(addressA, addressB));
+        assertThat(links.best().map(Link::remote)).contains(second);
+        assertThat(inboxB).allMatch(message -> Arrays.equals(message.payload(), HELLO));
+    }
+
+    private static List<InetSocketAddress> withSecond(InetSocketAddress first) {
+        return List.of(first, new InetSocketAddress("127.0.0.2", first.getPort()));
     }
 }

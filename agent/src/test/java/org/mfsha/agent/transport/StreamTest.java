@@ -70,7 +70,7 @@ final class StreamTest {
     }
 
     private byte[] ask(InetSocketAddress address, String request, byte[] body) throws IOException {
-        try (InputStream answer = client(key).request("server", address, request, body)) {
+        try (InputStream answer = client(key).request("server", linkTo(address), request, body)) {
             return answer.readAllBytes();
         }
     }
@@ -99,7 +99,7 @@ final class StreamTest {
             response.write(new byte[100_000]);
             answered.countDown();
         });
-        try (InputStream answer = client(key).request("server", address, "large", new byte[] {'x'})) {
+        try (InputStream answer = client(key).request("server", linkTo(address), "large", new byte[] {'x'})) {
             await(answered);
             TimeUnit.MILLISECONDS.sleep(300); // until the server has closed its side, which shows nowhere
 
@@ -142,7 +142,7 @@ final class StreamTest {
         byte[] other = new byte[32];
         other[31] = 1;
         InetSocketAddress address = serve((_, _, _) -> {});
-        assertThatThrownBy(() -> client(new ClusterKey(other)).request("server", address, "tail", new byte[0]))
+        assertThatThrownBy(() -> client(new ClusterKey(other)).request("server", linkTo(address), "tail", new byte[0]))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("another key");
         assertThat(handled).hasValue(0);
@@ -151,7 +151,7 @@ final class StreamTest {
     @Test
     void aServerOfAnotherNameRefuses() {
         InetSocketAddress address = serve((_, _, _) -> {});
-        assertThatThrownBy(() -> client(key).request("elsewhere", address, "tail", new byte[0]))
+        assertThatThrownBy(() -> client(key).request("elsewhere", linkTo(address), "tail", new byte[0]))
                 .isInstanceOf(IOException.class);
         assertThat(handled).hasValue(0);
     }
@@ -164,7 +164,7 @@ final class StreamTest {
             response.flush();
             await(never);
         });
-        try (InputStream answer = client(key).request("server", addressOf(server), "tail", new byte[0])) {
+        try (InputStream answer = client(key).request("server", linkTo(addressOf(server)), "tail", new byte[0])) {
             assertThat(answer.readNBytes(100)).hasSize(100);
             server.close();
             assertThatThrownBy(answer::read).isInstanceOf(IOException.class);
@@ -178,7 +178,7 @@ final class StreamTest {
         limits = new StreamLimits(LONG, Duration.ofMillis(600), LONG, CONNECTIONS, STRANGERS);
         CountDownLatch never = new CountDownLatch(1);
         InetSocketAddress address = serve((_, _, _) -> await(never));
-        try (InputStream answer = client(key).request("server", address, "tail", new byte[0])) {
+        try (InputStream answer = client(key).request("server", linkTo(address), "tail", new byte[0])) {
             assertThatThrownBy(answer::read).isInstanceOfAny(SocketTimeoutException.class, IOException.class);
         } finally {
             never.countDown();
@@ -288,7 +288,7 @@ final class StreamTest {
         List<InputStream> answers = new ArrayList<>();
         try {
             for (int number = 0; number < CONNECTIONS; number++) {
-                answers.add(client(key).request("server", address, "tail", new byte[0]));
+                answers.add(client(key).request("server", linkTo(address), "tail", new byte[0]));
             }
             Await.until("all at work", () -> handled.get() == CONNECTIONS);
             assertThatThrownBy(() -> ask(address, "tail", new byte[0])).isInstanceOf(IOException.class);
@@ -299,5 +299,9 @@ final class StreamTest {
                 answer.close();
             }
         }
+    }
+
+    private static Link linkTo(InetSocketAddress server) {
+        return new Link(new InetSocketAddress(LOOPBACK, 0), server);
     }
 }

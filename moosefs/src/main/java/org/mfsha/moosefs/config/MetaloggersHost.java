@@ -19,11 +19,16 @@ public record MetaloggersHost(String chosen, Inet4Address own) {
 
     /** What is chosen, if standbys can replicate there; otherwise the one address that they need. */
     public String effective() {
-        return chosen.startsWith(EVERYWHERE) ? EVERYWHERE : own.getHostAddress();
+        return isEverywhere() ? EVERYWHERE : own.getHostAddress();
     }
 
     /** Whether standbys can replicate at what is chosen. */
     public boolean suffices() {
-        return chosen.startsWith(EVERYWHERE) || chosen.equals(effective());
+        return isEverywhere() || chosen.equals(effective());
+    }
+
+    /** Whether every address of the host is chosen. */
+    public boolean isEverywhere() {
+        return chosen.startsWith(EVERYWHERE);
     }
 }
