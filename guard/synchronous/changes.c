@@ -21,7 +21,7 @@
 #define HEAD_BYTES 8
 #define VERSION_BYTES 9
 
-/* A datagram may get lost: while nothing new comes it is repeated so often. So often, too, it is seen whether a leader wants any. */
+/* A datagram may get lost: while nothing new comes it is repeated so often. */
 #define REPEAT_MILLIS 20
 
 /* Since version 2.34 the C library has this in another file, under a new version of its name. The former one works with both. */
@@ -34,7 +34,8 @@ __asm__(".symver pthread_condattr_setclock, pthread_condattr_setclock@GLIBC_2.17
 /* What one agent says to the leader it follows. */
 struct confirmer {
     pthread_mutex_t lock;
-    int socket; /* -1: nobody wants to know */
+    pthread_cond_t wanted; /* a leader has begun to want it, or a connection is over */
+    int socket;            /* -1: nobody wants to know */
     uint64_t key[2];
     int64_t stored;         /* the agent has every change before this version */
     const void *connection; /* which has every change from one version up to another; 0 and 0 for none */
@@ -71,6 +72,7 @@ int64_t changes_size(void) {
 int confirmer_open(struct confirmer *confirmer) {
     confirmer->socket = -1;
     pthread_mutex_init(&confirmer->lock, NULL);
+    pthread_cond_init(&confirmer->wanted, NULL);
     return 0;
 }
 
@@ -142,6 +144,7 @@ int confirmer_start(struct confirmer *confirmer, int own_address, int address, i
     pthread_mutex_lock(&confirmer->lock);
     memcpy(confirmer->key, key, sizeof confirmer->key);
     confirmer->socket = opened;
+    pthread_cond_broadcast(&confirmer->wanted);
     say(confirmer);
     pthread_mutex_unlock(&confirmer->lock);
     return ntohs(own.sin_port);
@@ -266,6 +269,16 @@ static void receive(struct changes *changes) {
     }
 }
 
+/* While no leader wants confirmations changes_read does everything. */
+static void await_demand(struct changes *changes) {
+    struct confirmer *confirmer = changes->confirmer;
+    pthread_mutex_lock(&confirmer->lock);
+    while (confirmer->socket < 0 && !changes->over) {
+        pthread_cond_wait(&confirmer->wanted, &confirmer->lock);
+    }
+    pthread_mutex_unlock(&confirmer->lock);
+}
+
 /* Confirms what arrives until the connection ends, and closes it then. */
 int changes_run(struct changes *changes) {
     const struct timespec pause = {0, REPEAT_MILLIS * 1000000L};
@@ -274,6 +287,9 @@ int changes_run(struct changes *changes) {
     while (!changes->ended) {
         bool watched = changes->watched;
         pthread_mutex_unlock(&changes->lock);
+        if (!watched) {
+            await_demand(changes);
+        }
         int ready = watched ? poll(&source, 1, REPEAT_MILLIS) : clock_nanosleep(CLOCK_MONOTONIC, 0, &pause, NULL);
         pthread_mutex_lock(&changes->lock);
         while (watched && changes->received - changes->read == ROOM && !changes->ended) {
@@ -364,6 +380,7 @@ int changes_close(struct changes *changes) {
     struct confirmer *confirmer = changes->confirmer;
     pthread_mutex_lock(&confirmer->lock);
     changes->over = true;
+    pthread_cond_broadcast(&confirmer->wanted);
     if (confirmer->connection == changes) {
         forget_connection(confirmer);
     }

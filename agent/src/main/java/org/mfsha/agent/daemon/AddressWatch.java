@@ -48,6 +48,7 @@ final class AddressWatch {
     private final LongSupplier leaseUntil;
     private final long leaseNanos;
     private final ExistingMaster existingMaster;
+    private volatile String hardwareAddress;
     private volatile Optional<String> stranger = Optional.empty();
     private volatile Optional<String> portsInUse = Optional.empty();
     private volatile Optional<String> withoutLink = Optional.empty();
@@ -74,6 +75,7 @@ final class AddressWatch {
         this.leaseUntil = leaseUntil;
         this.leaseNanos = lease.toNanos();
         this.existingMaster = existingMaster;
+        this.hardwareAddress = lookAtHardwareAddress();
     }
 
     /**
@@ -153,7 +155,8 @@ final class AddressWatch {
     }
 
     private Optional<String> foreign(Optional<String> claim) {
-        Set<String> entitled = new HashSet<>(Set.of(hardwareAddress()));
+        hardwareAddress = lookAtHardwareAddress();
+        Set<String> entitled = new HashSet<>(Set.of(hardwareAddress));
         if (!holdsLease()) {
             entitled.addAll(peers.hardwareAddresses()); // One of them may be the leader.
         }
@@ -201,8 +204,13 @@ final class AddressWatch {
                                 + ", which is being looked at");
     }
 
-    /** This node's own hardware address, as six hexadecimal bytes; empty when it has none. */
+    /** This node's own hardware address, as six hexadecimal bytes; empty when it has none. At most some seconds old. */
     String hardwareAddress() {
+        return hardwareAddress;
+    }
+
+    /** Java lists all interfaces for it, hundreds on a host of virtual machines: not for each heartbeat. */
+    private String lookAtHardwareAddress() {
         try {
             return InterfaceAddresses.mac(config.interfaceName())
                     .map(Object::toString)

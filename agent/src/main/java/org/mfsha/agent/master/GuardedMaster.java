@@ -95,7 +95,7 @@ public final class GuardedMaster implements AutoCloseable {
     /** The same with a guard that may take longer until it has suspended. */
     static GuardedMaster start(List<String> command, Path log, AddressRemover leftover, Duration obedience)
             throws IOException {
-        var master = new GuardedMaster(new ProcessBuilder(command).start(), leftover, obedience);
+        var master = new GuardedMaster(MasterProgram.process(command).start(), leftover, obedience);
         Thread.ofPlatform().daemon().name("guard-events").start(master::readEvents);
         Thread.ofPlatform().daemon().name("mfsmaster-log").start(() -> master.readLog(new MasterLog(log, LOG_BYTES)));
         return master;

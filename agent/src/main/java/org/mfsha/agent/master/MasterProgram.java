@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
@@ -57,5 +58,12 @@ public final class MasterProgram {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted while mfsmaster tells its version", e);
         }
+    }
+
+    /** For a command that runs mfsmaster with metadata: what {@code bin/mfsha} tells malloc is for a small process, not for gigabytes. */
+    static ProcessBuilder process(List<String> command) {
+        var builder = new ProcessBuilder(command);
+        builder.environment().keySet().removeAll(List.of("MALLOC_ARENA_MAX", "MALLOC_MMAP_THRESHOLD_"));
+        return builder;
     }
 }

@@ -101,7 +101,7 @@ public final class OfflineRestore {
             command.addAll(LOWEST_PRIORITY);
         }
         command.addAll(List.of(program.toString(), "-f", "-c", configuration.toString(), "restore"));
-        Process restore = new ProcessBuilder(command)
+        Process restore = MasterProgram.process(command)
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();

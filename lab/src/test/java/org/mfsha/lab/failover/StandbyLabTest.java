@@ -182,4 +182,21 @@ class StandbyLabTest extends SharedClusterTests {
             });
         }
     }
+
+    @Test
+    void mfsmasterDoesNotInheritHowTheAgentAllocatesMemory() throws Exception {
+        assertThat(environment(ProcessSelector.AGENT)).contains("MALLOC_MMAP_THRESHOLD_");
+        assertThat(environment(ProcessSelector.MFSMASTER))
+                .contains("PATH")
+                .noneMatch(name -> name.startsWith("MALLOC_"));
+    }
+
+    /** The names of the variables of a process on the standby's host. */
+    private List<String> environment(ProcessSelector process) throws Exception {
+        Path file = Path.of(
+                "/proc/" + cluster.lab().processes(standby, process).getFirst().pid(), "environ");
+        return Stream.of(Files.readString(file, StandardCharsets.ISO_8859_1).split("\0"))
+                .map(variable -> variable.split("=", 2)[0])
+                .toList();
+    }
 }
