@@ -22,7 +22,7 @@ LAB        = bin/moosefs $(MOOSEFS) "$$JAVA_HOME/bin/java" --enable-native-acces
 # The simulation's seeds in `make test` follow from what is committed of the core: the same commit, the same result.
 FIRST_SEED = $$(( 0x$$(git rev-parse HEAD:core 2>/dev/null | cut -c 1-12 | grep . || echo 0) ))
 
-.PHONY: help build deb packages demo test test-all bench bench-publish demo-runs losses sizes search chaos simulate clean setup guard FORCE
+.PHONY: help build deb packages demo demo-arm64 test test-all bench bench-publish demo-runs losses sizes search chaos simulate clean setup guard FORCE
 
 help: ## Say what can be made here
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -38,6 +38,10 @@ packages: build ## Make that, an rpm for RHEL 9 and newer, and an archive for an
 
 demo: build ## Show a failover on a MooseFS cluster inside this machine (MOOSEFS=3, root)
 	@$(JAVA_ENV) $(LAB) org.mfsha.lab.experiment.Demo $(DEMO_ARGS)
+
+demo-arm64: build ## The same in an emulated arm64 machine (half an hour, root)
+	@bin/setup --arm64
+	@bin/arm64-demo
 
 test: build ## Check everything that a change may break: compiler warnings, Error Prone, format, tests
 	@$(PACKAGES) $(MAKE) --no-print-directory deb COMPRESSION=none

@@ -2,6 +2,7 @@
 #include "guard.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <poll.h>
 #include <pthread.h>
 #include <sched.h>
@@ -10,7 +11,8 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
-#define STACK_BYTES (64 * 1024)
+/* The least that the C library accepts is 16 KiB on x86-64, but 128 KiB on arm64 (pthread_attr_setstacksize(3)). */
+#define STACK_BYTES ((size_t)PTHREAD_STACK_MIN + 48 * 1024)
 
 static void beware(struct keeper *keeper) {
     uint64_t count;
