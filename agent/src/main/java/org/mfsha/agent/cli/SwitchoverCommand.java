@@ -15,7 +15,7 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "switchover",
-        description = "Let another node lead, while everything works. No acknowledged change is lost.")
+        description = "Let another node lead, while everything works. No changelog entry is lost.")
 final class SwitchoverCommand implements Callable<Integer> {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 

@@ -3,6 +3,7 @@ package org.mfsha.lab.bench;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -296,10 +297,16 @@ public final class Bench extends Experiment {
         }
     }
 
-    private Map<String, List<Map<String, Object>>> copies(Trial trial, Lab.Preparation install)
+    private Map<String, List<Map<String, Object>>> copies(Trial trial, Lab.Preparation metadata)
             throws IOException, InterruptedException, TimeoutException {
         LabSpec stock = nextCluster().asBare().withHosts(1, 0, 2, 2);
         LabSpec logged = nextCluster().asBare().withHosts(1, 0, 2, 2).withMetaloggers(1);
+        // mfsha sets this mode for its own mfsmaster. With the default, 0, the baselines would not be comparable.
+        Lab.Preparation install = lab -> {
+            metadata.of(lab);
+            Path configuration = lab.host(Contender.FIRST).etc("mfsmaster.cfg");
+            Files.writeString(configuration, "CHANGELOG_SAVE_MODE = 1\n", StandardOpenOption.APPEND);
+        };
         try (LabGuard alone = guard(Lab.up(stock, install), trial + "-" + CostTrial.NOBODY);
                 LabGuard metalogger = guard(Lab.up(logged, install), trial + "-" + CostTrial.METALOGGER);
                 LabGuard standby = guard(Lab.up(nextCluster(), install), trial + "-" + CostTrial.MFSHA)) {

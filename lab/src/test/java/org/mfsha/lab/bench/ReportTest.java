@@ -83,7 +83,7 @@ class ReportTest {
                 .contains("| host lost | 10 thousand | how-to | 16 | 8.5 |")
                 .contains("| host lost | 10 thousand | mfsha-ucarp | 8.0 | 5.0 |")
                 .contains("| mfsmaster hung | 10 thousand | how-to | not noticed | not noticed |")
-                .contains("| host lost | 10 thousand | how-to | 1 | 9.4 / 9.4 | 9.4 / 9.4 |")
+                .contains("| host lost | 10 thousand | how-to | 1 | 9.4 | 9.4 |")
                 .contains("| 1 | host lost | 10 thousand | mfsha | recovered | 600 | 1100 |")
                 .contains("MISSED")
                 .contains("| kernel | 6.18 |");
@@ -181,7 +181,7 @@ class ReportTest {
     void throughputIsComparedWithinARunAndJudgedByTheMedianLikeTheLag() throws Exception {
         // The machine was twice as fast in the second run.
         Results twice = Samples.costs(Samples.costs(Samples.NONE, 1, 1000, 980, 1), 2, 2000, 1960, 1);
-        assertThat(goal(twice, "four threads")).contains("| 98.0 % (98.0 to 98.0) |");
+        assertThat(goal(twice, "four threads")).contains("| 98.0 % (98.0 to 98.0, 2 runs) |");
         Results good = Samples.costs(Samples.NONE, 1, 1000, 970, 5);
         assertThat(goal(good, "four threads")).endsWith("| reached |");
         assertThat(goal(good, "replication lag")).endsWith("| reached |");
@@ -202,8 +202,8 @@ class ReportTest {
                 "postgresql-synchronous",
                 400.0));
         assertThat(report(results))
-                .contains("| 1 | mfsha | 1,000 | 600 | 60.0 % (60.0 to 60.0) |")
-                .contains("| 4 | postgresql | 500 | 400 | 80.0 % (80.0 to 80.0) |");
+                .contains("| 1 | mfsha | 1,000 | 600 | 60.0 % (1 run) |")
+                .contains("| 4 | postgresql | 500 | 400 | 80.0 % (1 run) |");
         assertThat(goal(results, "synchronous replication, one thread")).endsWith("| MISSED |");
     }
 
