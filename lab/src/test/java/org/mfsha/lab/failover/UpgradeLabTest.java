@@ -1,6 +1,7 @@
 package org.mfsha.lab.failover;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThatCode;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -34,6 +35,11 @@ class UpgradeLabTest {
     @ParameterizedTest
     @CsvSource({"3, stable", "stable, testing"})
     void oneHostAfterTheOtherWithoutAnOutageAndWithoutAWayBack(String before, String after) throws Exception {
+        if (after.equals("testing")) {
+            assumeThatCode(() -> MooseFs.version(after))
+                    .as("Debian testing is available")
+                    .doesNotThrowAnyException();
+        }
         MooseFs old = MooseFs.version(before);
         MooseFs young = MooseFs.version(after);
         from = old.version().toString();
