@@ -37,7 +37,7 @@
     <errorprone.version>2.52.0</errorprone.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <!-- Most tests end before a second compiler has paid. -->
-    <mfsha.test.argLine>--enable-native-access=ALL-UNNAMED -Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1</mfsha.test.argLine>
+    <mfsha.test.argLine>--enable-native-access=ALL-UNNAMED --add-exports=java.base/sun.nio.ch=ALL-UNNAMED -Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1</mfsha.test.argLine>
     <mfsha.root>${maven.multiModuleProjectDirectory}</mfsha.root>
   </properties>
 

@@ -9,6 +9,7 @@ public final class Errno {
     public static final int EAGAIN = 11;
     public static final int EACCES = 13;
     public static final int EBUSY = 16;
+    public static final int EEXIST = 17;
     public static final int ENOSPC = 28;
     public static final int EOPNOTSUPP = 95;
     public static final int ENOTCONN = 107;

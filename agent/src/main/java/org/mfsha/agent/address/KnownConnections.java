@@ -1,11 +1,15 @@
 package org.mfsha.agent.address;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import org.mfsha.agent.peer.ClientConnection;
 import org.mfsha.agent.peer.PeerMessage.Connections;
+import org.mfsha.linux.BootClock;
 
 /** The leader's connections, as it last told them. Thread-safe. */
 public final class KnownConnections {
@@ -15,6 +19,7 @@ public final class KnownConnections {
     private final Map<Integer, List<ClientConnection>> parts = new HashMap<>();
     private long batch;
     private List<ClientConnection> complete = List.of();
+    private OptionalLong updatedNanos = OptionalLong.empty();
 
     /** A part arrived. One that was overtaken by a later collection, or by a later leader's, means nothing any more. */
     public synchronized void accept(Connections message) {
@@ -28,6 +33,7 @@ public final class KnownConnections {
         parts.put(message.part(), message.connections());
         if (parts.size() == message.parts()) {
             complete = parts.values().stream().flatMap(List::stream).toList();
+            updatedNanos = OptionalLong.of(BootClock.nanos());
         }
     }
 
@@ -39,6 +45,7 @@ public final class KnownConnections {
             parts.clear();
         }
         complete = List.copyOf(connections);
+        updatedNanos = OptionalLong.of(BootClock.nanos());
     }
 
     /** The last complete collection. */
@@ -46,13 +53,11 @@ public final class KnownConnections {
         return complete;
     }
 
-    /**
-     * How many chunkservers the last leader had.
-     *
-     * @param port where they connect to it
-     */
-    public synchronized long chunkservers(int port) {
-        return complete.stream().filter(connection -> connection.port() == port).count();
+    /** The time since a leader was last known to have these connections; empty if none has reported any. */
+    public synchronized Optional<Duration> age() {
+        return updatedNanos.stream()
+                .mapToObj(nanos -> Duration.ofNanos(BootClock.nanos() - nanos))
+                .findAny();
     }
 
     /**

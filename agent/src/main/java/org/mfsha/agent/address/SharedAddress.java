@@ -25,6 +25,7 @@ import org.mfsha.linux.net.HeldAnswers;
 import org.mfsha.linux.net.InterfaceAddresses;
 import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.linux.net.TcpTickle;
+import org.mfsha.linux.net.TransparentProxy;
 import org.mfsha.moosefs.config.MasterPorts;
 
 /**
@@ -72,7 +73,17 @@ public final class SharedAddress implements AutoCloseable {
     public static SharedAddress open(AddressConfig config, MasterPorts ports, KnownConnections known)
             throws IOException {
         var filtered = new Firewall.Ports(ports.metaloggers(), ports.chunkservers(), ports.clients());
-        return new SharedAddress(config, ports, Firewall.open(config.address(), filtered), known);
+        Firewall firewall = Firewall.open(config.address(), filtered);
+        var address = new SharedAddress(config, ports, firewall, known);
+        try {
+            TransparentProxy.removeRules(address.forClients());
+        } catch (IOException e) {
+            LOG.log(
+                    Level.WARNING,
+                    "Failed to remove the recovery proxy''s rules of an earlier agent: {0}",
+                    e.getMessage());
+        }
+        return address;
     }
 
     /** Whether packets can get to the interface of the address. */
@@ -215,6 +226,8 @@ public final class SharedAddress implements AutoCloseable {
 
     private List<ClientConnection> find() throws IOException {
         return TcpConnections.established(config.address(), ports.all()).stream()
+                .filter(pair -> !pair.remote().getAddress().isLoopbackAddress()) // The agent's own probes.
+                .filter(pair -> !TransparentProxy.isUpstreamPort(pair.remote().getPort()))
                 .map(pair -> new ClientConnection(pair.remote(), pair.local().getPort()))
                 .filter(connection -> !connection.client().getAddress().equals(config.address()))
                 .toList();
@@ -233,77 +246,11 @@ public final class SharedAddress implements AutoCloseable {
         firewall.apply(rules);
     }
 
-    /** Get ready for a takeover: quiet death, and no question for chunks and for a snapshot gets in yet. */
-    public synchronized void holdChunkRequests() throws IOException {
+    /** Installs the rules that a serving master needs, ahead of a takeover. */
+    public synchronized void prepareTakeover() throws IOException {
         firewall.keepQuietTo(Set.of());
-        rules = EnumSet.of(Firewall.Rule.QUIET_DEATH, Firewall.Rule.HOLD_CHUNK_REQUESTS, Firewall.Rule.HOLD_SNAPSHOTS);
+        rules = EnumSet.of(Firewall.Rule.QUIET_DEATH);
         firewall.apply(rules);
-    }
-
-    /**
-     * Chunkservers are back: questions for chunks are let in, and whoever was held back is made to ask again at once. Until
-     * {@link #releaseContendedFiles} only the first client that asks to write to a file may go on using it.
-     *
-     * @param lockedFiles inodes of files that nobody may use until {@link #releaseLockedFiles}
-     */
-    public synchronized void releaseChunkRequests(Set<Long> lockedFiles) throws IOException {
-        firewall.lockedFiles(lockedFiles);
-        rules.add(Firewall.Rule.HOLD_CONTENDED_FILES);
-        int again = release(Firewall.Rule.HOLD_CHUNK_REQUESTS);
-        LOG.log(
-                Level.INFO,
-                "questions for chunks let in, one writer for each file, none for {0} files; {1} connections made to ask again",
-                lockedFiles.size(),
-                again);
-    }
-
-    /** Writes of the last leader's time have ended. */
-    public synchronized void releaseLockedFiles() throws IOException {
-        firewall.lockedFiles(Set.of());
-        int again = askAgain(Firewall.Rule.HOLD_CONTENDED_FILES);
-        LOG.log(Level.INFO, "one writer let in for the other files; {0} connections made to ask again", again);
-    }
-
-    /** Whoever waits for somebody else's write is told of its end now. */
-    public synchronized void releaseContendedFiles() throws IOException {
-        int again = release(Firewall.Rule.HOLD_CONTENDED_FILES);
-        LOG.log(Level.INFO, "questions for all chunks let in; {0} connections made to ask again", again);
-    }
-
-    /** Nobody writes any more what he was allowed to before the takeover: snapshots may be made. */
-    public synchronized void releaseSnapshots() throws IOException {
-        int again = release(Firewall.Rule.HOLD_SNAPSHOTS);
-        LOG.log(Level.INFO, "snapshots allowed; {0} connections made to ask again", again);
-    }
-
-    private int release(Firewall.Rule rule) throws IOException {
-        rules.remove(rule);
-        return askAgain(rule);
-    }
-
-    /** Whoever a rule has held asks again, under the rules as they are now. */
-    private int askAgain(Firewall.Rule former) throws IOException {
-        firewall.applyBesidesHolding(former, rules);
-        Set<InetSocketAddress> held = heldConnections(former);
-        for (InetSocketAddress client : held) {
-            if (!TcpConnections.destroy(forClients(), client)) {
-                // It still has a connection of the old leader's, of which this node was not told: its question was
-                // dropped before the kernel could reset that, and its next one may be seconds away.
-                TcpTickle.send(forClients(), client);
-            }
-        }
-        firewall.apply(rules);
-        return held.size();
-    }
-
-    /** Letting clients in matters more than knowing who waited. */
-    private Set<InetSocketAddress> heldConnections(Firewall.Rule rule) {
-        try {
-            return firewall.heldConnections(rule);
-        } catch (IOException e) {
-            LOG.log(Level.WARNING, "clients that were held ask again only at their next retransmission", e);
-            return Set.of();
-        }
     }
 
     /** These are connected to the master here: if it dies, they must not hear of it from this host's kernel. */
@@ -355,11 +302,11 @@ public final class SharedAddress implements AutoCloseable {
     }
 
     /**
-     * Between two masters on this host: everything is held that is held in a takeover, and nobody gets in at all until
-     * the new one listens. Who is refused sleeps for two seconds (mastercomm.c, 3.0.117).
+     * Blocks all clients between two masters on this host, until the new one listens. A client whose connection is refused
+     * sleeps for two seconds (mastercomm.c, 3.0.117).
      */
     public synchronized void holdForSuccessor() throws IOException {
-        rules = EnumSet.complementOf(EnumSet.of(Firewall.Rule.HOLD_CONTENDED_FILES));
+        rules = EnumSet.allOf(Firewall.Rule.class);
         firewall.apply(rules);
     }
 

@@ -31,7 +31,7 @@ enum Key {
     DRIFT_MARGIN_MILLIS("50", 1, 60_000, false),
     MASTER_HANG_MILLIS("3000", 100, 3_600_000, true),
     START_DEADLINE_MILLIS("5000", 100, 3_600_000, true),
-    CHUNKSERVER_WAIT_MILLIS("4000", 0, 60_000, true),
+    CHUNKSERVER_WAIT_MILLIS("6000", 0, 60_000, true),
     // A chunkserver that is away is forgotten after CS_DAYS_TO_REMOVE_UNUSED, 7 days by default. A standby counts from
     // its own start.
     IMAGE_MAX_AGE_HOURS("24", 1, 120, true),

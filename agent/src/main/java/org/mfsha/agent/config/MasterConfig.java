@@ -13,7 +13,7 @@ import org.mfsha.moosefs.config.MasterPorts;
  * @param dataPath MooseFS's own data directory, from where a first metadata set is taken
  * @param hangMillis how long a serving master that does nothing may leave questions unanswered before it counts as dead
  * @param startDeadlineMillis how long a promoted master may take until it listens on all its ports
- * @param chunkserverWaitMillis how long clients are held back at most until the chunkservers are back
+ * @param chunkserverWaitMillis how long writes wait after a takeover for a chunkserver that does not reconnect
  * @param imageMaxAgeHours how old a standby's process may grow before it is started afresh
  * @param verifyHours how often a standby's image is compared with what the leader has, 0 = never by itself
  * @param replicationsDelaySeconds how long after a promotion no chunk is replicated while a chunkserver is not back

@@ -9,6 +9,7 @@ import org.mfsha.linux.gate.GateProbe;
 import org.mfsha.linux.net.Firewall;
 import org.mfsha.linux.net.InterfaceAddresses;
 import org.mfsha.linux.net.TcpConnections;
+import org.mfsha.linux.net.TransparentProxy;
 
 /**
  * What a candidate needs of its kernel. The agent does not start while any of it is critical.
@@ -16,12 +17,14 @@ import org.mfsha.linux.net.TcpConnections;
  * @param nonlocalBind whether programs may listen on addresses that this host has not
  * @param gateObstacle why a read cannot be held; empty when it can
  * @param filterObstacle why the packet filter does not take mfsha's rules; empty when it does
+ * @param proxyObstacle why the recovery proxy cannot intercept connections; empty if it can
  * @param resetObstacle why a connection of mfsmaster cannot be ended from outside; empty when it can
  */
 public record KernelCheck(
         boolean nonlocalBind,
         Optional<String> gateObstacle,
         Optional<String> filterObstacle,
+        Optional<String> proxyObstacle,
         Optional<String> resetObstacle)
         implements Check {
     /**
@@ -34,6 +37,7 @@ public record KernelCheck(
                 InterfaceAddresses.nonlocalBindAllowed(),
                 GateProbe.obstacle(HostChecks.existing(dataPath)),
                 Firewall.obstacle(),
+                TransparentProxy.obstacle(),
                 TcpConnections.obstacleToDestroy());
     }
 
@@ -59,10 +63,15 @@ public record KernelCheck(
         filterObstacle.ifPresent(why -> findings.add(Finding.critical(
                 "the packet filter does not take mfsha's rules (" + why + ")",
                 "clients would get errors after a takeover without them",
-                "run as root, with nftables 1.0.3 and Linux 5.16 or newer; an older host can be a witness")));
+                "run as root, with nftables installed and a kernel with CONFIG_NF_TABLES_INET")));
+        proxyObstacle.ifPresent(why -> findings.add(Finding.warning(
+                "the recovery proxy cannot intercept connections (" + why + ")",
+                "after a takeover on this host clients stall until all chunks are registered, and concurrent appends can"
+                        + " overwrite each other",
+                "run as root, on Linux 4.19 or newer with CONFIG_NFT_TPROXY and CONFIG_IP_MULTIPLE_TABLES")));
         resetObstacle.ifPresent(why -> findings.add(Finding.critical(
                 "connections cannot be reset (" + why + ")",
-                "clients that were held back in a takeover would wait for ever",
+                "the clients of an adopted mfsmaster would not reconnect",
                 "run as root, on a kernel with CONFIG_INET_DIAG_DESTROY")));
         return List.copyOf(findings);
     }

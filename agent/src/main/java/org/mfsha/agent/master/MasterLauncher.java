@@ -34,8 +34,8 @@ import org.mfsha.moosefs.config.MetaloggersHost;
  *       started. mfsmaster reads them again on SIGHUP, and everything else here goes by the old ones;
  *   <li>{@code MATOML_LISTEN_HOST}, if the administrator restricted it: the node's own address. Standbys replicate over that one,
  *       which stays when the shared one goes;
- *   <li>{@code REPLICATIONS_DELAY_INIT}: no replication of chunks until all chunkservers are back after a takeover, or have
- *       had time enough; MooseFS would count from the start of the process;
+ *   <li>{@code REPLICATIONS_DELAY_INIT}: no replication of chunks until the chunkservers have registered after a takeover;
+ *       MooseFS would count from the start of the process;
  *   <li>{@code CHANGELOG_SAVE_MODE = 1} unless the administrator chose: the changelog is written before mfsmaster goes
  *       on, so that a dead master's file holds everything it acknowledged.
  * </ul>

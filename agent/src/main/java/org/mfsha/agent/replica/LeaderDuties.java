@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,6 +28,7 @@ import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.peer.ClientConnection;
 import org.mfsha.agent.peer.PeerMessage;
+import org.mfsha.agent.proxy.Recovery;
 import org.mfsha.agent.standby.Standby;
 import org.mfsha.agent.status.RecordJson;
 import org.mfsha.agent.status.TakeoverRecord;
@@ -87,12 +89,13 @@ final class LeaderDuties {
      */
     void standbyReady() throws IOException {
         if (config.cluster().isExternal()) {
-            address.holdNothing(); // serve() holds what must wait.
+            address.holdNothing(); // serve() installs the rules.
         } else {
             address.dropUnqueuedAnswers(mustClientsWait(config.master()));
-            address.holdChunkRequests();
+            address.prepareTakeover();
         }
         address.warmUp();
+        Recovery.warmUp();
     }
 
     private static boolean mustClientsWait(MasterConfig config) {
@@ -139,19 +142,30 @@ final class LeaderDuties {
         master.onGuardSuspended(events::guardSuspended);
         long epoch = start.lineage().epoch();
         boolean listens = false;
+        Recovery recovery = Recovery.prepare(address.forClients(), predecessor(start), settings);
+        start.phases().lap("prepare-proxy");
         try {
             if (config.cluster().isExternal() && !adopting) {
-                holdChunkRequests();
+                prepareFirewall();
             }
             if (mustClientsWait(settings)) {
                 address.dropUnqueuedAnswers(true); // Before anybody can ask. Serving sees to the rest.
             }
             var takeover = new Takeover(address, Duration.ofMillis(settings.startDeadlineMillis()), adopting);
             Takeover.Started started = takeover.run(
-                    standby, start.lineage(), new RenewedLease(epoch), store.journal(epoch), start.phases());
+                    standby,
+                    start.lineage(),
+                    new RenewedLease(epoch),
+                    store.journal(epoch),
+                    recovery.isProxying(),
+                    start.phases());
             listens = true;
             long listeningAt = System.currentTimeMillis();
-            Serving serving = begin(standby, epoch, settings, started);
+            recovery.start(started.inherited(), adopting || start.complete(), () -> {
+                launcher.allowReplication(standby.image().directory());
+                master.reload();
+            });
+            Serving serving = begin(standby, epoch, settings, started, recovery);
             // Killed is enough: a process that waits for its disk ends only when that answers again.
             var _ = master.stopped()
                     .thenRun(() -> lost(master, epoch, master.ended().getNow("mfsmaster was killed")));
@@ -161,17 +175,33 @@ final class LeaderDuties {
             if (!listens) {
                 stopped();
                 kill(master);
+                recovery.close();
             }
         }
     }
 
-    /** Some clients wait ten seconds longer without it, which is no reason not to serve. */
-    private void holdChunkRequests() {
+    /** Without the rules, clients take longer to recover from the next failure. That is no reason not to serve. */
+    private void prepareFirewall() {
         try {
-            address.holdChunkRequests();
+            address.prepareTakeover();
         } catch (IOException e) {
-            LOG.log(Level.ERROR, "questions for chunks are not held back", e);
+            LOG.log(Level.ERROR, "Failed to install the firewall rules for the virtual IP", e);
         }
+    }
+
+    private Recovery.Predecessor predecessor(TakeoverStart start) {
+        EpochRecord.Reason reason = start.lineage().beginning().orElseThrow().reason();
+        boolean hostMayBeDown = reason == EpochRecord.Reason.LEASE_LOST || reason == EpochRecord.Reason.FORCED;
+        Set<String> lostHost = config.cluster().candidates().stream()
+                .filter(node -> hostMayBeDown && node.name().equals(start.previousLeader()))
+                .filter(node -> !node.equals(config.cluster().self()))
+                .flatMap(node -> node.addresses().ipv4().stream())
+                .map(InetAddress::getHostAddress)
+                .collect(Collectors.toSet());
+        List<ClientConnection> chunkservers = known.all().stream()
+                .filter(connection -> connection.port() == address.ports().chunkservers())
+                .toList();
+        return new Recovery.Predecessor(chunkservers, lostHost, known.age());
     }
 
     private final class RenewedLease implements Takeover.Lease {
@@ -192,78 +222,87 @@ final class LeaderDuties {
         }
     }
 
-    private Serving begin(Standby standby, long epoch, MasterConfig settings, Takeover.Started started) {
-        return Serving.begin(standby, address, known, settings, launcher, started, new Serving.Surroundings() {
-            @Override
-            public void advanced() {
-                events.selfChanged();
-            }
+    private Serving begin(
+            Standby standby, long epoch, MasterConfig settings, Takeover.Started started, Recovery recovery) {
+        return Serving.begin(
+                standby, address, known, settings, launcher, started, recovery, new Serving.Surroundings() {
+                    @Override
+                    public void advanced() {
+                        events.selfChanged();
+                    }
 
-            @Override
-            public void hangs(String why) {
-                events.post(new Event.MasterHangs(epoch, why));
-            }
+                    @Override
+                    public void hangs(String why) {
+                        events.post(new Event.MasterHangs(epoch, why));
+                    }
 
-            @Override
-            public void answers() {
-                events.post(new Event.MasterAnswers(epoch));
-            }
+                    @Override
+                    public void answers() {
+                        events.post(new Event.MasterAnswers(epoch));
+                    }
 
-            @Override
-            public void handOver() throws IOException {
-                letAnotherNodeLead();
-            }
+                    @Override
+                    public void handOver() throws IOException {
+                        letAnotherNodeLead();
+                    }
 
-            @Override
-            public Optional<String> whyCutOff() {
-                return cluster.network().whyCutOff();
-            }
+                    @Override
+                    public Optional<String> whyCutOff() {
+                        return cluster.network().whyCutOff();
+                    }
 
-            @Override
-            public boolean isSomebodyHot() {
-                return cluster.peers().isSomebodyHot();
-            }
+                    @Override
+                    public boolean isSomebodyHot() {
+                        return cluster.peers().isSomebodyHot();
+                    }
 
-            @Override
-            public Set<NodeId> otherCandidates() {
-                return config.cluster().candidates().stream()
-                        .filter(node -> !node.equals(config.cluster().self()))
-                        .map(node -> new NodeId(node.name()))
-                        .collect(Collectors.toSet());
-            }
+                    @Override
+                    public Set<NodeId> otherCandidates() {
+                        return config.cluster().candidates().stream()
+                                .filter(node -> !node.equals(config.cluster().self()))
+                                .map(node -> new NodeId(node.name()))
+                                .collect(Collectors.toSet());
+                    }
 
-            @Override
-            public ConfirmingStandby confirming(NodeId standby, long epoch, ConfirmationKey key) throws IOException {
-                var self = new NodeId(config.cluster().self().name());
-                Link link = cluster.network().linkTo(standby);
-                InputStream answer = cluster.network()
-                        .ask(standby, link, Confirmations.REQUEST, Confirmations.question(self, epoch, key, link));
-                try {
-                    var from = new InetSocketAddress(link.remote().getAddress(), new DataInputStream(answer).readInt());
-                    return new ConfirmingStandby(link.local(), from, answer);
-                } catch (IOException | RuntimeException e) {
-                    answer.close();
-                    throw e;
-                }
-            }
+                    @Override
+                    public ConfirmingStandby confirming(NodeId standby, long epoch, ConfirmationKey key)
+                            throws IOException {
+                        var self = new NodeId(config.cluster().self().name());
+                        Link link = cluster.network().linkTo(standby);
+                        InputStream answer = cluster.network()
+                                .ask(
+                                        standby,
+                                        link,
+                                        Confirmations.REQUEST,
+                                        Confirmations.question(self, epoch, key, link));
+                        try {
+                            var from = new InetSocketAddress(
+                                    link.remote().getAddress(), new DataInputStream(answer).readInt());
+                            return new ConfirmingStandby(link.local(), from, answer);
+                        } catch (IOException | RuntimeException e) {
+                            answer.close();
+                            throw e;
+                        }
+                    }
 
-            @Override
-            public void confirming(long epoch, SynchronousStandbys.Awaited awaited) {
-                events.post(new Event.Confirming(epoch, awaited.standbys(), awaited.toldBefore()));
-            }
+                    @Override
+                    public void confirming(long epoch, SynchronousStandbys.Awaited awaited) {
+                        events.post(new Event.Confirming(epoch, awaited.standbys(), awaited.toldBefore()));
+                    }
 
-            @Override
-            public long leaseUntilNanos() {
-                return servingLease.untilNanos(epoch);
-            }
+                    @Override
+                    public long leaseUntilNanos() {
+                        return servingLease.untilNanos(epoch);
+                    }
 
-            @Override
-            public void share(long epoch, List<ClientConnection> connections) {
-                for (PeerMessage part : KnownConnections.messages(epoch, collections.incrementAndGet(), connections)) {
-                    cluster.network().broadcast(_ -> part);
-                }
-            }
-        });
+                    @Override
+                    public void share(long epoch, List<ClientConnection> connections) {
+                        for (PeerMessage part :
+                                KnownConnections.messages(epoch, collections.incrementAndGet(), connections)) {
+                            cluster.network().broadcast(_ -> part);
+                        }
+                    }
+                });
     }
 
     /** Nobody is asked, and no good moment awaited: this node has a trouble of its own. */

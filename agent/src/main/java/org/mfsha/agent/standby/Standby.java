@@ -275,11 +275,12 @@ public final class Standby implements ChangeSink, AutoCloseable {
      *
      * @param nowSeconds wall clock, seconds since 1970
      * @param endMayBeMissing whether the last leader may have made changes that this standby lacks
-     * @return what was appended, and what must wait for what
+     * @param proxied whether the recovery proxy will handle the clients' requests
+     * @return what was appended, and the clients' activity for the proxy
      */
-    public synchronized TakeoverLines.Plan appendTakeoverLines(long nowSeconds, boolean endMayBeMissing)
-            throws IOException {
-        TakeoverLines.Plan plan = takeoverLines.at(journal.nextVersion(), nowSeconds, endMayBeMissing);
+    public synchronized TakeoverLines.Plan appendTakeoverLines(
+            long nowSeconds, boolean endMayBeMissing, boolean proxied) throws IOException {
+        TakeoverLines.Plan plan = takeoverLines.at(journal.nextVersion(), nowSeconds, endMayBeMissing, proxied);
         write(plan.lines()); // a thousand writes, one by one, would take longer than all the rest
         LOG.log(Level.INFO, "appended {0} takeover lines", plan.lines().size());
         if (!plan.numbersAreSafe()) {
@@ -288,7 +289,12 @@ public final class Standby implements ChangeSink, AutoCloseable {
                     "new files may get numbers of inodes or chunks that the lost leader gave to files that are lost:"
                             + " which numbers are free is not known for certain");
         }
-        plan.leftLocked().forEach(lock -> LOG.log(Level.WARNING, "stays locked until its time is over: {0}", lock));
+        if (!proxied) {
+            plan.inherited()
+                    .writes()
+                    .forEach(write -> LOG.log(
+                            Level.WARNING, "Chunk stays locked until its write ends or the lock expires: {0}", write));
+        }
         return plan;
     }
 

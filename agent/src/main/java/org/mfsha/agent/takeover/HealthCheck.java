@@ -124,7 +124,7 @@ final class HealthCheck implements AutoCloseable {
         Optional<MasterProbe> probe = open;
         try {
             if (probe.isEmpty()) {
-                probe = Optional.of(MasterProbe.connect(master, questionLimit));
+                probe = Optional.of(MasterProbe.connectLocally(master, questionLimit));
             }
             probe.get().version();
             patience.answered(BootClock.nanos());

@@ -19,7 +19,9 @@ import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.peer.ClientConnection;
+import org.mfsha.agent.proxy.Recovery;
 import org.mfsha.agent.standby.Standby;
+import org.mfsha.agent.status.RecoveryStatus;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
@@ -33,6 +35,9 @@ import org.mfsha.moosefs.files.JournalSeries;
 public final class Serving implements AutoCloseable {
     private static final Logger LOG = System.getLogger(Serving.class.getName());
     private static final long SHARE_MILLIS = 1_000;
+
+    /** Every client reconnects at the start and at the end of a recovery, and the next leader must know the new connections. */
+    private static final long RECOVERY_SHARE_MILLIS = 100;
 
     /** A switch that restarts takes the standby's link, too, and that must have been told by then. */
     private static final int LOOKS_CUT_OFF = 3;
@@ -63,7 +68,7 @@ public final class Serving implements AutoCloseable {
     private int looksCutOff; // Used by the same.
     private boolean sawSomebodyHot; // Used by the same.
     private volatile Optional<String> whyNotHandedOver = Optional.empty();
-    private boolean replicationIsAllowed; // Guarded by this.
+    private final Recovery recovery;
     private final Surroundings surroundings;
     private volatile Optional<SynchronousAnswers> answers = Optional.empty();
     private volatile Optional<String> whyNotSynchronous = Optional.empty();
@@ -123,7 +128,9 @@ public final class Serving implements AutoCloseable {
             InetSocketAddress ownMaster,
             Duration hangLimit,
             SynchronousStandbys.Mode synchronous,
+            Recovery recovery,
             Surroundings surroundings) {
+        this.recovery = recovery;
         this.promoted = promoted;
         this.synchronous = synchronous;
         this.silentFrom = synchronous == SynchronousStandbys.Mode.STRICT
@@ -157,6 +164,7 @@ public final class Serving implements AutoCloseable {
      * Begins a leader's duties, right after its master listens.
      *
      * @param started what the takeover has prepared
+     * @param recovery already started; closed with the result
      */
     public static Serving begin(
             Standby promoted,
@@ -165,8 +173,8 @@ public final class Serving implements AutoCloseable {
             MasterConfig config,
             MasterLauncher launcher,
             Takeover.Started started,
+            Recovery recovery,
             Surroundings surroundings) {
-        long expectedChunkservers = known.chunkservers(address.ports().chunkservers());
         var serving = new Serving(
                 promoted,
                 address,
@@ -174,29 +182,14 @@ public final class Serving implements AutoCloseable {
                 new InetSocketAddress(launcher.ownAddress(), address.ports().metaloggers()),
                 Duration.ofMillis(config.hangMillis()),
                 config.synchronous(),
+                recovery,
                 surroundings);
         serving.undrain(); // The takeover has tried once.
-        var chunkservers = new ChunkserverReturn(
-                address,
-                expectedChunkservers,
-                Duration.ofMillis(config.chunkserverWaitMillis()),
-                started,
-                serving.retries,
-                () -> serving.allowReplication(launcher));
-        Thread.ofVirtual().name("chunkservers").start(chunkservers::run);
-        serving.retries.runAfter(
-                SnapshotHold.length(started.writersGoneAtMillis(), System.currentTimeMillis()),
-                "nobody can make a snapshot",
-                address::releaseSnapshots);
         Thread.ofPlatform()
                 .daemon()
                 .name("share-connections")
                 .start(() -> serving.shareConnections(known, surroundings));
         serving.replicateSynchronously(config.synchronous());
-        serving.retries.runAfter(
-                Duration.ofSeconds(config.replicationsDelaySeconds()),
-                "chunks that lost a copy get no new one",
-                () -> serving.allowReplication(launcher));
         return serving;
     }
 
@@ -274,11 +267,23 @@ public final class Serving implements AutoCloseable {
         clientGate.shut();
         var end = new Position(lineage.epoch(), changes.drain(deadline));
         // Whoever is not told asks the successor for the same again, and may hear that it cannot be done twice.
+        awaitReleasedReplies(deadline);
+        // A reply to a proxied client is held twice: on its way to the proxy, and on its way from there.
+        recovery.awaitRelayed(deadline);
+        awaitReleasedReplies(deadline);
+        return end;
+    }
+
+    private void awaitReleasedReplies(long deadline) throws InterruptedException {
         boolean over = false;
         while (!over && isHoldingAnswers() && BootClock.nanos() < deadline) {
-            over = closed.await(HELD_LOOK_MILLIS, TimeUnit.MILLISECONDS); // Nobody says when the last one is gone.
+            over = closed.await(HELD_LOOK_MILLIS, TimeUnit.MILLISECONDS); // The queue does not signal that it is empty.
         }
-        return end;
+    }
+
+    /** The progress of the recovery after this node's takeover, or its result. */
+    public RecoveryStatus recovery() {
+        return recovery.status();
     }
 
     /** An administrator may want something else while this serves. */
@@ -413,10 +418,16 @@ public final class Serving implements AutoCloseable {
 
     private void shareConnections(KnownConnections known, Surroundings surroundings) {
         try {
+            long linkCheckDue = BootClock.nanos();
+            long intervalMillis;
             do {
+                intervalMillis = recovery.status().active() ? RECOVERY_SHARE_MILLIS : SHARE_MILLIS;
                 retries.run("clients would notice a takeover late", () -> shareNow(known, surroundings));
-                retries.run("this node cannot see whether clients reach it", this::handOverIfCutOff);
-            } while (!closed.await(SHARE_MILLIS, TimeUnit.MILLISECONDS));
+                if (BootClock.nanos() >= linkCheckDue) {
+                    linkCheckDue = BootClock.nanos() + TimeUnit.MILLISECONDS.toNanos(SHARE_MILLIS);
+                    retries.run("this node cannot see whether clients reach it", this::handOverIfCutOff);
+                }
+            } while (!closed.await(intervalMillis, TimeUnit.MILLISECONDS));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -452,21 +463,13 @@ public final class Serving implements AutoCloseable {
             return; // mfsmaster may just have died. What it had is still needed.
         }
         long epoch = lineage.epoch();
-        known.replace(epoch, now);
-        surroundings.share(epoch, now);
+        List<ClientConnection> expected =
+                recovery.withAwaitedChunkservers(now, address.ports().chunkservers());
+        known.replace(epoch, expected);
+        surroundings.share(epoch, expected);
         if (!now.equals(quietTo)) {
             address.keepQuietTo(now);
             quietTo = now;
-        }
-    }
-
-    /** Once: as soon as all chunkservers are back, or when the others have had time enough. */
-    private synchronized void allowReplication(MasterLauncher launcher) throws IOException {
-        if (!replicationIsAllowed) {
-            launcher.allowReplication(directory());
-            master().reload();
-            replicationIsAllowed = true;
-            LOG.log(Level.INFO, "replication of chunks is allowed again");
         }
     }
 
@@ -474,6 +477,7 @@ public final class Serving implements AutoCloseable {
     public List<String> problems() {
         return Stream.of(
                         retries.problems(),
+                        recovery.problems(),
                         copy.problem().stream().toList(),
                         reserve.problem().stream().toList(),
                         master().problem().stream().toList(),
@@ -490,7 +494,8 @@ public final class Serving implements AutoCloseable {
     public void close() throws IOException {
         closed.countDown();
         health.close();
-        try (changes) {
+        try (changes;
+                recovery) {
             endAnswers();
         } finally {
             promoted.stop();

@@ -6,13 +6,13 @@ import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.Set;
 import org.mfsha.agent.address.SharedAddress;
 import org.mfsha.agent.standby.Standby;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.files.Journal;
+import org.mfsha.moosefs.takeover.InheritedState;
 import org.mfsha.moosefs.takeover.TakeoverLines;
 
 /** The last part of a takeover: from an epoch that a majority accepted to a master that listens. */
@@ -40,11 +40,9 @@ public final class Takeover {
      * What serving begins with.
      *
      * @param journal this node's own copy of the changes, empty yet
-     * @param lockedFiles inodes of files with chunks that somebody may still be writing to
-     * @param chunksFreeAtMillis before this nobody should ask for chunks of these files, wall clock, milliseconds since 1970
-     * @param writersGoneAtMillis before this nobody should make a snapshot, wall clock, milliseconds since 1970
+     * @param inherited the activity of the previous master's clients
      */
-    public record Started(Journal journal, Set<Long> lockedFiles, long chunksFreeAtMillis, long writersGoneAtMillis) {}
+    public record Started(Journal journal, InheritedState inherited) {}
 
     /** The right to serve, which is renewed while a takeover goes on. */
     public interface Lease {
@@ -61,11 +59,12 @@ public final class Takeover {
      * @param lineage ends with the epoch to serve in
      * @param lease gives the latest lease, and hears when the dead-man's switch has been told one
      * @param journalFile where this node will keep its own copy of the changes it makes
+     * @param proxied whether the recovery proxy intercepts the clients' connections
      * @param phases gets a lap for every step
      * @return what serving begins with
      * @throws IOException when any step failed and nothing was served; the caller must give the epoch back
      */
-    public Started run(Standby standby, Lineage lineage, Lease lease, Path journalFile, Phases phases)
+    public Started run(Standby standby, Lineage lineage, Lease lease, Path journalFile, boolean proxied, Phases phases)
             throws IOException, InterruptedException {
         EpochRecord epoch = lineage.last().orElseThrow();
         // Its number may be a second one, which it was given before it could serve: then its record has no version.
@@ -95,7 +94,8 @@ public final class Takeover {
 
         boolean endMayBeMissing =
                 !afterRelief && !lineage.beginning().orElseThrow().reason().leavesNothingBehind();
-        TakeoverLines.Plan plan = standby.appendTakeoverLines(System.currentTimeMillis() / MILLIS, endMayBeMissing);
+        TakeoverLines.Plan plan =
+                standby.appendTakeoverLines(System.currentTimeMillis() / MILLIS, endMayBeMissing, proxied);
         // Whatever can fail comes before the gate: what is served can only be salvaged, not taken back.
         Journal journal = Journal.open(journalFile, standby.nextVersion());
         phases.lap("append-takeover-lines");
@@ -115,11 +115,7 @@ public final class Takeover {
         letClientsIn();
         address.announce();
         phases.lap("announce");
-        return new Started(
-                journal,
-                plan.lockedFiles(),
-                plan.freeAtSeconds().orElse(0) * MILLIS,
-                plan.writersGoneAtSeconds().orElse(0) * MILLIS);
+        return new Started(journal, plan.inherited());
     }
 
     /** Those who were held while an old master was relieved. From here on nothing is a reason to give the epoch back. */

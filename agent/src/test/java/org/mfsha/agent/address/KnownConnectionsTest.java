@@ -109,15 +109,12 @@ final class KnownConnectionsTest {
     }
 
     @Test
-    void chunkserversAreToldByTheirPort() {
-        known.replace(0, List.of(client(1, 9419), client(2, 9420), client(3, 9421), client(4, 9420)));
+    void ageIsUnknownUntilALeaderHasReportedItsConnections() {
+        assertThat(known.age()).isEmpty();
 
-        assertThat(known.chunkservers(9420)).isEqualTo(2);
-    }
+        KnownConnections.messages(2, 1, clients(1)).forEach(known::accept);
 
-    @Test
-    void withoutAnyWordNoChunkserverIsKnown() {
-        assertThat(known.chunkservers(9420)).isZero();
+        assertThat(known.age()).isPresent();
     }
 
     private static List<ClientConnection> clients(int count) {

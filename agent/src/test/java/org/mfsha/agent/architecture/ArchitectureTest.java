@@ -68,6 +68,20 @@ final class ArchitectureTest {
     }
 
     @Test
+    void theRecoveryPolicyUsesNoSocketClockOrThread() {
+        noClasses()
+                .that()
+                .resideInAPackage("org.mfsha.moosefs.recovery")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage("java.net..", "java.nio.channels..", "java.nio.file..", "java.util.concurrent..")
+                .orShould()
+                .dependOnClassesThat()
+                .belongToAnyOf(Thread.class, System.class)
+                .check(ALL);
+    }
+
+    @Test
     void dataFlowsFromBelowToTheDaemon() {
         layeredArchitecture()
                 .consideringOnlyDependenciesInAnyPackage("org.mfsha.agent..")
@@ -95,6 +109,8 @@ final class ArchitectureTest {
                 .definedBy("org.mfsha.agent.hooks")
                 .layer("takeover")
                 .definedBy("org.mfsha.agent.takeover")
+                .layer("proxy")
+                .definedBy("org.mfsha.agent.proxy")
                 .layer("standby")
                 .definedBy("org.mfsha.agent.standby")
                 .layer("address")
@@ -127,6 +143,8 @@ final class ArchitectureTest {
                 .mayOnlyBeAccessedByLayers("operations", "daemon")
                 .whereLayer("takeover")
                 .mayOnlyBeAccessedByLayers("replica", "daemon")
+                .whereLayer("proxy")
+                .mayOnlyBeAccessedByLayers("takeover", "replica")
                 .whereLayer("standby")
                 .mayOnlyBeAccessedByLayers("takeover", "replica")
                 .whereLayer("address")
@@ -146,7 +164,7 @@ final class ArchitectureTest {
                         "operations",
                         "daemon")
                 .whereLayer("peer")
-                .mayOnlyBeAccessedByLayers("address", "cluster", "takeover", "replica", "operations", "daemon")
+                .mayOnlyBeAccessedByLayers("proxy", "address", "cluster", "takeover", "replica", "operations", "daemon")
                 .check(ALL);
     }
 
@@ -211,10 +229,7 @@ final class ArchitectureTest {
     void nobodySleepsWithoutAReason() {
         noClasses()
                 .that()
-                // mfsmaster tells nobody when a chunkserver has registered.
-                .doNotHaveFullyQualifiedName("org.mfsha.agent.takeover.ChunkserverReturn")
-                .and()
-                // Nor when it has saved its metadata.
+                // mfsmaster does not announce that it has saved its metadata.
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.master.SaveRequest")
                 .and()
                 // A whole second of the wall clock is no event.

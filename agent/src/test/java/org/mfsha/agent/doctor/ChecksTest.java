@@ -80,8 +80,18 @@ final class ChecksTest {
     final class Kernel {
         @Test
         void aKernelThatHoldsReadsAndBindsOwnAddressesOnlyIsFine() {
-            assertThat(new KernelCheck(false, Optional.empty(), Optional.empty(), Optional.empty()).findings())
+            assertThat(new KernelCheck(false, Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty()).findings())
                     .isEmpty();
+        }
+
+        @Test
+        void missingProxySupportIsAWarningBecauseTheNodeCanStillTakeOver() {
+            var check = new KernelCheck(false, Optional.empty(), Optional.empty(), Optional.of("tproxy"), Optional.empty());
+
+            assertThat(check.findings()).singleElement().satisfies(finding -> {
+                assertThat(finding.severity()).isEqualTo(Severity.WARNING);
+                assertThat(finding.sentence()).contains("CONFIG_NFT_TPROXY");
+            });
         }
 
         @Test
@@ -90,6 +100,7 @@ final class ChecksTest {
                                     true,
                                     Optional.of("fanotify_init: Function not implemented"),
                                     Optional.of("syntax error"),
+ Optional.empty(),
                                     Optional.of("SOCK_DESTROY"))
                             .findings())
                     .allMatch(finding -> finding.severity() == Severity.CRITICAL)
@@ -97,7 +108,7 @@ final class ChecksTest {
                     .satisfiesExactly(
                             bind -> assertThat(bind).contains("sysctl -w net.ipv4.ip_nonlocal_bind=0"),
                             gate -> assertThat(gate).contains("fanotify_init", "CONFIG_FANOTIFY_ACCESS_PERMISSIONS"),
-                            filter -> assertThat(filter).contains("syntax error", "nftables 1.0.3"),
+                            filter -> assertThat(filter).contains("syntax error", "CONFIG_NF_TABLES_INET"),
                             reset -> assertThat(reset).contains("SOCK_DESTROY", "CONFIG_INET_DIAG_DESTROY"));
         }
     }

@@ -57,7 +57,7 @@ final class ImageFromALeaderTest {
             var address = SharedAddress.open(host.address(), MasterPorts.USUAL, new KnownConnections());
             opened.add(address);
             opened.add(new Takeover(address, LIMIT, false)
-                    .run(standby, FIRST, new LongLease(), host.store().journal(7), new Phases())
+                    .run(standby, FIRST, new LongLease(), host.store().journal(7), false, new Phases())
                     .journal());
             address.hush();
         });

@@ -238,7 +238,7 @@ final class StandbyTest {
             Standby standby = prime(host.image(GOOD));
             Position before = standby.position();
 
-            standby.appendTakeoverLines(Instant.now().getEpochSecond(), true);
+            standby.appendTakeoverLines(Instant.now().getEpochSecond(), true, false);
 
             assertThat(standby.nextVersion()).isGreaterThan(before.version());
             assertThat(standby.position()).isEqualTo(before);

@@ -89,7 +89,7 @@ final class AdoptionTest {
             assertThat(hasAddress()).isTrue();
 
             open(new Takeover(address, LIMIT, true)
-                    .run(standby, FIRST, new Lease(lease()), host.store().journal(1), new Phases())
+                    .run(standby, FIRST, new Lease(lease()), host.store().journal(1), false, new Phases())
                     .journal());
             address.hush();
 

@@ -218,7 +218,7 @@ final class TakeoverTest {
             };
 
             assertThatThrownBy(() -> new Takeover(address(), LIMIT, false)
-                            .run(standby, AFTER, lease, host.store().journal(8), new Phases()))
+                            .run(standby, AFTER, lease, host.store().journal(8), false, new Phases()))
                     .hasMessageContaining("mfsmaster does not listen");
             assertThat(openFiles()).noneMatch(file -> file.endsWith("journals/epoch-000008.mfs"));
         });

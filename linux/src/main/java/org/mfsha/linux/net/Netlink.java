@@ -13,6 +13,7 @@ import org.mfsha.linux.NativeSocket;
 
 /** Questions to the kernel's network stack (netlink(7)). */
 final class Netlink implements AutoCloseable {
+    static final int ROUTE = 0;
     static final int SOCK_DIAG = 4;
     static final int NETFILTER = 12;
 

@@ -36,12 +36,6 @@ final class Nft {
         var ignored = run(rules, "--check", "-f", "-");
     }
 
-    static String list(String... arguments) throws IOException {
-        List<String> all = new ArrayList<>(List.of("-n", "list"));
-        all.addAll(List.of(arguments));
-        return run("", all.toArray(String[]::new));
-    }
-
     /**
      * Whether there is such a chain in a table of the family {@code inet}. Asks the kernel (linux/netfilter/nf_tables.h,
      * NFT_MSG_GETCHAIN): this is looked at all the time, and a program costs a thousand times as much.

@@ -122,12 +122,13 @@ class NetTest {
 
     @Test
     void toAskWhatTheKernelCanDoChangesNothing() throws Exception {
-        String tables = onServer(() -> Nft.list("ruleset"));
+        String tables = ruleset();
 
         assertThat(onServer(Firewall::obstacle)).isEmpty();
+        assertThat(onServer(TransparentProxy::obstacle)).isEmpty();
         assertThat(onServer(TcpConnections::obstacleToDestroy)).isEmpty();
 
-        assertThat(onServer(() -> Nft.list("ruleset"))).isEqualTo(tables);
+        assertThat(ruleset()).isEqualTo(tables);
         assertThat(onServer(() -> TcpConnections.listening(Set.of(PORT)))).containsExactly(PORT);
     }
 
@@ -256,173 +257,6 @@ class NetTest {
     }
 
     @Test
-    void requestsForChunksAreHeldAndRememberedAndOthersPass() throws Exception {
-        firewall = onServer(() -> Firewall.open(shared, PORTS));
-        onServer(() -> {
-            firewall.apply(EnumSet.of(Firewall.Rule.HOLD_CHUNK_REQUESTS, Firewall.Rule.QUIET_DEATH));
-            return true;
-        });
-        clientSends(430);
-        assertThat(accepted.getInputStream().readNBytes(8)).startsWith(0, 0, 1, (byte) (430 - 256));
-        clientSends(432);
-        assertThat(serverReads()).isEqualTo("nothing");
-        assertThat(onServer(() -> firewall.heldConnections(Firewall.Rule.HOLD_CHUNK_REQUESTS)))
-                .containsExactly(peer());
-        onServer(() -> {
-            firewall.applyBesidesHolding(Firewall.Rule.HOLD_CHUNK_REQUESTS, EnumSet.of(Firewall.Rule.QUIET_DEATH));
-            return true;
-        });
-        // TCP repeats the request after 200, 400 and 800 ms.
-        accepted.setSoTimeout(1_500);
-        assertThat(serverReads()).as("until the reset").isEqualTo("nothing");
-        assertThat(onServer(() -> TcpConnections.destroy(new InetSocketAddress(shared, PORT), peer())))
-                .isTrue();
-        assertThat(clientReads()).isEqualTo("reset");
-    }
-
-    @Test
-    void requestsForChunksOnNewConnectionsPassWhileThoseHeldBeforeAreHeldOn() throws Exception {
-        firewall = onServer(() -> Firewall.open(shared, PORTS));
-        onServer(() -> {
-            firewall.apply(EnumSet.of(Firewall.Rule.HOLD_CHUNK_REQUESTS));
-            firewall.applyBesidesHolding(Firewall.Rule.HOLD_CHUNK_REQUESTS, Set.of());
-            return true;
-        });
-        clientSends(432);
-        assertThat(accepted.getInputStream().readNBytes(8)).startsWith(0, 0, 1, (byte) (432 - 256));
-    }
-
-    @Test
-    void answersToLookUpsDoNotSayThatAChunkIsNowhereWhereverTheyStand() throws Exception {
-        firewall = onServer(() -> Firewall.open(shared, PORTS));
-        onServer(() -> {
-            firewall.apply(EnumSet.of(Firewall.Rule.HOLD_CHUNK_REQUESTS));
-            return true;
-        });
-        assertThat(received(lookedUp(59))).containsExactly(0x28ff);
-        assertThat(received(answer(431, 41), lookedUp(59))).containsExactly(0x28ff);
-        assertThat(received(lookedUp(59), answer(409, 40), lookedUp(59))).containsExactly(0x28ff, 0x28ff);
-        assertThat(received(lookedUp(73))).as("one that is somewhere").containsExactly(0x29ff);
-
-        onServer(() -> {
-            firewall.apply(Set.of());
-            return true;
-        });
-        assertThat(received(lookedUp(59))).containsExactly(0x29ff);
-    }
-
-    /** The flags of the look-ups that the client gets when the server sends this at once. */
-    private List<Integer> received(byte[]... packets) throws Exception {
-        ByteArrayOutputStream sent = new ByteArrayOutputStream();
-        for (byte[] packet : packets) {
-            sent.writeBytes(packet);
-        }
-        accepted.getOutputStream().write(sent.toByteArray());
-        List<Integer> flags = new ArrayList<>();
-        DataInputStream in = new DataInputStream(client.getInputStream());
-        for (byte[] packet : packets) {
-            byte[] arrived = in.readNBytes(packet.length);
-            if (ByteBuffer.wrap(packet).getInt() == 407) {
-                flags.add((int) ByteBuffer.wrap(arrived).getShort(52));
-                ByteBuffer.wrap(arrived).putShort(52, ByteBuffer.wrap(packet).getShort(52));
-            }
-            assertThat(arrived).isEqualTo(packet);
-        }
-        return flags;
-    }
-
-    private static byte[] lookedUp(int length) {
-        byte[] packet = answer(407, length);
-        ByteBuffer.wrap(packet).putShort(52, (short) 0x29ff);
-        return packet;
-    }
-
-    private static byte[] answer(int type, int length) {
-        byte[] packet = new byte[8 + length];
-        Arrays.fill(packet, (byte) 0x5a);
-        ByteBuffer.wrap(packet).putInt(type).putInt(length);
-        return packet;
-    }
-
-    @Test
-    void aMountOnTheMastersHostIsHeldLikeAnyOther() throws Exception {
-        firewall = onServer(() -> Firewall.open(shared, PORTS));
-        onServer(() -> {
-            firewall.apply(EnumSet.of(Firewall.Rule.HOLD_CHUNK_REQUESTS, Firewall.Rule.QUIET_DEATH));
-            return true;
-        });
-        Socket remote = client;
-        client = onServer(() -> new Socket(shared, PORT));
-        try (Socket here = listener.accept()) {
-            here.setSoTimeout(300);
-            clientSends(432);
-            assertThat(read(here)).isEqualTo("nothing");
-            InetSocketAddress mount = peer();
-            assertThat(onServer(() -> firewall.heldConnections(Firewall.Rule.HOLD_CHUNK_REQUESTS)))
-                    .containsExactly(mount);
-            client.setSoTimeout(1000);
-            assertThat(onServer(() -> TcpConnections.destroy(new InetSocketAddress(shared, PORT), mount)))
-                    .isTrue();
-            assertThat(clientReads()).isEqualTo("reset");
-        } finally {
-            remote.close();
-        }
-    }
-
-    @Test
-    void requestsForChunksOfLockedFilesAreHeldAndOthersPass() throws Exception {
-        firewall = onServer(() -> Firewall.open(shared, PORTS));
-        onServer(() -> {
-            firewall.lockedFiles(Set.of(5L, 70_000L));
-            firewall.apply(EnumSet.of(Firewall.Rule.HOLD_CONTENDED_FILES));
-            return true;
-        });
-        asksForChunkOf(7, 434, client);
-        assertThat(accepted.getInputStream().readNBytes(20)).endsWith(0, 0, 0, 7, 0, 0, 0, 0);
-        asksForChunkOf(70_000, 434, client);
-        assertThat(serverReads()).isEqualTo("nothing");
-        assertThat(onServer(() -> firewall.heldConnections(Firewall.Rule.HOLD_CONTENDED_FILES)))
-                .containsExactly(peer());
-    }
-
-    @Test
-    void onlyOneHostAsksForChunksOfAFileThatSomebodyWrites() throws Exception {
-        network.ip(network.client(), "addr", "add", "10.0.0.3/24", "dev", "e0");
-        firewall = onServer(() -> Firewall.open(shared, PORTS));
-        onServer(() -> {
-            firewall.apply(EnumSet.of(Firewall.Rule.HOLD_CONTENDED_FILES));
-            return true;
-        });
-        try (Socket other = Namespace.call(
-                        network.client(), () -> new Socket(shared, PORT, InetAddress.getByName("10.0.0.3"), 0));
-                Socket otherAccepted = listener.accept()) {
-            otherAccepted.setSoTimeout(accepted.getSoTimeout());
-            asksForChunkOf(7, 432, other);
-            assertThat(otherAccepted.getInputStream().readNBytes(20)).hasSize(20);
-            asksForChunkOf(7, 434, client);
-            asksForChunkOf(7, 434, client);
-            assertThat(accepted.getInputStream().readNBytes(40)).hasSize(40);
-
-            asksForChunkOf(8, 432, other);
-            assertThat(otherAccepted.getInputStream().readNBytes(20)).hasSize(20);
-            asksForChunkOf(7, 432, other);
-            assertThat(read(otherAccepted)).isEqualTo("nothing");
-            assertThat(onServer(() -> firewall.heldConnections(Firewall.Rule.HOLD_CONTENDED_FILES)))
-                    .containsExactly((InetSocketAddress) otherAccepted.getRemoteSocketAddress());
-        }
-    }
-
-    private static void asksForChunkOf(int inode, int type, Socket asking) throws IOException {
-        byte[] request = ByteBuffer.allocate(20)
-                .putInt(type)
-                .putInt(12)
-                .putInt(1)
-                .putInt(inode)
-                .array();
-        asking.getOutputStream().write(request);
-    }
-
-    @Test
     void whoeverFlushesThePacketFilterIsNoticedAndWhatIsHeldIsHeldAgain() throws Exception {
         firewall = onServer(() -> Firewall.open(shared, PORTS));
         assertThat(onServer(firewall::isThere)).isTrue();
@@ -433,26 +267,11 @@ class NetTest {
         assertThat(onServer(firewall::isThere)).isFalse();
         onServer(() -> {
             firewall.keepQuietTo(Set.of(peer()));
-            firewall.apply(EnumSet.of(Firewall.Rule.HOLD_SNAPSHOTS, Firewall.Rule.QUIET_DEATH));
+            firewall.apply(EnumSet.of(Firewall.Rule.HOLD_ALL_INCOMING, Firewall.Rule.QUIET_DEATH));
             return true;
         });
         clientSends(468);
         assertThat(serverReads()).isEqualTo("nothing");
-    }
-
-    @Test
-    void requestsForSnapshotsAreHeldAndRememberedAndQuestionsForChunksPass() throws Exception {
-        firewall = onServer(() -> Firewall.open(shared, PORTS));
-        onServer(() -> {
-            firewall.apply(EnumSet.of(Firewall.Rule.HOLD_SNAPSHOTS, Firewall.Rule.QUIET_DEATH));
-            return true;
-        });
-        clientSends(432);
-        assertThat(accepted.getInputStream().readNBytes(8)).startsWith(0, 0, 1, (byte) (432 - 256));
-        clientSends(468);
-        assertThat(serverReads()).isEqualTo("nothing");
-        assertThat(onServer(() -> firewall.heldConnections(Firewall.Rule.HOLD_SNAPSHOTS)))
-                .containsExactly(peer());
     }
 
     @Test
@@ -520,7 +339,7 @@ class NetTest {
     void whatIsHeldBackAtAnotherAddressOfThisHostStaysHeld() throws Exception {
         firewall = onServer(() -> Firewall.open(shared, PORTS));
         onServer(() -> {
-            firewall.apply(EnumSet.of(Firewall.Rule.HOLD_CHUNK_REQUESTS));
+            firewall.apply(EnumSet.of(Firewall.Rule.HOLD_ALL_INCOMING));
             Inet4Address another = (Inet4Address) InetAddress.getByName("10.0.0.101");
             try (Firewall neighbours = Firewall.open(another, PORTS)) {
                 neighbours.apply(EnumSet.of(Firewall.Rule.QUIET_DEATH));
@@ -798,5 +617,9 @@ class NetTest {
         } catch (SocketException e) {
             return "reset";
         }
+    }
+
+    private String ruleset() throws Exception {
+        return Network.run(Network.in(network.server(), List.of("nft", "list", "ruleset")).toArray(String[]::new));
     }
 }

@@ -5,7 +5,6 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import org.mfsha.moosefs.files.BaseFile;
 import org.mfsha.moosefs.files.ChangelogLine;
 import org.mfsha.moosefs.files.LogLine;
@@ -37,7 +36,6 @@ final class ChunkLockTracker implements Tracker {
     private final Map<Long, ChunkLock> locks = new LinkedHashMap<>(); // oldest first
     private final OpenInodes openInodes = new OpenInodes();
     private boolean opensAreKnown = true;
-    private long lastWriteSeconds = Long.MIN_VALUE / 2;
 
     private ChunkLockTracker() {}
 
@@ -71,10 +69,7 @@ final class ChunkLockTracker implements Tracker {
     @Override
     public void accept(ChangelogLine line) throws MetadataException {
         switch (line.operation()) {
-            case "WRITE" -> {
-                lock(line, ChunkLock.Cause.WRITE);
-                lastWriteSeconds = Math.max(lastWriteSeconds, line.timestampSeconds());
-            }
+            case "WRITE" -> lock(line, ChunkLock.Cause.WRITE);
             case "TRUNC" -> lock(line, ChunkLock.Cause.TRUNCATE);
             case "UNLOCK", "CHUNKDEL" -> locks.remove(line.number(0));
             case "ROLLBACK" -> locks.remove(line.number(3));
@@ -95,7 +90,6 @@ final class ChunkLockTracker implements Tracker {
     public void acceptUnknown(LogLine line) {
         locks.replaceAll((_, lock) -> because(ChunkLock.Cause.UNKNOWN, lock));
         opensAreKnown = false;
-        line.seconds().ifPresent(seconds -> lastWriteSeconds = Math.max(lastWriteSeconds, seconds));
     }
 
     /** The locks that still hold at {@code nowSeconds}, oldest first. */
@@ -105,10 +99,9 @@ final class ChunkLockTracker implements Tracker {
                 .toList();
     }
 
-    /** When the last of the writes that the leader allowed is surely over, seconds since 1970; empty when it is by now. */
-    OptionalLong writersGoneAt(long nowSeconds) {
-        long gone = lastWriteSeconds + TakeoverLines.LONGEST_WRITER_SECONDS;
-        return gone > nowSeconds ? OptionalLong.of(gone) : OptionalLong.empty();
+    /** The open files; complete only if {@link #knowsAllOpenFiles}. */
+    OpenInodes openInodes() {
+        return openInodes;
     }
 
     /** Whether {@link #sessionsHolding} counts all of them. */

@@ -10,6 +10,11 @@ final class EscapedName {
 
     /** A name of a changelog: undoes changelog.c's changelog_escape_name, {@code %XX}. */
     static String shown(String escaped) {
+        return shown(bytes(escaped));
+    }
+
+    /** The original bytes of a name in a changelog. */
+    static byte[] bytes(String escaped) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(escaped.length());
         for (int i = 0; i < escaped.length(); i++) {
             char c = escaped.charAt(i);
@@ -22,7 +27,7 @@ final class EscapedName {
                 bytes.write(c);
             }
         }
-        return shown(bytes.toByteArray());
+        return bytes.toByteArray();
     }
 
     /** A name as it is, control characters replaced. */

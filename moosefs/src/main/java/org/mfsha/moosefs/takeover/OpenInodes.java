@@ -2,6 +2,7 @@ package org.mfsha.moosefs.takeover;
 
 import java.util.HashSet;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Which session holds which inode open: as many pairs as the same table in the master has (openfiles.c), which may be
@@ -66,9 +67,19 @@ final class OpenInodes {
     }
 
     int sessionsHolding(long inode) {
-        return (int) sessions.stream()
+        return holders(inode).size();
+    }
+
+    /** The sessions that have the inode open. */
+    Set<Long> holders(long inode) {
+        return sessions.stream()
                 .filter(session -> pairs[slot(pair(session, inode))] != 0)
-                .count();
+                .collect(Collectors.toSet());
+    }
+
+    /** The existing sessions that have opened a file at some time. */
+    Set<Long> sessions() {
+        return Set.copyOf(sessions);
     }
 
     private void rebuild() {

@@ -1,15 +1,17 @@
 package org.mfsha.moosefs.takeover;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.mfsha.moosefs.files.BaseFile;
 import org.mfsha.moosefs.files.ChangelogLine;
 import org.mfsha.moosefs.files.LogLine;
 import org.mfsha.moosefs.files.MetadataException;
+import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
 
 /**
  * Follows a standby's history and says which lines to append before its gate opens.
@@ -18,13 +20,10 @@ import org.mfsha.moosefs.files.MetadataException;
  * now on; otherwise the promoted master deletes those that have not reconnected within ten seconds,
  * because its own start lies long back (sessions.c, sessions_check).
  *
- * <p>Locks: {@code UNLOCK} frees a chunk whose writer never got its answer and asks again. A
- * truncation is freed at once; a write when at most one session holds the file open and no snapshot
- * or append came in between. When several sessions hold it open, a write that its client was allowed
- * may still be going on at the chunkservers, and its late end would free somebody else's lock: it gets
- * two seconds. Others are left to run out and are reported. Only chunks whose last
- * line locked them are named, so they exist at that point of the replay: a missing one would end it
- * with an error.
+ * <p>Locks: {@code UNLOCK} frees a chunk that was locked for a truncation, or for a write to a file that no session has open.
+ * Other write locks stay in force, and the recovery proxy resolves them ({@link InheritedState}). Without the proxy, a write lock is
+ * also freed if only one session has the file open and no snapshot shares the chunk: that session may have missed the grant and
+ * would wait for itself. Only chunks whose last entry locked them are named, because an unknown chunk would abort the replay.
  *
  * <p>Chunks: {@code CHUNKADD} sets ids aside that a master which is lost with its last changes may
  * have given out, see {@link NextChunkId}. Files: so do {@code CREATE} and {@code UNLINK} with inode
@@ -36,19 +35,11 @@ import org.mfsha.moosefs.files.MetadataException;
  * <p>For one thread, but for {@link #notUnderstood}.
  */
 public final class TakeoverLines {
-    private static final long SHORT_LOCK_SECONDS = 1;
-
-    /**
-     * How long after the time of its line in the changelog a mount may still be writing to a chunk without a word to the master: 65 s
-     * of sending, 15 s of waiting for the chunkservers (writedata.c, WORKER_BUSY_*, 4.57.5; one of 3.0.117 is done after 30 s), and
-     * one because a line has whole seconds.
-     */
-    public static final long LONGEST_WRITER_SECONDS = 81;
-
     private final SessionTracker sessions;
     private final ChunkLockTracker locks;
     private final NextChunkId nextChunkId;
     private final FreeInodes freeInodes;
+    private final RecentCreations creations = new RecentCreations();
     private final List<Tracker> trackers;
     private final TolerantReader reader = new TolerantReader();
     private long nextVersion;
@@ -59,7 +50,7 @@ public final class TakeoverLines {
         this.locks = ChunkLockTracker.from(base, nowSeconds, reader);
         this.nextChunkId = NextChunkId.from(base, reader);
         this.freeInodes = FreeInodes.from(base, inode -> locks.sessionsHolding(inode) > 0, reader);
-        this.trackers = List.of(sessions, locks, nextChunkId, freeInodes);
+        this.trackers = List.of(sessions, locks, nextChunkId, freeInodes, creations);
         this.nextVersion = base.version();
     }
 
@@ -67,28 +58,14 @@ public final class TakeoverLines {
      * What to append.
      *
      * @param lines in order, versions without a hole
-     * @param leftLocked chunks that stay locked, up to 120 s: clients that write there wait
-     * @param freeAtSeconds when chunks whose locks are shortened can be written again, seconds since 1970
-     * @param lockedFiles inodes of the files with such chunks. The master wakes nobody who asked before: nobody should ask for
-     *     chunks of these files until then
-     * @param writersGoneAtSeconds until then a mount may still be writing to a chunk whose lock was taken from it. Another
-     *     mount's write ends that by raising the chunk's version, but not when a snapshot has made the chunk two files':
-     *     then it gets a copy, and what goes to the old chunk is lost. Nobody should make a snapshot until then
+     * @param inherited the clients' activity; valid as long as no entries other than {@code lines} are accepted
      * @param numbersAreSafe false when the last master may have given out numbers of inodes or chunks that this one will give
      *     out again
      */
-    public record Plan(
-            List<LogLine> lines,
-            List<ChunkLock> leftLocked,
-            OptionalLong freeAtSeconds,
-            Set<Long> lockedFiles,
-            OptionalLong writersGoneAtSeconds,
-            boolean numbersAreSafe) {
+    public record Plan(List<LogLine> lines, InheritedState inherited, boolean numbersAreSafe) {
         /** Keeps its own copies of the lists. */
         public Plan {
             lines = List.copyOf(lines);
-            leftLocked = List.copyOf(leftLocked);
-            lockedFiles = Set.copyOf(lockedFiles);
         }
     }
 
@@ -153,8 +130,9 @@ public final class TakeoverLines {
      * @param version of the first line to append; must be {@link #nextVersion}
      * @param nowSeconds seconds since 1970
      * @param endMayBeMissing whether the last master may have made changes that this history lacks
+     * @param proxied whether the recovery proxy will handle the clients' requests
      */
-    public Plan at(long version, long nowSeconds, boolean endMayBeMissing) {
+    public Plan at(long version, long nowSeconds, boolean endMayBeMissing, boolean proxied) {
         if (version != nextVersion) {
             throw new IllegalArgumentException(
                     "asked for lines at " + version + " but followed the history up to " + nextVersion);
@@ -162,25 +140,17 @@ public final class TakeoverLines {
         long seconds = Math.max(nowSeconds, lastSeconds);
         List<String> entries = new ArrayList<>();
         sessions.existing().forEach(id -> entries.add(seconds + "|SESDISCONNECTED(" + id + ")"));
-        List<ChunkLock> left = new ArrayList<>();
-        OptionalLong freeAt = OptionalLong.empty();
-        Set<Long> lockedFiles = new HashSet<>();
+        List<OpenWrite> writes = new ArrayList<>();
         for (ChunkLock lock : locks.locksAt(seconds)) {
-            switch (lock.cause()) {
-                case TRUNCATE -> entries.add(unlock(seconds, lock));
-                case WRITE -> {
-                    int holding = locks.sessionsHolding(lock.inode());
-                    if (holding <= 1 && locks.knowsAllOpenFiles()) {
-                        entries.add(unlock(seconds, lock));
-                    } else if (holding > 0) {
-                        entries.add(shorten(seconds, lock));
-                        freeAt = OptionalLong.of(seconds + SHORT_LOCK_SECONDS + 1);
-                        lockedFiles.add(lock.inode());
-                    } else {
-                        left.add(lock);
-                    }
-                }
-                case SHARED_WRITE, UNKNOWN -> left.add(lock);
+            boolean unlock = switch (lock.cause()) {
+                case TRUNCATE -> true;
+                case WRITE -> locks.knowsAllOpenFiles() && locks.sessionsHolding(lock.inode()) <= (proxied ? 0 : 1);
+                case SHARED_WRITE, UNKNOWN -> false;
+            };
+            if (unlock) {
+                entries.add(seconds + "|UNLOCK(" + lock.chunkId() + ")");
+            } else {
+                writes.add(openWrite(lock, seconds));
             }
         }
         List<String> inodes = endMayBeMissing ? freeInodes.setAside(seconds) : List.of();
@@ -193,20 +163,28 @@ public final class TakeoverLines {
             lines.add(new LogLine(version + lines.size(), entry));
         }
         boolean safe = !endMayBeMissing || (nextChunkId.isKnown() && !inodes.isEmpty());
-        return new Plan(lines, left, freeAt, lockedFiles, locks.writersGoneAt(seconds), safe);
+        return new Plan(lines, inherited(writes), safe);
     }
 
-    private static String unlock(long seconds, ChunkLock lock) {
-        return seconds + "|UNLOCK(" + lock.chunkId() + ")";
+    private OpenWrite openWrite(ChunkLock lock, long nowSeconds) {
+        // The age is measured on the previous master's clock, which may differ from this host's.
+        long ageSeconds = Math.max(0, lastSeconds - (lock.lockedToSeconds() - ChunkLockTracker.LOCK_SECONDS));
+        return new OpenWrite(
+                lock.chunkId(),
+                lock.cause() == ChunkLock.Cause.UNKNOWN ? 0 : lock.inode(),
+                lock.index(),
+                lock.cause() != ChunkLock.Cause.WRITE,
+                Duration.ofSeconds(Math.max(0, InheritedState.MAX_WRITE_SECONDS - ageSeconds)),
+                Duration.ofSeconds(Math.min(ChunkLockTracker.LOCK_SECONDS, lock.lockedToSeconds() - nowSeconds)));
     }
 
-    /**
-     * The same write once more, as if it had begun nearly {@value ChunkLockTracker#LOCK_SECONDS} s ago: no new version
-     * of the chunk, no new time of the file, only an earlier end of the lock (filesystem.c, fs_mr_write; chunks.c,
-     * chunk_mr_multi_modify). The file exists: a session holds it open.
-     */
-    private static String shorten(long seconds, ChunkLock lock) {
-        long begun = seconds + SHORT_LOCK_SECONDS - ChunkLockTracker.LOCK_SECONDS;
-        return begun + "|WRITE(" + lock.inode() + "," + lock.index() + ",0,0):" + lock.chunkId();
+    private InheritedState inherited(List<OpenWrite> writes) {
+        OpenInodes open = locks.openInodes();
+        if (locks.knowsAllOpenFiles()) {
+            return new InheritedState(writes, open.sessions(), open::holders, creations.inodes());
+        }
+        Set<Long> all = Stream.concat(sessions.existing().stream(), open.sessions().stream())
+                .collect(Collectors.toUnmodifiableSet());
+        return new InheritedState(writes, all, _ -> all, creations.inodes());
     }
 }

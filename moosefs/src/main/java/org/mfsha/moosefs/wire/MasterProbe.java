@@ -1,6 +1,7 @@
 package org.mfsha.moosefs.wire;
 
 import java.io.IOException;
+import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -32,6 +33,16 @@ public final class MasterProbe implements AutoCloseable {
     /** Connects within {@code requestTimeout}; each request later has as long again. */
     public static MasterProbe connect(InetSocketAddress master, Duration requestTimeout) throws IOException {
         return new MasterProbe(PacketChannel.connect(master, requestTimeout, MAX_PAYLOAD_BYTES), requestTimeout);
+    }
+
+    /**
+     * Like {@link #connect}, for a master on this host. The connection comes from 127.0.0.1, so it bypasses the recovery proxy and
+     * cannot reach another host that has taken the address over.
+     */
+    public static MasterProbe connectLocally(InetSocketAddress master, Duration requestTimeout) throws IOException {
+        var loopback = new InetSocketAddress(Inet4Address.ofLiteral("127.0.0.1"), 0);
+        var connection = TcpConnection.between(loopback, master, (int) Math.max(1, requestTimeout.toMillis()));
+        return new MasterProbe(new PacketChannel(connection, MAX_PAYLOAD_BYTES), requestTimeout);
     }
 
     /**
@@ -79,9 +90,7 @@ public final class MasterProbe implements AutoCloseable {
 
     /** What the master knows of where chunks are. */
     public ChunkProgress chunkProgress() throws IOException {
-        MooseVersion master = masterVersion();
-        return ChunkProgress.parse(
-                ask(Packet.empty(Packet.CHUNKS_MATRIX), Packet.CHUNKS_MATRIX_REPLY), master, channel.peer());
+        return ChunkProgress.parse(ask(Packet.empty(Packet.CHUNKS_MATRIX), Packet.CHUNKS_MATRIX_REPLY), channel.peer());
     }
 
     @Override

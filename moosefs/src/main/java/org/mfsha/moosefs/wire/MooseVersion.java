@@ -43,7 +43,7 @@ public record MooseVersion(int major, int middle, int minor) implements Comparab
      * Decodes the 32-bit form. From 2.0 on the last byte is twice the minor number, odd in the Pro
      * edition (config.h: VERSMIN).
      */
-    static MooseVersion ofWire(int bits) {
+    public static MooseVersion ofWire(int bits) {
         int major = bits >>> 16;
         int last = bits & 0xff;
         return new MooseVersion(major, (bits >>> 8) & 0xff, major >= 2 ? last >>> 1 : last);

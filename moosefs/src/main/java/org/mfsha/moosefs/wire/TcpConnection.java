@@ -20,8 +20,16 @@ final class TcpConnection implements PacketChannel.Connection {
     }
 
     static TcpConnection to(InetSocketAddress address, int timeoutMillis) throws IOException {
+        return between(new InetSocketAddress(0), address, timeoutMillis);
+    }
+
+    static TcpConnection between(InetSocketAddress source, InetSocketAddress address, int timeoutMillis)
+            throws IOException {
         Socket socket = new Socket();
         try {
+            if (!source.getAddress().isAnyLocalAddress()) {
+                socket.bind(source);
+            }
             socket.setTcpNoDelay(true);
             socket.connect(address, timeoutMillis);
             return new TcpConnection(socket);

@@ -126,16 +126,16 @@ class FreeInodesTest {
     @Test
     void nothingIsSetAsideWhenNothingCanBeMissing() throws Exception {
         TakeoverLines lines = follow().lines();
-        assertThat(lines.at(lines.nextVersion(), NOW, false).lines()).isEmpty();
-        assertThat(lines.at(lines.nextVersion(), NOW, false).numbersAreSafe()).isTrue();
+        assertThat(lines.at(lines.nextVersion(), NOW, false, false).lines()).isEmpty();
+        assertThat(lines.at(lines.nextVersion(), NOW, false, false).numbersAreSafe()).isTrue();
     }
 
     @Test
     void itIsToldWhenNumbersShouldHaveBeenSetAsideAndCouldNot() throws Exception {
         TakeoverLines lines = follow("1|UNDEL(5)").lines();
-        assertThat(lines.at(lines.nextVersion(), NOW, true).numbersAreSafe()).isFalse();
+        assertThat(lines.at(lines.nextVersion(), NOW, true, false).numbersAreSafe()).isFalse();
         TakeoverLines certain = follow().lines();
-        assertThat(certain.at(certain.nextVersion(), NOW, true).numbersAreSafe())
+        assertThat(certain.at(certain.nextVersion(), NOW, true, false).numbersAreSafe())
                 .isTrue();
     }
 
@@ -160,7 +160,7 @@ class FreeInodesTest {
         Path file = TestBases.write(
                 directory.resolve("old"), 10, 7, Map.of("NODE 1.3", new byte[10], "FREE 1.0", TestBases.removed()));
         TakeoverLines lines = TakeoverLines.from(BaseFile.open(file), NOW);
-        assertThat(lines.at(10, NOW, true).numbersAreSafe()).isFalse();
+        assertThat(lines.at(10, NOW, true, false).numbersAreSafe()).isFalse();
     }
 
     /** A history, and what is appended to it besides chunk ids. */
@@ -174,7 +174,7 @@ class FreeInodesTest {
         }
 
         List<String> plan() {
-            return lines.at(lines.nextVersion(), NOW, true).lines().stream()
+            return lines.at(lines.nextVersion(), NOW, true, false).lines().stream()
                     .map(LogLine::text)
                     .filter(text -> !text.contains("CHUNKADD"))
                     .filter(text -> !text.contains("SESDISCONNECTED"))

@@ -134,7 +134,7 @@ class RealMasterInodesTest {
             String pattern = "|PATADD(*,4294967295,4294967295,128,4,0,0,32,0)"; // EATTR_UNDELETABLE
             journal.append(new LogLine(journal.nextVersion(), now + pattern));
             follower = follow(image);
-            journal.appendAll(follower.at(follower.nextVersion(), now, true).lines());
+            journal.appendAll(follower.at(follower.nextVersion(), now, true, false).lines());
             assertThat(OfflineRestore.in(image.directory()).version()).isEqualTo(journal.nextVersion());
         }
     }
@@ -152,7 +152,7 @@ class RealMasterInodesTest {
 
     private List<LogLine> appendTakeoverLines(Image image, long seconds) throws IOException {
         TakeoverLines follower = follow(image);
-        TakeoverLines.Plan plan = follower.at(follower.nextVersion(), seconds, true);
+        TakeoverLines.Plan plan = follower.at(follower.nextVersion(), seconds, true, false);
         assertThat(plan.numbersAreSafe()).isTrue();
         try (Journal journal = Journal.open(image.changelog(), image.baseVersion())) {
             for (LogLine line : plan.lines()) {

@@ -75,7 +75,7 @@ class RealMasterTakeoverTest {
         try (Journal journal = Journal.open(image.changelog(), image.baseVersion())) {
             TakeoverLines follower = follow(image);
             TakeoverLines.Plan plan =
-                    follower.at(journal.nextVersion(), Instant.now().getEpochSecond(), false);
+                    follower.at(journal.nextVersion(), Instant.now().getEpochSecond(), false, false);
             assertThat(plan.lines()).extracting(LogLine::text).anyMatch(text -> text.contains("SESDISCONNECTED("));
             for (LogLine line : plan.lines()) {
                 journal.append(line);
@@ -125,7 +125,7 @@ class RealMasterTakeoverTest {
         long now = Instant.now().getEpochSecond();
         try (Journal journal = Journal.open(image.changelog(), image.baseVersion())) {
             for (LogLine line :
-                    follow(image).at(journal.nextVersion(), now, true).lines()) {
+                    follow(image).at(journal.nextVersion(), now, true, false).lines()) {
                 journal.append(line);
             }
             journal.append(new LogLine(journal.nextVersion(), now + "|UNLOCK(1)"));
@@ -198,7 +198,7 @@ class RealMasterTakeoverTest {
             journal.append(new LogLine(journal.nextVersion(), now + "|UNLOCK(2)"));
             journal.append(new LogLine(journal.nextVersion(), now + "|TRUNC(" + inode + ",1):2"));
             TakeoverLines follower = follow(image);
-            for (LogLine line : follower.at(journal.nextVersion(), now, false).lines()) {
+            for (LogLine line : follower.at(journal.nextVersion(), now, false, false).lines()) {
                 if (withTakeoverLines) {
                     journal.append(line);
                 }

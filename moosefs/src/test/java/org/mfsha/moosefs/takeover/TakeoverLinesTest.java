@@ -1,5 +1,9 @@
 package org.mfsha.moosefs.takeover;
 
+import static org.assertj.core.api.Assertions.tuple;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
+import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -34,7 +38,7 @@ class TakeoverLinesTest {
     @Test
     void linesAreNumberedOnAndTimeNeverGoesBack() throws Exception {
         TakeoverLines follower = follow(sessions(1, 2), "2000|ACCESS(1)");
-        assertThat(follower.at(11, NOW, false).lines())
+        assertThat(follower.at(11, NOW, false, false).lines())
                 .containsExactly(
                         new LogLine(11, "2000|SESDISCONNECTED(1)"), new LogLine(12, "2000|SESDISCONNECTED(2)"));
     }
@@ -53,39 +57,39 @@ class TakeoverLinesTest {
     }
 
     @Test
-    void anUnfinishedWriteGetsTwoSecondsWhenTwoSessionsHaveTheFileOpen() throws Exception {
+    void keepsWriteLockWhenTwoSessionsHaveTheFileOpen() throws Exception {
         TakeoverLines follower =
                 follow(Map.of("OPEN 1.0", TestBases.open(1, 5)), "990|ACQUIRE(2,5)", "995|WRITE(5,3,1,1):77");
 
-        assertThat(texts(follower)).containsExactly("881|WRITE(5,3,0,0):77");
-        TakeoverLines.Plan plan = follower.at(follower.nextVersion(), NOW, false);
-        assertThat(plan.freeAtSeconds()).hasValue(NOW + 2);
-        assertThat(plan.lockedFiles()).containsExactly(5L);
-        assertThat(plan.leftLocked()).isEmpty();
+        assertThat(texts(follower)).isEmpty();
+        assertThat(proxied(follower).inherited().openers(5)).containsExactlyInAnyOrder(1L, 2L);
     }
 
     @Test
-    void aMountMayGoOnWritingForEightySecondsAfterTheLastWriteThatWasAllowed() throws Exception {
-        TakeoverLines follower = follow(Map.of(), "975|WRITE(5,0,1,1):77", "976|UNLOCK(77)");
+    void leavesWriteLockToTheProxyUnlessNoSessionHasTheFileOpen() throws Exception {
+        TakeoverLines.Plan plan = proxied(follow(
+                Map.of(), "980|ACQUIRE(1,5)", "985|WRITE(5,3,1,1):77", "986|WRITE(6,0,1,1):78", "995|ACCESS(1)"));
 
-        assertThat(follower.at(follower.nextVersion(), NOW, false).writersGoneAtSeconds())
-                .hasValue(1056);
-        assertThat(follower.at(follower.nextVersion(), 1056, false).writersGoneAtSeconds())
-                .isEmpty();
-        TakeoverLines idle = follow(Map.of(), "999|UNLOCK(77)");
-        assertThat(idle.at(idle.nextVersion(), NOW, false).writersGoneAtSeconds())
-                .isEmpty();
+        assertThat(plan.lines()).extracting(LogLine::text).containsExactly("1000|UNLOCK(78)");
+        assertThat(plan.inherited().writes())
+                .containsExactly(new OpenWrite(77, 5, 3, false, Duration.ofSeconds(71), Duration.ofSeconds(105)));
     }
 
     @Test
-    void aShortenedLockIsShortForWhoeverFollows() throws Exception {
-        TakeoverLines follower = follow(
-                Map.of("OPEN 1.0", TestBases.open(1, 5)),
-                "990|ACQUIRE(2,5)",
-                "995|WRITE(5,3,1,1):77",
-                "881|WRITE(5,3,0,0):77");
+    void attributesCreationOnlyToTheSessionThatAcquiresItInTheNextEntry() throws Exception {
+        InheritedState inherited = proxied(follow(
+                        Map.of(),
+                        "990|CREATE(1,a%2Cb,1,420,18,0,0,0):5",
+                        "990|ACQUIRE(7,5)",
+                        "990|ACQUIRE(8,5)",
+                        "991|CREATE(1,node,1,420,18,0,0,0):6",
+                        "991|ACQUIRE(7,5)",
+                        "991|ACQUIRE(7,6)"))
+                .inherited();
 
-        assertThat(follower.at(follower.nextVersion(), NOW + 2, false).lines()).isEmpty();
+        assertThat(inherited.created(7, "a,b".getBytes(US_ASCII))).hasValue(5);
+        assertThat(inherited.created(8, "a,b".getBytes(US_ASCII))).isEmpty();
+        assertThat(inherited.created(7, "node".getBytes(US_ASCII))).isEmpty();
     }
 
     @Test
@@ -97,8 +101,8 @@ class TakeoverLinesTest {
                 "996|LENGTH(5,100,0)");
 
         assertThat(texts(follower)).isEmpty();
-        assertThat(follower.at(follower.nextVersion(), NOW, false).leftLocked())
-                .containsExactly(new ChunkLock(77, ChunkLock.Cause.SHARED_WRITE, 5, 3, 1115));
+        assertThat(follower.at(follower.nextVersion(), NOW, false, false).inherited().writes())
+                .containsExactly(new OpenWrite(77, 5, 3, true, Duration.ofSeconds(80), Duration.ofSeconds(115)));
     }
 
     @Test
@@ -138,8 +142,8 @@ class TakeoverLinesTest {
     void aLockInTheBaseIsLeftAloneAndReportedUnlessItIsChunkadds() throws Exception {
         TakeoverLines follower = follow(Map.of("CHNK 1.1", TestBases.chunks(71, 1100, 72, 700_000, 73, 0, 74, 999)));
         assertThat(texts(follower)).isEmpty();
-        assertThat(follower.at(follower.nextVersion(), NOW, false).leftLocked())
-                .extracting(ChunkLock::chunkId)
+        assertThat(follower.at(follower.nextVersion(), NOW, false, false).inherited().writes())
+                .extracting(OpenWrite::chunkId)
                 .containsExactly(71L);
     }
 
@@ -148,7 +152,7 @@ class TakeoverLinesTest {
         TakeoverLines follower = follow(Map.of(), "990|CHUNKADD(70,1,5000)", "995|WRITE(5,0,1,1):77", "996|UNLOCK(77)");
 
         assertThat(texts(follower)).isEmpty();
-        assertThat(follower.at(follower.nextVersion(), NOW, true).lines())
+        assertThat(follower.at(follower.nextVersion(), NOW, true, false).lines())
                 .hasSize(1000)
                 .startsWith(new LogLine(13, "1000|CHUNKADD(78,1,605800)"))
                 .endsWith(new LogLine(1012, "1000|CHUNKADD(1077,1,605800)"));
@@ -158,7 +162,7 @@ class TakeoverLinesTest {
     void theIdsGoOnFromThoseOfTheBase() throws Exception {
         TakeoverLines follower = follow(Map.of("CHNK 1.1", TestBases.chunks()), "990|TRUNC(5,0):7");
 
-        assertThat(follower.at(follower.nextVersion(), NOW, true).lines())
+        assertThat(follower.at(follower.nextVersion(), NOW, true, false).lines())
                 .extracting(LogLine::text)
                 .contains("1000|CHUNKADD(1000,1,605800)")
                 .doesNotContain("1000|CHUNKADD(999,1,605800)");
@@ -171,8 +175,9 @@ class TakeoverLinesTest {
         chunks.putLong(72).putInt(1).putInt(1100).put((byte) 0).put((byte) 1).put(new byte[4]);
         TakeoverLines follower = follow(Map.of("CHNK 1.2", chunks.array()));
 
-        assertThat(follower.at(follower.nextVersion(), 0, false).leftLocked())
-                .containsExactly(new ChunkLock(72, ChunkLock.Cause.UNKNOWN, 0, 0, 1100));
+        assertThat(follower.at(follower.nextVersion(), 0, false, false).inherited().writes())
+                .extracting(OpenWrite::chunkId, OpenWrite::isLocated)
+                .containsExactly(tuple(72L, false));
     }
 
     @Test
@@ -217,15 +222,14 @@ class TakeoverLinesTest {
         TakeoverLines follower = follow(Map.of(), "995|TRUNC(5,0):71", "995|WRITE(5,1,1,1):72", "996|WORMSEAL(5)");
 
         assertThat(texts(follower)).isEmpty();
-        TakeoverLines.Plan plan = follower.at(follower.nextVersion(), NOW, false);
-        assertThat(plan.leftLocked()).extracting(ChunkLock::chunkId).containsExactly(71L, 72L);
-        assertThat(plan.writersGoneAtSeconds()).hasValue(996 + 81);
+        TakeoverLines.Plan plan = follower.at(follower.nextVersion(), NOW, false, false);
+        assertThat(plan.inherited().writes()).extracting(OpenWrite::chunkId).containsExactly(71L, 72L);
     }
 
     @Test
     void afterAnUnknownChangeOneSessionThatHasAFileOpenCountsAsSeveral() throws Exception {
         assertThat(texts(follow(Map.of(), "994|WORMSEAL(5)", "995|ACQUIRE(1,5)", "995|WRITE(5,3,1,1):77")))
-                .containsExactly("881|WRITE(5,3,0,0):77");
+                .isEmpty();
         assertThat(texts(follow(Map.of(), "994|WORMSEAL(5)", "995|WRITE(5,3,1,1):77")))
                 .isEmpty();
         assertThat(texts(follow(Map.of("OPEN 1.9", new byte[9]), "995|WRITE(5,3,1,1):77")))
@@ -237,7 +241,7 @@ class TakeoverLinesTest {
         TakeoverLines follower = follow(
                 Map.of("CHNK 1.1", TestBases.chunks()), "990|WRITEMANY(5,0,1790000000):1000,1001,1002", "991|SEAL(7)");
 
-        assertThat(follower.at(follower.nextVersion(), NOW, true).lines())
+        assertThat(follower.at(follower.nextVersion(), NOW, true, false).lines())
                 .extracting(LogLine::text)
                 .hasSize(1000)
                 .contains("1000|CHUNKADD(1003,1,605800)")
@@ -248,7 +252,7 @@ class TakeoverLinesTest {
     void noChunkIdsAreSetAsideWhenTheBaseDoesNotTellWhichAreFree() throws Exception {
         TakeoverLines follower = follow(Map.of("CHNK 2.0", new byte[100]), "990|WRITE(5,0,1,1):7", "991|UNLOCK(7)");
 
-        TakeoverLines.Plan plan = follower.at(follower.nextVersion(), NOW, true);
+        TakeoverLines.Plan plan = follower.at(follower.nextVersion(), NOW, true, false);
         assertThat(plan.lines()).isEmpty();
         assertThat(plan.numbersAreSafe()).isFalse();
         assertThat(follower.notUnderstood()).containsExactly("section CHNK 2.0");
@@ -276,8 +280,12 @@ class TakeoverLinesTest {
     }
 
     private static List<String> texts(TakeoverLines follower) {
-        return follower.at(follower.nextVersion(), NOW, false).lines().stream()
+        return follower.at(follower.nextVersion(), NOW, false, false).lines().stream()
                 .map(LogLine::text)
                 .toList();
+    }
+
+    private static TakeoverLines.Plan proxied(TakeoverLines follower) {
+        return follower.at(follower.nextVersion(), NOW, false, true);
     }
 }

@@ -91,7 +91,7 @@ class UnknownMooseFsTest {
         for (String line : Files.readAllLines(image.changelog())) {
             follower.accept(LogLine.split(line));
         }
-        TakeoverLines.Plan plan = follower.at(version + 2, SmallWorld.NOW + 3, true);
+        TakeoverLines.Plan plan = follower.at(version + 2, SmallWorld.NOW + 3, true, false);
         assertThat(plan.lines()).extracting(LogLine::text).containsExactly("1800000003|SESDISCONNECTED(7)");
         assertThat(plan.numbersAreSafe()).isFalse();
         assertThat(follower.notUnderstood())
@@ -128,7 +128,7 @@ class UnknownMooseFsTest {
     private BaseFile restoredWith(String name, TakeoverLines follower) throws Exception {
         List<LogLine> lines = new ArrayList<>(history);
         for (LogLine line :
-                follower.at(follower.nextVersion(), SmallWorld.NOW + 1, true).lines()) {
+                follower.at(follower.nextVersion(), SmallWorld.NOW + 1, true, false).lines()) {
             lines.add(line);
             follower.accept(line);
         }

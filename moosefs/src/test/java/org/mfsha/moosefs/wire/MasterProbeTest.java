@@ -54,14 +54,14 @@ class MasterProbeTest {
             assertThatThrownBy(probe::chunkservers)
                     .isInstanceOf(ProtocolException.class)
                     .hasMessageContaining("303 bytes");
-            assertThat(probe.chunkProgress().missingChunks()).isZero();
+            assertThat(probe.chunkProgress().expectedCopies()).isZero();
         }
     }
 
     /** 3.0.117 sends two tables, 4.59.2 eight, and some day there may be more. */
     @ParameterizedTest
     @ValueSource(ints = {2, 8, 20})
-    void missingChunksAreThoseThatFilesNeedAndThatHaveNoCopy(int tables) throws Exception {
+    void countsCopiesOfTheChunksThatFilesNeed(int tables) throws Exception {
         ByteBuffer matrix = ByteBuffer.allocate(1 + tables * 484).put((byte) 2);
         matrix.putInt(1 + 4 * (0 * 11 + 0), 100); // no file needs them
         matrix.putInt(1 + 4 * (2 * 11 + 0), 3);
@@ -69,16 +69,14 @@ class MasterProbeTest {
         matrix.putInt(1 + 4 * (1 * 11 + 1), 60); // one copy of one
         matrix.putInt(1 + 4 * (2 * 11 + 1), 50); // one copy of two
         matrix.putInt(485 + 4 * (2 * 11 + 0), 9); // the other table
-        assertThat(progressOf(new MooseVersion(3, 0, 117), matrix.array()))
-                .isEqualTo(new ChunkProgress(7, 50, true, false));
-        assertThat(progressOf(new MooseVersion(4, 59, 2), matrix.array()))
-                .isEqualTo(new ChunkProgress(7, 50, true, true));
-    }
-
-    private static ChunkProgress progressOf(MooseVersion version, byte[] matrix) throws Exception {
-        try (FakeMaster master = answering(version, Packet.CHUNKS_MATRIX_REPLY, matrix);
+        matrix.putInt(1 + 4 * (2 * 11 + 3), 5); // more copies than the goal
+        try (FakeMaster master = new FakeMaster((in, out) -> {
+                    FakeMaster.packet(out, Packet.CHUNKS_MATRIX_REPLY, matrix.array());
+                    Thread.sleep(LONG);
+                });
                 MasterProbe probe = MasterProbe.connect(master.address(), LONG)) {
-            return probe.chunkProgress();
+            assertThat(probe.chunkProgress())
+                    .isEqualTo(new ChunkProgress(60 + 50 + 10, 6 + 12 + 60 + 100 + 10, 50, true));
         }
     }
 

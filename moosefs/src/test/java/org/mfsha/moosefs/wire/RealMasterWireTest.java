@@ -154,7 +154,7 @@ class RealMasterWireTest {
                 assertThat(client.version()).isEqualTo(probe.version());
             });
             assertThat(probe.chunkservers().servers()).isEmpty();
-            assertThat(probe.chunkProgress().missingChunks()).isZero();
+            assertThat(probe.chunkProgress().expectedCopies()).isZero();
         }
     }
 

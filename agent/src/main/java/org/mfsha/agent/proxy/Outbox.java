@@ -1,0 +1,69 @@
+package org.mfsha.agent.proxy;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.WritableByteChannel;
+import org.mfsha.moosefs.wire.Packet;
+
+/** Buffers the bytes for one socket. A message that is added while a long one is being streamed follows it. Not thread-safe. */
+final class Outbox {
+    private static final int INITIAL_BYTES = 512;
+
+    private ByteBuffer ready = ByteBuffer.allocate(INITIAL_BYTES);
+    private ByteBuffer deferred = ByteBuffer.allocate(0);
+    private boolean streaming;
+
+    void add(Packet packet) {
+        int bytes = 8 + packet.payload().length;
+        if (streaming) {
+            deferred = withRoom(deferred, bytes);
+        } else {
+            ready = withRoom(ready, bytes);
+        }
+        (streaming ? deferred : ready)
+                .putInt(packet.type())
+                .putInt(packet.payload().length)
+                .put(packet.payload());
+    }
+
+    void stream(ByteBuffer bytes) {
+        streaming = true;
+        ready = withRoom(ready, bytes.remaining()).put(bytes);
+    }
+
+    void endStream() {
+        stream(deferred.flip());
+        deferred = ByteBuffer.allocate(0);
+        streaming = false;
+    }
+
+    boolean isStreaming() {
+        return streaming;
+    }
+
+    /** Writes as much as the non-blocking channel accepts. */
+    void flush(WritableByteChannel channel) throws IOException {
+        if (ready.position() > 0) {
+            channel.write(ready.flip());
+            ready = ready.hasRemaining() || ready.capacity() == INITIAL_BYTES
+                    ? ready.compact()
+                    : ByteBuffer.allocate(INITIAL_BYTES);
+        }
+    }
+
+    /** Bytes that could be written now. */
+    int readyBytes() {
+        return ready.position();
+    }
+
+    int retainedBytes() {
+        return ready.capacity() + deferred.capacity();
+    }
+
+    private static ByteBuffer withRoom(ByteBuffer buffer, int bytes) {
+        return buffer.remaining() >= bytes
+                ? buffer
+                : ByteBuffer.allocate(Math.max(2 * buffer.capacity(), buffer.position() + bytes))
+                        .put(buffer.flip());
+    }
+}

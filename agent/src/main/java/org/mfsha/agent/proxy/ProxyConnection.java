@@ -1,0 +1,316 @@
+package org.mfsha.agent.proxy;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.StandardSocketOptions;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
+import java.util.function.Consumer;
+import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.recovery.Client;
+import org.mfsha.moosefs.recovery.Framer;
+import org.mfsha.moosefs.recovery.RecoveryPolicy;
+import org.mfsha.moosefs.wire.Packet;
+import org.mfsha.moosefs.wire.ProtocolException;
+
+/**
+ * Relays one client connection and its upstream connection through the {@link RecoveryPolicy}. Used by the proxy's thread only.
+ *
+ * <p>A side is not read while the other side's socket is full, which bounds the memory. The client sees the connection close only
+ * when it should reconnect: if the master closes it, the firewall hides that as it does without the proxy.
+ */
+final class ProxyConnection implements Client.Endpoint {
+    private static final Logger LOG = System.getLogger(ProxyConnection.class.getName());
+    private static final int BACKPRESSURE_BYTES = 16 * 1024;
+
+    /** Covers one retransmitted SYN, in case the master's backlog was full. */
+    private static final long CONNECT_TIMEOUT = Duration.ofSeconds(2).toNanos();
+
+    /** How long a half-closed connection is kept. Both peers give up a silent one after 10 s. */
+    private static final long CLOSE_TIMEOUT = Duration.ofSeconds(10).toNanos();
+
+    private final Interceptor interceptor;
+    private final RecoveryPolicy policy;
+    private final Consumer<ProxyConnection> onOutput;
+    private final Client state;
+    private final Side client;
+    private final Side master;
+    private final String peer;
+    private long now;
+    private long deadline;
+    private boolean masterResponded;
+    private boolean handedOver;
+    private boolean closed;
+
+    /** One of the two sockets. */
+    private final class Side {
+        final SocketChannel channel;
+        final SelectionKey key;
+        final Framer framer;
+        final Outbox outbox = new Outbox();
+        boolean inputEnded;
+        boolean outputEnded;
+
+        Side(SocketChannel channel, Selector selector, Framer framer) throws IOException {
+            this.channel = channel;
+            this.framer = framer;
+            this.key = channel.register(selector, 0, ProxyConnection.this);
+        }
+
+        void read(ByteBuffer buffer) throws IOException {
+            if (channel.read(buffer.clear()) < 0) {
+                inputEnded = true;
+                deadline = now + CLOSE_TIMEOUT;
+            } else {
+                framer.feed(buffer.flip());
+            }
+        }
+
+        void write(boolean last) throws IOException {
+            if (!outputEnded) {
+                outbox.flush(channel);
+                if (last && outbox.readyBytes() == 0) {
+                    channel.shutdownOutput();
+                    outputEnded = true;
+                }
+            }
+        }
+
+        void select(Side other) {
+            boolean read = !inputEnded && (other.outputEnded || other.outbox.readyBytes() < BACKPRESSURE_BYTES);
+            boolean write = !outputEnded && outbox.readyBytes() > 0;
+            key.interestOps((read ? SelectionKey.OP_READ : 0) | (write ? SelectionKey.OP_WRITE : 0));
+        }
+    }
+
+    /**
+     * @param upstream a non-blocking channel that may still be connecting
+     * @param onOutput called when {@link #flush} is due
+     */
+    ProxyConnection(
+            SocketChannel downstream,
+            SocketChannel upstream,
+            Selector selector,
+            Interceptor interceptor,
+            RecoveryPolicy policy,
+            Consumer<ProxyConnection> onOutput)
+            throws IOException {
+        this.interceptor = interceptor;
+        this.policy = policy;
+        this.onOutput = onOutput;
+        this.peer = String.valueOf(downstream.getRemoteAddress());
+        this.client = new Side(downstream, selector, new Framer(Framer.MAX_REQUEST_BYTES, new Requests()));
+        this.master = new Side(upstream, selector, new Framer(Integer.MAX_VALUE, new Replies()));
+        this.now = BootClock.nanos();
+        this.deadline = now + CONNECT_TIMEOUT;
+        this.state = policy.open(this, now);
+    }
+
+    /** Handles the readiness of one of this connection's sockets. The caller must {@link #flush} afterwards. */
+    void ready(SelectionKey key, ByteBuffer buffer, long time) {
+        now = time;
+        try {
+            if (key.isConnectable()) {
+                master.channel.finishConnect();
+            } else if (key.isReadable()) {
+                (key.equals(client.key) ? client : master).read(buffer);
+            }
+        } catch (ProtocolException e) {
+            LOG.log(Level.WARNING, "Recovery proxy: closing the connection of {0}: {1}", peer, e.getMessage());
+            close(true);
+        } catch (IOException e) {
+            failed(e);
+        }
+    }
+
+    /** Writes what is queued, propagates the end of either direction, and selects the next events. */
+    void flush() {
+        if (closed) {
+            return;
+        }
+        try {
+            if (master.channel.isConnectionPending()) {
+                master.key.interestOps(SelectionKey.OP_CONNECT);
+                return;
+            }
+            master.write(client.inputEnded);
+            if (handedOver && !client.outputEnded) {
+                interceptor.makeCloseVisible(client.channel);
+            }
+            client.write(master.inputEnded || (handedOver && !client.outbox.isStreaming()));
+            if (client.inputEnded && master.inputEnded) {
+                policy.close(state, now);
+                closed = true;
+                release(false);
+            } else {
+                client.select(master);
+                master.select(client);
+            }
+        } catch (IOException e) {
+            failed(e);
+        }
+    }
+
+    /** A client that the master has never answered is unknown to the next leader, which therefore could not reset it. */
+    private void failed(IOException e) {
+        LOG.log(Level.DEBUG, () -> "Recovery proxy: the connection of " + peer + " failed: " + e.getMessage());
+        close(!masterResponded);
+    }
+
+    /** Whether the upstream connection could not be established in time. */
+    boolean hasConnectTimedOut(long time) {
+        return master.channel.isConnectionPending() && time - deadline >= 0;
+    }
+
+    /** Whether one direction ended so long ago that the other one is not expected to. */
+    boolean hasCloseTimedOut(long time) {
+        return (client.inputEnded || master.inputEnded || handedOver) && time - deadline >= 0;
+    }
+
+    boolean hasMasterResponded() {
+        return masterResponded;
+    }
+
+    boolean isProxiedSession() {
+        return state.isRegistered() && !handedOver;
+    }
+
+    boolean isClosed() {
+        return closed;
+    }
+
+    long retainedBytes() {
+        return (long) state.retainedBytes()
+                + client.outbox.retainedBytes()
+                + client.framer.bufferedBytes()
+                + master.outbox.retainedBytes()
+                + master.framer.bufferedBytes();
+    }
+
+    /**
+     * Resets both sockets.
+     *
+     * @param visibly whether the client should notice it and reconnect
+     */
+    void close(boolean visibly) {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        if (visibly) {
+            try {
+                interceptor.makeCloseVisible(client.channel);
+            } catch (IOException e) {
+                LOG.log(
+                        Level.WARNING,
+                        "Recovery proxy: {0} will reconnect only after its timeout: {1}",
+                        peer,
+                        e.getMessage());
+            }
+        }
+        release(true);
+        policy.close(state, BootClock.nanos());
+    }
+
+    private void release(boolean reset) {
+        for (Side side : new Side[] {master, client}) {
+            try (SocketChannel channel = side.channel) {
+                if (reset && channel.isOpen()) {
+                    channel.setOption(StandardSocketOptions.SO_LINGER, 0);
+                }
+            } catch (IOException e) {
+                LOG.log(
+                        Level.DEBUG,
+                        () -> "Recovery proxy: closing a socket of " + peer + " failed: " + e.getMessage());
+            }
+        }
+    }
+
+    @Override
+    public void toMaster(Packet packet) {
+        queue(master, packet);
+    }
+
+    @Override
+    public void toClient(Packet packet) {
+        queue(client, packet);
+    }
+
+    private void queue(Side side, Packet packet) {
+        if (!side.outputEnded) {
+            side.outbox.add(packet);
+            onOutput.accept(this);
+        }
+    }
+
+    @Override
+    public void handOver() {
+        handedOver = true;
+        deadline = BootClock.nanos() + CLOSE_TIMEOUT;
+        onOutput.accept(this);
+    }
+
+    @Override
+    public String toString() {
+        return peer;
+    }
+
+    private final class Requests implements Framer.Sink {
+        private boolean forwarding;
+
+        @Override
+        public void message(Packet packet) throws ProtocolException {
+            policy.onRequest(state, packet, now);
+        }
+
+        @Override
+        public void streamStarts(int type, int id) throws ProtocolException {
+            forwarding = policy.onLongRequest(state, type, id, now);
+        }
+
+        @Override
+        public void streamBytes(ByteBuffer bytes) {
+            if (forwarding) {
+                master.outbox.stream(bytes);
+            }
+        }
+
+        @Override
+        public void streamEnds(int id) {
+            master.outbox.endStream();
+        }
+    }
+
+    private final class Replies implements Framer.Sink {
+        private boolean forwarding;
+
+        @Override
+        public void message(Packet packet) {
+            masterResponded = true;
+            policy.onReply(state, packet, now);
+        }
+
+        @Override
+        public void streamStarts(int type, int id) {
+            masterResponded = true;
+            forwarding = !handedOver;
+        }
+
+        @Override
+        public void streamBytes(ByteBuffer bytes) {
+            if (forwarding) {
+                client.outbox.stream(bytes);
+            }
+        }
+
+        @Override
+        public void streamEnds(int id) {
+            client.outbox.endStream();
+            policy.onLongReply(state, id, now);
+        }
+    }
+}

@@ -1,0 +1,231 @@
+package org.mfsha.agent.proxy;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.recovery.RecoveryPolicy;
+import org.mfsha.moosefs.recovery.Registration;
+
+/**
+ * Relays all proxied connections on one thread, from the takeover until the last client has been handed over.
+ *
+ * <p>If the proxy fails, it resets its connections and stops intercepting, so that the clients reconnect directly. {@link #stop},
+ * {@link #counters} and {@link #awaitRelayed} may be called by any thread.
+ */
+final class ProxyLoop {
+    private static final Logger LOG = System.getLogger(ProxyLoop.class.getName());
+    private static final Duration TICK = Duration.ofMillis(5);
+    private static final int READ_BYTES = 16 * 1024;
+
+    /** Stays below mfsmaster's listen backlog of 100 (matoclserv.c), where a dropped SYN would cost a second. */
+    private static final int MAX_CONNECTING = 64;
+
+    /** For all connections together. Running out of heap would end the agent. */
+    private static final long MAX_RETAINED_BYTES = 48L << 20;
+
+    /** Accounts for the objects of an idle connection. */
+    private static final long CONNECTION_BYTES = 4_096;
+
+    /** A snapshot of the proxy's activity; the fields are those of {@link org.mfsha.agent.status.RecoveryStatus}. */
+    record Counters(
+            boolean handingOver, int proxiedClients, int delayedRequests, long delayedTotal, int resolvedCreates) {
+        static final Counters NONE = new Counters(false, 0, 0, 0, 0);
+    }
+
+    private final Interceptor interceptor;
+    private final RecoveryPolicy policy;
+    private final Supplier<Registration.Progress> registration;
+    private final Set<ProxyConnection> connections = new HashSet<>();
+    private final Set<ProxyConnection> unflushed = new HashSet<>();
+    private final ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
+    private final Semaphore ticks = new Semaphore(0);
+    private volatile Counters counters = Counters.NONE;
+    private volatile boolean stopped;
+    private boolean reachedMaster;
+    private boolean handingOver;
+    private long connecting;
+
+    ProxyLoop(Interceptor interceptor, RecoveryPolicy policy, Supplier<Registration.Progress> registration) {
+        this.interceptor = interceptor;
+        this.policy = policy;
+        this.registration = registration;
+    }
+
+    /**
+     * Runs until all clients are handed over or {@link #stop} is called. Closes all connections and the listener in any case.
+     *
+     * @throws IOException if the proxy cannot work on this host
+     */
+    void run() throws IOException {
+        try (Selector selector = Selector.open()) {
+            try {
+                relay(selector);
+            } finally {
+                interceptor.listener().close();
+                // When the node stops serving, clients must not reconnect before the next leader resets them.
+                connections.forEach(connection -> connection.close(!stopped));
+                connections.clear();
+                publish();
+            }
+        }
+    }
+
+    /** Makes {@link #run} return within a few milliseconds. */
+    void stop() {
+        stopped = true;
+    }
+
+    Counters counters() {
+        return counters;
+    }
+
+    /** Waits until everything that the master has sent so far has been passed on, or until the deadline on the boot clock. */
+    void awaitRelayed(long deadlineNanos) throws InterruptedException {
+        ticks.drainPermits();
+        // The current tick may have polled the sockets already.
+        boolean _ = ticks.tryAcquire(2, deadlineNanos - BootClock.nanos(), TimeUnit.NANOSECONDS);
+    }
+
+    private void relay(Selector selector) throws IOException {
+        SelectionKey listening = interceptor.listener().register(selector, SelectionKey.OP_ACCEPT);
+        long nextTick = BootClock.nanos();
+        while (!stopped && !(handingOver && connections.isEmpty())) {
+            selector.select(TICK.toMillis());
+            long now = BootClock.nanos();
+            for (SelectionKey key : selector.selectedKeys()) {
+                if (key.attachment() instanceof ProxyConnection connection && key.isValid()) {
+                    connection.ready(key, buffer, now);
+                    unflushed.add(connection);
+                } else if (key.equals(listening)) {
+                    acceptAll(selector, MAX_CONNECTING);
+                }
+            }
+            selector.selectedKeys().clear();
+            if (now - nextTick >= 0) {
+                nextTick = now + TICK.toNanos();
+                tick(selector, now);
+                ticks.release();
+            }
+            if (listening.isValid()) {
+                listening.interestOps(connecting < MAX_CONNECTING ? SelectionKey.OP_ACCEPT : 0);
+            }
+            while (!unflushed.isEmpty()) {
+                List<ProxyConnection> due = List.copyOf(unflushed);
+                unflushed.clear();
+                due.forEach(ProxyConnection::flush);
+            }
+        }
+    }
+
+    private void acceptAll(Selector selector, long maxConnecting) throws IOException {
+        while (connecting < maxConnecting) {
+            Optional<SocketChannel> accepted = interceptor.accept();
+            if (accepted.isEmpty()) {
+                return;
+            }
+            connect(accepted.get(), selector);
+        }
+    }
+
+    private void connect(SocketChannel downstream, Selector selector) throws IOException {
+        try {
+            SocketChannel upstream =
+                    interceptor.connectAs(((InetSocketAddress) downstream.getRemoteAddress()).getAddress());
+            var connection = new ProxyConnection(downstream, upstream, selector, interceptor, policy, unflushed::add);
+            connections.add(connection);
+            unflushed.add(connection);
+            connecting++;
+        } catch (IOException e) {
+            try (downstream) {
+                interceptor.makeCloseVisible(downstream);
+                if (!reachedMaster) {
+                    throw new IOException("cannot connect to mfsmaster from a client's address: " + e.getMessage(), e);
+                }
+                LOG.log(
+                        Level.WARNING,
+                        "Recovery proxy: cannot connect to mfsmaster for {0}: {1}",
+                        downstream.getRemoteAddress(),
+                        e.getMessage());
+            }
+        }
+    }
+
+    private void tick(Selector selector, long now) throws IOException {
+        long retained = 0;
+        connecting = 0;
+        for (ProxyConnection connection : connections) {
+            reachedMaster |= connection.hasMasterResponded();
+            if (connection.hasConnectTimedOut(now)) {
+                if (!reachedMaster) {
+                    throw new IOException(
+                            "connections to mfsmaster from the clients' addresses time out; check that the"
+                                    + " firewall accepts all traffic on the loopback interface");
+                }
+                connection.close(true);
+            } else if (connection.hasCloseTimedOut(now)) {
+                connection.close(false);
+            } else if (!connection.isClosed()) {
+                retained += CONNECTION_BYTES + connection.retainedBytes();
+                connecting += connection.hasMasterResponded() ? 0 : 1;
+            }
+        }
+        connections.removeIf(ProxyConnection::isClosed);
+        if (retained > MAX_RETAINED_BYTES) {
+            closeLargest();
+        }
+        policy.tick(registration.get(), now);
+        if (!handingOver && policy.isRecovered(now)) {
+            startHandover(selector);
+        }
+        publish();
+    }
+
+    private void closeLargest() {
+        connections.stream()
+                .max(Comparator.comparingLong(ProxyConnection::retainedBytes))
+                .ifPresent(largest -> {
+                    LOG.log(
+                            Level.WARNING,
+                            "Recovery proxy: buffers exceed {0} MiB; closing the connection of {1}",
+                            MAX_RETAINED_BYTES >> 20,
+                            largest);
+                    largest.close(true);
+                });
+    }
+
+    private void startHandover(Selector selector) throws IOException {
+        acceptAll(selector, Long.MAX_VALUE); // The firewall would hide the reset of a connection left in the backlog.
+        interceptor.listener().close();
+        // A registered channel is closed by the next selection. Until then a reconnecting client would reach the proxy
+        // again.
+        selector.selectNow();
+        handingOver = true;
+        policy.startHandover();
+    }
+
+    private void publish() {
+        counters = new Counters(
+                handingOver,
+                (int) connections.stream()
+                        .filter(ProxyConnection::isProxiedSession)
+                        .count(),
+                policy.delayedRequests(),
+                policy.delayedTotal(),
+                policy.resolvedCreates());
+    }
+}

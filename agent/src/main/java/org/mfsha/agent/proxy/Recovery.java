@@ -1,0 +1,258 @@
+package org.mfsha.agent.proxy;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.channels.Selector;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.mfsha.agent.config.MasterConfig;
+import org.mfsha.agent.peer.ClientConnection;
+import org.mfsha.agent.status.RecoveryStatus;
+import org.mfsha.agent.status.RecoveryStatus.Phase;
+import org.mfsha.linux.BootClock;
+import org.mfsha.linux.net.TransparentProxy;
+import org.mfsha.moosefs.recovery.RecoveryPolicy;
+import org.mfsha.moosefs.recovery.Registration;
+import org.mfsha.moosefs.takeover.InheritedState;
+
+/**
+ * Runs the recovery of one promoted master: it proxies the clients, follows chunk registration, and enables replication.
+ *
+ * <p>Call {@link #prepare} before the node takes the virtual IP, {@link #start} when mfsmaster listens, and {@link #close} when the
+ * node stops serving. A failure of the proxy never fails the takeover; it is reported by {@link #problems}. Thread-safe.
+ */
+public final class Recovery implements AutoCloseable {
+    private static final Logger LOG = System.getLogger(Recovery.class.getName());
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(3);
+
+    /** Long enough that clients may have reached their longest sleep between attempts. */
+    private static final Duration UNKNOWN_OUTAGE = Duration.ofHours(1);
+
+    /**
+     * What this node knows about the previous leader.
+     *
+     * @param chunkservers its last known connections to chunkservers
+     * @param lostHost its dotted IPv4 addresses if its host may be down, otherwise empty
+     * @param silence the time since it last reported its connections; empty if it never did
+     */
+    public record Predecessor(List<ClientConnection> chunkservers, Set<String> lostHost, Optional<Duration> silence) {}
+
+    /** Lets mfsmaster replicate chunks. It is called again after a failure. */
+    public interface ReplicationSwitch {
+        /** Enables replication. */
+        void enable() throws IOException;
+    }
+
+    private record Running(long startedAt, RegistrationMonitor monitor, Optional<ProxyLoop> loop, Thread thread) {}
+
+    private final InetSocketAddress master;
+    private final List<ClientConnection> awaitedChunkservers;
+    private final Registration.Expectation expectation;
+    private final Duration outage;
+    private final Optional<Interceptor> interceptor;
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private volatile Optional<Running> running = Optional.empty();
+    private volatile Optional<String> proxyFailure = Optional.empty();
+    private volatile Optional<Duration> duration = Optional.empty();
+
+    private Recovery(InetSocketAddress master, Predecessor predecessor, MasterConfig config) {
+        this.master = master;
+        this.awaitedChunkservers = predecessor.chunkservers().stream()
+                .filter(connection -> !predecessor
+                        .lostHost()
+                        .contains(connection.client().getAddress().getHostAddress()))
+                .toList();
+        this.expectation = new Registration.Expectation(
+                awaitedChunkservers.size(),
+                predecessor.lostHost(),
+                Duration.ofMillis(config.chunkserverWaitMillis()),
+                Duration.ofSeconds(config.replicationsDelaySeconds()));
+        this.outage = predecessor.silence().orElse(UNKNOWN_OUTAGE);
+        this.interceptor = intercept();
+    }
+
+    /** Starts to intercept connections to the master's client port. They wait until {@link #start}. */
+    public static Recovery prepare(InetSocketAddress master, Predecessor predecessor, MasterConfig config) {
+        return new Recovery(master, predecessor, config);
+    }
+
+    /** Loads and links what {@link #prepare} needs, so that a takeover does not wait for that. */
+    public static void warmUp() {
+        try {
+            Selector.open().close();
+            TransparentProxy.warmUp();
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "The recovery proxy will not work on this host: {0}", e.getMessage());
+        }
+    }
+
+    private Optional<Interceptor> intercept() {
+        try {
+            return Optional.of(new Interceptor.Transparent(TransparentProxy.open(master)));
+        } catch (IOException e) {
+            proxyFailed(e);
+            return Optional.empty();
+        }
+    }
+
+    /** Whether the clients' connections are intercepted. */
+    public boolean isProxying() {
+        return interceptor.isPresent();
+    }
+
+    /**
+     * Starts the threads. Call it once.
+     *
+     * @param complete whether the changelog has every change that the previous master acknowledged
+     */
+    public void start(InheritedState inherited, boolean complete, ReplicationSwitch replication) {
+        long now = BootClock.nanos();
+        var monitor = new RegistrationMonitor(master, expectation, replication, closed);
+        Optional<ProxyLoop> loop = interceptor.map(sockets ->
+                new ProxyLoop(sockets, new RecoveryPolicy(inherited, complete, outage, now), monitor::progress));
+        Thread polling = Thread.ofPlatform().daemon().name("registration").start(monitor::run);
+        Thread thread = Thread.ofPlatform().daemon().name("recovery-proxy").unstarted(() -> run(loop, polling, now));
+        running = Optional.of(new Running(now, monitor, loop, thread));
+        thread.start();
+    }
+
+    private void run(Optional<ProxyLoop> loop, Thread polling, long startedAt) {
+        try {
+            if (loop.isPresent()) {
+                loop.get().run();
+            }
+        } catch (IOException | RuntimeException e) {
+            proxyFailed(e);
+        } finally {
+            removeRules();
+        }
+        try {
+            while (closed.getCount() > 0 && !polling.join(Duration.ofMillis(100))) {
+                // Without the proxy, the recovery still lasts until registration has finished.
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        if (closed.getCount() > 0) {
+            duration = Optional.of(Duration.ofNanos(BootClock.nanos() - startedAt));
+            RecoveryStatus result = status();
+            LOG.log(
+                    Level.INFO,
+                    "Recovery completed after {0} ms; all clients are connected directly; {1} requests were delayed",
+                    result.elapsedMillis(),
+                    result.delayedRequestsTotal());
+        }
+    }
+
+    private void proxyFailed(Exception e) {
+        LOG.log(Level.ERROR, "The recovery proxy failed; clients connect to mfsmaster directly", e);
+        proxyFailure =
+                Optional.of(String.valueOf(e.getMessage()).lines().findFirst().orElse(e.toString()));
+    }
+
+    private void removeRules() {
+        try {
+            if (interceptor.isPresent()) {
+                interceptor.get().close();
+            }
+        } catch (IOException e) {
+            LOG.log(
+                    Level.WARNING,
+                    "Failed to remove the recovery proxy''s rules; they have no effect: {0}",
+                    e.getMessage());
+        }
+    }
+
+    /** The current progress, or the result. Only valid after {@link #start}. */
+    public RecoveryStatus status() {
+        Running current = running.orElseThrow();
+        Optional<Duration> total = duration;
+        Registration.Progress progress = current.monitor().progress();
+        ProxyLoop.Counters counters = current.loop().map(ProxyLoop::counters).orElse(ProxyLoop.Counters.NONE);
+        Phase phase = total.isPresent()
+                ? Phase.COMPLETE
+                : counters.handingOver() ? Phase.HANDOVER : progress.settled() ? Phase.CLIENTS : Phase.REGISTRATION;
+        return new RecoveryStatus(
+                total.isEmpty(),
+                phase,
+                total.orElseGet(() -> Duration.ofNanos(BootClock.nanos() - current.startedAt()))
+                        .toMillis(),
+                current.monitor().duration().map(Duration::toMillis),
+                progress.chunkserversConnected(),
+                progress.chunkserversExpected(),
+                progress.copiesRegistered(),
+                progress.copiesExpected(),
+                progress.remaining().map(Duration::toMillis),
+                counters.proxiedClients(),
+                counters.delayedRequests(),
+                counters.delayedTotal(),
+                counters.resolvedCreates(),
+                proxyFailure);
+    }
+
+    /** Messages for the operator. A failure of the proxy is listed as long as this node serves. */
+    public List<String> problems() {
+        return Stream.concat(
+                        proxyFailure
+                                .map(why -> "The recovery proxy did not work in this node's takeover (" + why
+                                        + "). Clients may have stalled, and concurrent appends may have overwritten each other."
+                                        + " Run `mfsha doctor` on this host")
+                                .stream(),
+                        running.flatMap(current -> current.monitor().problem()).stream())
+                .toList();
+    }
+
+    /**
+     * Adds the previous leader's chunkservers that are still awaited to this master's connections. If this leader fails too, its
+     * successor must wait for them as well.
+     */
+    public List<ClientConnection> withAwaitedChunkservers(List<ClientConnection> established, int chunkserverPort) {
+        if (running.orElseThrow().monitor().progress().writable()) {
+            return established;
+        }
+        Set<InetAddress> connected = established.stream()
+                .filter(connection -> connection.port() == chunkserverPort)
+                .map(connection -> connection.client().getAddress())
+                .collect(Collectors.toSet());
+        return Stream.concat(
+                        established.stream(),
+                        awaitedChunkservers.stream()
+                                .filter(awaited ->
+                                        !connected.contains(awaited.client().getAddress())))
+                .toList();
+    }
+
+    /** Waits until the proxy has passed on what the master has sent so far, or until the deadline on the boot clock. */
+    public void awaitRelayed(long deadlineNanos) throws InterruptedException {
+        Running current = running.orElseThrow();
+        if (current.loop().isPresent() && current.loop().get().counters().proxiedClients() > 0) {
+            current.loop().get().awaitRelayed(deadlineNanos);
+        }
+    }
+
+    /** Closes all proxied connections without the clients noticing, and removes the rules. */
+    @Override
+    public void close() {
+        closed.countDown();
+        running.ifPresentOrElse(Recovery::stop, this::removeRules);
+    }
+
+    private static void stop(Running current) {
+        current.loop().ifPresent(ProxyLoop::stop);
+        try {
+            if (!current.thread().join(STOP_TIMEOUT)) {
+                LOG.log(Level.WARNING, "The recovery proxy did not stop within {0} s", STOP_TIMEOUT.toSeconds());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,276 @@
+package org.mfsha.linux.net;
+
+import static org.mfsha.linux.NativeFunction.INT;
+import static org.mfsha.linux.NativeFunction.POINTER;
+
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.net.BindException;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.StandardProtocolFamily;
+import java.net.StandardSocketOptions;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.NetworkChannel;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.util.Optional;
+import org.mfsha.linux.Errno;
+import org.mfsha.linux.LinuxException;
+import org.mfsha.linux.NativeFunction;
+
+/**
+ * Intercepts new TCP connections to a local server, and connects to that server from the clients' own addresses
+ * (Documentation/networking/tproxy.rst).
+ *
+ * <p>An nftables rule assigns incoming SYN segments to this object's listener. Packets are not rewritten, so the host's firewall
+ * sees the server's port and no connection tracking is needed. The rule has no effect while the listener is closed: connections
+ * then reach the server directly, even if this process has died.
+ *
+ * <p>Upstream connections use source ports 512 to 1023, which clients and NAT gateways do not choose, and a routing rule delivers
+ * the server's packets for these ports locally. Connections from these ports and from 127.0.0.0/8 are not intercepted.
+ *
+ * <p>Needs CAP_NET_ADMIN, CAP_NET_BIND_SERVICE, Linux 4.19 with CONFIG_NFT_TPROXY and CONFIG_IP_MULTIPLE_TABLES, and the Java option
+ * {@code --add-exports=java.base/sun.nio.ch=ALL-UNNAMED}. Not thread-safe.
+ */
+public final class TransparentProxy implements AutoCloseable {
+    /** Exempts a socket from {@link Firewall.Rule#QUIET_DEATH}. It avoids the bits that Kubernetes and Calico use. */
+    static final int VISIBLE_CLOSE_MARK = 0x24cd;
+
+    private static final int FIRST_PORT = 512;
+    private static final int LAST_PORT = 1023;
+    private static final int BACKLOG = 4_096;
+
+    private static final NativeFunction SETSOCKOPT =
+            NativeFunction.bind("setsockopt", INT, INT, INT, INT, POINTER, INT);
+    private static final int SOL_IP = 0;
+    private static final int IP_TRANSPARENT = 19;
+    private static final int SOL_SOCKET = 1;
+    private static final int SO_MARK = 36;
+
+    private static final short RTM_NEWROUTE = 24;
+    private static final short RTM_DELROUTE = 25;
+    private static final short RTM_NEWRULE = 32;
+    private static final short RTM_DELRULE = 33;
+    private static final short REQUEST_ACK = 0x5;
+    private static final short CREATE_EXCLUSIVE_ACK = 0x605;
+
+    private final InetSocketAddress server;
+    private final ServerSocketChannel listener;
+    private int nextPort = FIRST_PORT;
+
+    private TransparentProxy(InetSocketAddress server, ServerSocketChannel listener) {
+        this.server = server;
+        this.listener = listener;
+    }
+
+    /**
+     * Starts to intercept connections. They wait in the listener's backlog until they are accepted.
+     *
+     * @param server an IPv4 address and port; the address need not be assigned yet
+     * @throws IOException if the kernel refuses any step; nothing is intercepted then
+     */
+    public static TransparentProxy open(InetSocketAddress server) throws IOException {
+        var proxy = new TransparentProxy(server, ServerSocketChannel.open(StandardProtocolFamily.INET));
+        try {
+            setOption(proxy.listener, SOL_IP, IP_TRANSPARENT, 1);
+            // Accepted sockets inherit the option; without it they would keep the server from binding its port.
+            proxy.listener.setOption(StandardSocketOptions.SO_REUSEADDR, true);
+            proxy.listener.bind(new InetSocketAddress(Inet4Address.ofLiteral("127.0.0.1"), 0), BACKLOG);
+            proxy.listener.configureBlocking(false);
+            changeRouting("add the proxy's route", route(RTM_NEWROUTE, CREATE_EXCLUSIVE_ACK, server));
+            changeRouting("add the proxy's routing rule", rule(RTM_NEWRULE, CREATE_EXCLUSIVE_ACK, server));
+            Nft.apply(table(server, proxy.listener.socket().getLocalPort()));
+            return proxy;
+        } catch (IOException e) {
+            try {
+                proxy.close();
+            } catch (IOException cleanup) {
+                e.addSuppressed(cleanup);
+            }
+            throw e;
+        }
+    }
+
+    /** Why this host cannot intercept connections; empty if the socket option and nftables work. Changes nothing. */
+    public static Optional<String> obstacle() {
+        try {
+            warmUp();
+            Nft.check(table(new InetSocketAddress(Inet4Address.ofLiteral("0.0.0.0"), 1), 1));
+            return Optional.empty();
+        } catch (IOException e) {
+            return String.valueOf(e.getMessage()).lines().findFirst();
+        }
+    }
+
+    /** Links the native call that {@link #open} needs, which takes tens of milliseconds the first time. */
+    public static void warmUp() throws IOException {
+        try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.INET)) {
+            setOption(channel, SOL_IP, IP_TRANSPARENT, 1);
+        }
+    }
+
+    /** Whether a connection from this source port is an upstream connection of the proxy. */
+    public static boolean isUpstreamPort(int port) {
+        return port >= FIRST_PORT && port <= LAST_PORT;
+    }
+
+    /** The non-blocking listener, for registration with a selector. Closing it ends the interception. */
+    public ServerSocketChannel listener() {
+        return listener;
+    }
+
+    /**
+     * Accepts a waiting connection, as a non-blocking channel. Like a socket of the server, it cannot send while the server's address
+     * is not assigned to this host.
+     */
+    public Optional<SocketChannel> accept() throws IOException {
+        SocketChannel channel = listener.accept();
+        if (channel == null) {
+            return Optional.empty();
+        }
+        try {
+            setOption(channel, SOL_IP, IP_TRANSPARENT, 0);
+            channel.setOption(StandardSocketOptions.TCP_NODELAY, true).configureBlocking(false);
+            return Optional.of(channel);
+        } catch (IOException e) {
+            channel.close();
+            throw e;
+        }
+    }
+
+    /**
+     * Starts a non-blocking connection to the server from the client's address.
+     *
+     * @throws IOException also if all 512 source ports are in use for this address
+     */
+    public SocketChannel connectAs(InetAddress client) throws IOException {
+        for (int attempt = FIRST_PORT; ; attempt++) {
+            int port = nextPort;
+            nextPort = port == LAST_PORT ? FIRST_PORT : port + 1;
+            SocketChannel channel = SocketChannel.open(StandardProtocolFamily.INET);
+            try {
+                setOption(channel, SOL_IP, IP_TRANSPARENT, 1);
+                channel.setOption(StandardSocketOptions.SO_REUSEADDR, true);
+                channel.setOption(StandardSocketOptions.TCP_NODELAY, true).configureBlocking(false);
+                channel.bind(new InetSocketAddress(client, port)).connect(server);
+                return channel;
+            } catch (IOException e) {
+                channel.close();
+                if (!(e instanceof BindException) || attempt == LAST_PORT) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /** Lets the client see the FIN or RST of this connection, which the firewall otherwise drops. */
+    public static void makeCloseVisible(SocketChannel channel) throws IOException {
+        setOption(channel, SOL_SOCKET, SO_MARK, VISIBLE_CLOSE_MARK);
+    }
+
+    /** Closes the listener and removes the rules. Upstream connections that are still open stop working. */
+    @Override
+    public void close() throws IOException {
+        try (listener) {
+            removeRules(server);
+        }
+    }
+
+    /** Removes the nftables table, the routing rule and the route for this server, if they exist. */
+    public static void removeRules(InetSocketAddress server) throws IOException {
+        Nft.apply(Firewall.deletion(tableName(server)));
+        changeRouting("delete the proxy's routing rule", rule(RTM_DELRULE, REQUEST_ACK, server));
+        changeRouting("delete the proxy's route", route(RTM_DELROUTE, REQUEST_ACK, server));
+    }
+
+    private static String tableName(InetSocketAddress server) {
+        return "ip mfsha-proxy-" + server.getAddress().getHostAddress();
+    }
+
+    /** The second rule keeps upstream packets, which bear foreign addresses, on this host when the server's address moves away. */
+    private static String table(InetSocketAddress server, int listenerPort) {
+        return """
+                add table %1$s
+                add chain %1$s intercept { type filter hook prerouting priority -150; policy accept; }
+                add chain %1$s confine { type filter hook output priority 0; policy accept; }
+                insert rule %1$s intercept %2$s tcp flags & (syn | ack) == syn tcp sport != %3$s ip saddr != 127.0.0.0/8 tproxy to 127.0.0.1:%4$s
+                add rule %1$s confine %2$s tcp sport %3$s oifname != lo drop
+                """.formatted(
+                        tableName(server),
+                        "ip daddr " + server.getAddress().getHostAddress() + " tcp dport " + server.getPort(),
+                        FIRST_PORT + "-" + LAST_PORT,
+                        Integer.toString(listenerPort));
+    }
+
+    /** {@code local default dev lo table T} (linux/rtnetlink.h: struct rtmsg, RTA_TABLE, RTA_OIF). */
+    private static byte[] route(short type, short flags, InetSocketAddress server) {
+        byte[] header = {2, 0, 0, 0, 0, 4, (byte) 254, 2, 0, 0, 0, 0
+        }; // AF_INET, RTPROT_STATIC, RT_SCOPE_HOST, RTN_LOCAL
+        return Netlink.message(
+                type, flags, header, Netlink.attribute(15, routingTable(server)), Netlink.attribute(4, nativeInt(1)));
+    }
+
+    /** {@code from SERVER ipproto tcp sport PORT dport 512-1023 lookup T priority 1} (linux/fib_rules.h). */
+    private static byte[] rule(short type, short flags, InetSocketAddress server) {
+        byte[] header = {2, 0, 32, 0, 0, 0, 0, 1, 0, 0, 0, 0}; // AF_INET, source prefix length, FR_ACT_TO_TBL
+        return Netlink.message(
+                type,
+                flags,
+                header,
+                Netlink.attribute(2, server.getAddress().getAddress()), // FRA_SRC
+                Netlink.attribute(6, nativeInt(1)), // FRA_PRIORITY
+                Netlink.attribute(15, routingTable(server)), // FRA_TABLE
+                Netlink.attribute(22, new byte[] {6}), // FRA_IP_PROTO
+                Netlink.attribute(23, portRange(server.getPort(), server.getPort())), // FRA_SPORT_RANGE
+                Netlink.attribute(24, portRange(FIRST_PORT, LAST_PORT))); // FRA_DPORT_RANGE
+    }
+
+    /** The table's number is the server's address, so the agents of several file systems on one host do not collide. */
+    private static byte[] routingTable(InetSocketAddress server) {
+        return nativeInt(ByteBuffer.wrap(server.getAddress().getAddress()).getInt());
+    }
+
+    private static byte[] nativeInt(int value) {
+        return ByteBuffer.allocate(4)
+                .order(ByteOrder.nativeOrder())
+                .putInt(value)
+                .array();
+    }
+
+    private static byte[] portRange(int first, int last) {
+        return ByteBuffer.allocate(4)
+                .order(ByteOrder.nativeOrder())
+                .putShort((short) first)
+                .putShort((short) last)
+                .array();
+    }
+
+    /** Succeeds also if the change was already in effect. */
+    private static void changeRouting(String what, byte[] request) throws IOException {
+        try (Netlink kernel = Netlink.open(Netlink.ROUTE)) {
+            int errno = Netlink.errno(kernel.ask(ByteBuffer.wrap(request)));
+            if (errno != 0 && errno != Errno.EEXIST && errno != Errno.ENOENT && errno != Errno.ESRCH) {
+                throw LinuxException.of(what, errno);
+            }
+        }
+    }
+
+    private static void setOption(NetworkChannel channel, int level, int option, int value) throws IOException {
+        try (Arena arena = Arena.ofConfined()) {
+            SETSOCKOPT.call(descriptor(channel), level, option, arena.allocateFrom(INT, value), Integer.BYTES);
+        }
+    }
+
+    /** Java has no public API for these socket options, nor for a channel's file descriptor. */
+    private static int descriptor(NetworkChannel channel) throws IOException {
+        try {
+            return (int)
+                    Class.forName("sun.nio.ch.SelChImpl").getMethod("getFDVal").invoke(channel);
+        } catch (ReflectiveOperationException e) {
+            throw new IOException("Java must be started with --add-exports=java.base/sun.nio.ch=ALL-UNNAMED", e);
+        }
+    }
+}

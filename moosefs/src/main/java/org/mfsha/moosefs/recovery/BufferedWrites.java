@@ -1,0 +1,116 @@
+package org.mfsha.moosefs.recovery;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.mfsha.moosefs.recovery.Messages.Slot;
+import org.mfsha.moosefs.takeover.InheritedState;
+
+/**
+ * Tracks the writes that may carry data which a client had buffered before the takeover.
+ *
+ * <p>For an O_APPEND write the client reserves an offset at the master and buffers the data. Reservations exist only in the
+ * master's memory (appendres.c), and the file length is logged when the write ends. Until these writes have ended, the new master
+ * would reserve the same offsets again, and the appends would overwrite each other.
+ *
+ * <p>A client with buffered data always holds the chunk's lock, has requested it, or requests it immediately after ending the
+ * previous write (writedata.c, write_job_end). So a write is tracked if the client resent it, or if it follows a tracked one.
+ */
+final class BufferedWrites {
+    /** How long after a write its successor may start: 1 ms after the first failure at a chunkserver, 301 ms after the second. */
+    static final long FOLLOW_UP_WINDOW = Duration.ofMillis(500).toNanos();
+
+    /** Ends the chain of a client that never stops writing. Sixteen chunks hold four times mfsmount's default write cache. */
+    static final int MAX_FOLLOW_UPS = 16;
+
+    private static final long WRITE_TIMEOUT =
+            Duration.ofSeconds(InheritedState.MAX_WRITE_SECONDS).toNanos();
+
+    private static final class Write {
+        final long session;
+        final long index;
+        final int followUps;
+        /** How long the writes before this one held their locks. */
+        final long earlierNanos;
+
+        boolean requested = true;
+        long lockedNanos;
+        long since;
+        long expiresAt;
+
+        Write(long session, long index, int followUps, long earlierNanos) {
+            this.session = session;
+            this.index = index;
+            this.followUps = followUps;
+            this.earlierNanos = earlierNanos;
+        }
+    }
+
+    private final Map<Long, List<Write>> byInode = new HashMap<>();
+
+    /** @param resent whether the request may have been sent to the previous master */
+    void requested(long session, Slot slot, boolean resent) {
+        Optional<Write> previous = byInode.getOrDefault(slot.inode(), List.of()).stream()
+                .filter(write -> write.session == session)
+                .max(Comparator.comparingInt(write -> write.followUps));
+        if (resent) {
+            track(slot, new Write(session, slot.index(), 0, 0));
+        } else if (previous.isPresent()) {
+            Write last = previous.get();
+            long earlierNanos = last.earlierNanos + last.lockedNanos;
+            if (last.followUps < MAX_FOLLOW_UPS && earlierNanos < WRITE_TIMEOUT) {
+                track(slot, new Write(session, slot.index(), last.followUps + 1, earlierNanos));
+            } else {
+                find(session, slot).ifPresent(byInode.get(slot.inode())::remove);
+            }
+        }
+    }
+
+    void granted(long session, Slot slot, long now) {
+        find(session, slot).ifPresent(write -> {
+            write.requested = false;
+            write.since = now;
+            write.expiresAt = now + WRITE_TIMEOUT;
+        });
+    }
+
+    /** The write has ended, was refused, or its connection has closed. */
+    void ended(long session, Slot slot, long now) {
+        find(session, slot).ifPresent(write -> {
+            write.lockedNanos = write.requested ? 0 : now - write.since;
+            write.requested = false;
+            write.expiresAt = now + FOLLOW_UP_WINDOW;
+        });
+    }
+
+    void expire(long now) {
+        byInode.values().removeIf(writes -> {
+            writes.removeIf(write -> !write.requested && now - write.expiresAt >= 0);
+            return writes.isEmpty();
+        });
+    }
+
+    boolean affects(long inode) {
+        return byInode.containsKey(inode);
+    }
+
+    boolean isEmpty() {
+        return byInode.isEmpty();
+    }
+
+    private void track(Slot slot, Write write) {
+        List<Write> writes = byInode.computeIfAbsent(slot.inode(), _ -> new ArrayList<>());
+        find(write.session, slot).ifPresent(writes::remove);
+        writes.add(write);
+    }
+
+    private Optional<Write> find(long session, Slot slot) {
+        return byInode.getOrDefault(slot.inode(), List.of()).stream()
+                .filter(write -> write.session == session && write.index == slot.index())
+                .findAny();
+    }
+}

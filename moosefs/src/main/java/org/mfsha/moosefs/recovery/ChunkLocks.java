@@ -1,0 +1,83 @@
+package org.mfsha.moosefs.recovery;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.mfsha.moosefs.recovery.Messages.Slot;
+
+/**
+ * Mirrors the chunk locks that the master grants, so that requests wait for them in the proxy and never in the master.
+ *
+ * <p>While chunkservers register, MooseFS 4 queues every written chunk for repair, and it does not wake the waiters of a queued
+ * chunk when it is unlocked (chunks.c, chunk_unlock). They would wait for 30 s (matoclserv.c, CHUNK_WAIT_TIMEOUT).
+ */
+final class ChunkLocks {
+    /** chunks.c, LOCKTIMEOUT. */
+    static final long LOCK_TIMEOUT = Duration.ofMinutes(2).toNanos();
+
+    private record Owner(long session, long chunkId) {}
+
+    private record Lock(Owner owner, long expiresAt) {}
+
+    private final Map<Slot, Lock> locks = new HashMap<>();
+    private final Map<Owner, Slot> slots = new HashMap<>();
+
+    /** The master may process requests of different connections in any order, so a request in flight excludes others too. */
+    private final Map<Slot, Set<Request>> inFlight = new HashMap<>();
+
+    /** Whether the master would process this request without queueing it. */
+    boolean admits(Request request, Slot slot) {
+        Lock lock = locks.get(slot);
+        if (lock != null && !(request.type == Messages.WRITE_CHUNK && lock.owner.session == request.session())) {
+            return false;
+        }
+        return inFlight.getOrDefault(slot, Set.of()).stream()
+                .allMatch(other -> other.type == Messages.READ_CHUNK && request.type == Messages.READ_CHUNK);
+    }
+
+    void forwarded(Request request, Slot slot) {
+        inFlight.computeIfAbsent(slot, _ -> new HashSet<>()).add(request);
+    }
+
+    void answered(Request request, Slot slot) {
+        Set<Request> requests = inFlight.get(slot);
+        if (requests != null && requests.remove(request) && requests.isEmpty()) {
+            inFlight.remove(slot);
+        }
+    }
+
+    void granted(Slot slot, long session, long chunkId, long now) {
+        var owner = new Owner(session, chunkId);
+        Lock replaced = locks.put(slot, new Lock(owner, now + LOCK_TIMEOUT));
+        if (replaced != null) {
+            slots.remove(replaced.owner);
+        }
+        slots.put(owner, slot);
+    }
+
+    boolean isHeld(long session, long chunkId) {
+        return slots.containsKey(new Owner(session, chunkId));
+    }
+
+    /** Releases the session's lock and returns its position; empty if the lock was not granted through the proxy. */
+    Optional<Slot> release(long session, long chunkId) {
+        Optional<Slot> slot = Optional.ofNullable(slots.remove(new Owner(session, chunkId)));
+        slot.ifPresent(locks::remove);
+        return slot;
+    }
+
+    /** Forgets the locks of a session whose requests no longer pass through the proxy. */
+    void forget(long session) {
+        locks.values().removeIf(lock -> lock.owner.session == session);
+        slots.keySet().removeIf(owner -> owner.session == session);
+    }
+
+    void expire(long now) {
+        if (locks.values().removeIf(lock -> now - lock.expiresAt >= 0)) {
+            slots.values().removeIf(slot -> !locks.containsKey(slot));
+        }
+    }
+}

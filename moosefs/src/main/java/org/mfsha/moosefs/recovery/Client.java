@@ -1,0 +1,262 @@
+package org.mfsha.moosefs.recovery;
+
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.mfsha.moosefs.recovery.Messages.Slot;
+import org.mfsha.moosefs.wire.MooseVersion;
+import org.mfsha.moosefs.wire.Packet;
+import org.mfsha.moosefs.wire.ProtocolException;
+
+/**
+ * The protocol state of one proxied connection: its session, its unanswered requests and the progress of its handover.
+ *
+ * <p>The handover relies on the client's own behaviour: when its connection closes it reconnects and resends every unanswered
+ * request (mastercomm.c, fs_sendandreceive). So the proxy stops forwarding, waits for the replies to what it has forwarded, and
+ * closes the connection. Each request is then either answered or was never executed.
+ */
+public final class Client {
+    /** Upper bound for the memory of unanswered requests. Each thread of a mount has at most one, of about 100 bytes. */
+    static final int MAX_REQUEST_BYTES = 2 << 20;
+
+    /** Message ids of the proxy's own requests. Clients count theirs up from 1 (mastercomm.c, fs_get_my_threc). */
+    static final int UNLOCK_ID = -1;
+
+    static final int INTERRUPT_ID = -2;
+
+    /** How long new requests are delayed for one handover attempt. */
+    static final long DRAIN_TIMEOUT = Duration.ofMillis(250).toNanos();
+
+    static final long DRAIN_INTERVAL = Duration.ofSeconds(2).toNanos();
+
+    /** Monitoring tools do not reconnect. They finish within this time, unless they poll. */
+    static final long TOOL_LIFETIME = Duration.ofSeconds(10).toNanos();
+
+    /** A request of an unknown type that is unanswered for this long is assumed to have no reply. */
+    private static final long REPLY_TIMEOUT = Duration.ofMinutes(2).toNanos();
+
+    private static final int REQUEST_OVERHEAD_BYTES = 200;
+    private static final int MAX_NOTIFICATIONS = 256;
+    private static final int REGISTER_CODE_OFFSET = 64;
+    private static final int NEW_SESSION = 2;
+    private static final int RECONNECT = 3;
+    private static final int NEW_META_SESSION = 5;
+
+    /** Where the policy sends the messages of one connection. The methods must not block or call back into the policy. */
+    public interface Endpoint {
+        /** Queues a message for mfsmaster. */
+        void toMaster(Packet packet);
+
+        /** Queues a message for the client. */
+        void toClient(Packet packet);
+
+        /** Closes the sending side towards the client after everything that is queued, so that the client reconnects. */
+        void handOver();
+    }
+
+    private enum Phase {
+        PROXIED,
+        DRAINING,
+        HANDED_OVER
+    }
+
+    final Endpoint endpoint;
+
+    /** False after the master refused an unlock on this connection: the export is read-only. */
+    boolean mayUnlock = true;
+
+    private final long openedAt;
+    private final Map<Integer, Request> requests = new HashMap<>();
+    private final LinkedHashMap<Slot, Packet> notifications = new LinkedHashMap<>();
+    private Optional<Packet> registration = Optional.empty();
+    private boolean registered;
+    private boolean awaitsReply;
+    private boolean knowsOpenFlags;
+    private long session;
+    private int requestBytes;
+    private int interruptsInFlight;
+    private Phase phase = Phase.PROXIED;
+    private long phaseEndsAt;
+
+    Client(Endpoint endpoint, long now) {
+        this.endpoint = endpoint;
+        this.openedAt = now;
+        this.phaseEndsAt = now;
+    }
+
+    /** Approximate memory held for this connection, in bytes. */
+    public int retainedBytes() {
+        return requestBytes + notifications.size() * REQUEST_OVERHEAD_BYTES;
+    }
+
+    /** Whether the master has accepted a session on this connection. */
+    public boolean isRegistered() {
+        return registered;
+    }
+
+    long session() {
+        return session;
+    }
+
+    boolean isForwarding() {
+        return phase == Phase.PROXIED;
+    }
+
+    boolean isHandedOver() {
+        return phase == Phase.HANDED_OVER;
+    }
+
+    /** Whether the reply to CREATE has the layout of {@link Messages#createdFrom}. */
+    boolean knowsOpenFlags() {
+        return knowsOpenFlags;
+    }
+
+    /** Notes a message from a connection without a session. */
+    void unregisteredRequest(Packet request) {
+        awaitsReply |= request.type() != Packet.NOP;
+        if (request.type() == Messages.REGISTER) {
+            registration = Optional.of(request);
+        }
+    }
+
+    /**
+     * Notes a message to a connection without a session (matoclserv.c, matoclserv_fuse_register).
+     *
+     * @return whether it confirms that an existing session has reconnected
+     */
+    boolean unregisteredReply(Packet reply) {
+        awaitsReply &= reply.type() == Packet.NOP;
+        if (reply.type() != Messages.REGISTER + 1 || registration.isEmpty()) {
+            return false;
+        }
+        Packet request = registration.get();
+        registration = Optional.empty();
+        int length = reply.payload().length;
+        int code = request.payload().length >= 73 ? Messages.u8(request, REGISTER_CODE_OFFSET) : 0;
+        if (code == RECONNECT && length > 0 && length != 4 && Messages.u8(reply, length - 1) == Messages.OK) {
+            session = Messages.u32(request, REGISTER_CODE_OFFSET + 1);
+            var version = MooseVersion.ofWire((int) Messages.u32(request, REGISTER_CODE_OFFSET + 5));
+            knowsOpenFlags =
+                    version.compareTo(version.major() == 3 ? new MooseVersion(3, 0, 113) : new MooseVersion(4, 22, 0))
+                            >= 0;
+            registered = true;
+            return true;
+        }
+        if ((code == NEW_SESSION || code == NEW_META_SESSION) && length >= 9) {
+            session = Messages.u32(reply, 4); // master version:32 session:32 ...
+            registered = true;
+        }
+        return false;
+    }
+
+    Optional<Request> request(int id) {
+        return Optional.ofNullable(requests.get(id));
+    }
+
+    List<Request> requests() {
+        return new ArrayList<>(requests.values());
+    }
+
+    void add(Request request) throws ProtocolException {
+        requests.put(request.id, request);
+        requestBytes += size(request);
+        if (requestBytes > MAX_REQUEST_BYTES) {
+            throw new ProtocolException(
+                    requests.size() + " unanswered requests exceed the limit of " + MAX_REQUEST_BYTES + " bytes");
+        }
+    }
+
+    void remove(Request request) {
+        if (requests.remove(request.id, request)) {
+            requestBytes -= size(request);
+        }
+    }
+
+    private static int size(Request request) {
+        return request.packet.payload().length + REQUEST_OVERHEAD_BYTES;
+    }
+
+    /** Remembers the chunks that other clients have written most recently. */
+    void notification(Packet message) {
+        Messages.changedSlot(message).ifPresent(slot -> {
+            notifications.putLast(slot, Messages.invalidationOf(message));
+            if (notifications.size() > MAX_NOTIFICATIONS) {
+                notifications.pollFirstEntry();
+            }
+        });
+    }
+
+    void interruptAnswered() {
+        interruptsInFlight--;
+    }
+
+    /**
+     * Takes the next step of the handover, if one is due.
+     *
+     * @return whether the connection has just been handed over
+     */
+    boolean advanceHandover(long now) {
+        if (phase == Phase.HANDED_OVER) {
+            return false;
+        }
+        if (!registered) {
+            return !awaitsReply && now - openedAt >= TOOL_LIFETIME && handOver();
+        }
+        if (phase == Phase.PROXIED) {
+            if (now - phaseEndsAt < 0) {
+                return false;
+            }
+            phase = Phase.DRAINING;
+            phaseEndsAt = now + DRAIN_TIMEOUT;
+        }
+        List<Request> inFlight = requests.values().stream()
+                .filter(request -> request.inFlight && (isKnown(request) || now - request.arrivedAt < REPLY_TIMEOUT))
+                .toList();
+        if (inFlight.isEmpty() && interruptsInFlight == 0) {
+            return handOver();
+        }
+        if (now - phaseEndsAt >= 0) {
+            // A forwarded request may be waiting for one of those that are delayed now.
+            phase = Phase.PROXIED;
+            phaseEndsAt = now + DRAIN_INTERVAL;
+        } else if (inFlight.stream().allMatch(Request::isBlockingLock)) {
+            inFlight.forEach(this::interrupt);
+        }
+        return false;
+    }
+
+    private static boolean isKnown(Request request) {
+        return request.slot.isPresent() || request.isBlockingLock();
+    }
+
+    /** MooseFS 3 keeps a waiting lock request after a disconnection, and would answer both it and the resent one. */
+    private void interrupt(Request lock) {
+        if (!lock.interrupted) {
+            lock.interrupted = true;
+            interruptsInFlight++;
+            endpoint.toMaster(Messages.interruptOf(lock.packet, INTERRUPT_ID));
+        }
+    }
+
+    /**
+     * The master sends cache invalidations only to connected clients. Invalidating the recently written chunks in advance covers a
+     * write that ends while this client reconnects: to read them again it has to ask the master.
+     */
+    private boolean handOver() {
+        notifications.values().forEach(endpoint::toClient);
+        notifications.clear();
+        phase = Phase.HANDED_OVER;
+        endpoint.handOver();
+        return true;
+    }
+
+    /** The start of a message that is too long to buffer, as a packet that holds only its id. */
+    static Packet headOf(int type, int id) {
+        return new Packet(type, ByteBuffer.allocate(4).putInt(id).array());
+    }
+}

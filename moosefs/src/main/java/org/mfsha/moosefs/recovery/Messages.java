@@ -1,0 +1,270 @@
+package org.mfsha.moosefs.recovery;
+
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.Set;
+import org.mfsha.moosefs.wire.Packet;
+
+/**
+ * Layouts of the client messages that the proxy inspects (MFSCommunication.h; matoclserv.c).
+ *
+ * <p>All numbers are big-endian. The payload of a request and of its reply starts with a message id, which identifies a thread of
+ * the client and is reused. A reply's type is the request's type plus one. An error reply is {@code id:32 status:8}.
+ */
+final class Messages {
+    static final int REGISTER = 400;
+    static final int STATFS = 402;
+    static final int LOOKUP = 406;
+    static final int READ_CHUNK = 432;
+    static final int WRITE_CHUNK = 434;
+    static final int WRITE_CHUNK_END = 436;
+    static final int APPEND_SLICE = 438;
+    static final int CHECK = 440;
+    static final int TRUNCATE = 464;
+    static final int REPAIR = 466;
+    static final int SNAPSHOT = 468;
+    static final int CREATE = 482;
+    static final int FLOCK = 492;
+    static final int POSIX_LOCK = 494;
+    static final int CHUNK_HAS_CHANGED = 702;
+
+    static final int OK = 0;
+    static final int EEXIST = 5;
+    static final int NOSPACE = 21;
+    static final int EINTR = 46;
+
+    /** WRITE_CHUNK flag: the sender already holds the chunk's lock, so the master does not test it. */
+    static final int CONTINUE_OPERATION = 2;
+
+    /** WRITE_CHUNK flag: skip the test for available space. mfsmount sets it for root. */
+    static final int USE_RESERVED_SPACE = 4;
+
+    /** CHUNKLOST, NOCHUNKSERVERS, NOSPACE, CSNOTPRESENT and EAGAIN: these depend on which chunks are registered. */
+    private static final Set<Integer> PREMATURE_STATUSES = Set.of(8, 12, NOSPACE, 43, 45);
+
+    /** SUSTAINED_INODES (old and new), AMTIME_INODES, OPDATA and WFLAGS have neither a message id nor a reply. */
+    private static final Set<Integer> ONE_WAY = Set.of(499, 700, 701, 710, 711);
+
+    private static final int TRUNCATE_UPDATE = 2;
+    private static final int TRUNCATE_RESERVE = 8;
+    private static final int CHUNK_BITS = 26;
+    private static final int LOOKUP_HAS_CHUNK = 0x100;
+    private static final int LOOKUP_DIRECT_MODE = 0x1000;
+    private static final int LOOKUP_APPEND_ONLY = 0x2000;
+
+    /** {@code id:32 inode:32 attributes}: precedes the flags in a lookup reply to clients from 3.0.93 on. */
+    private static final int LOOKUP_FLAGS_OFFSET = 8 + 36;
+
+    /** {@code protocol:8 chunk:64 version:32}: follows the flags, before the chunkservers. */
+    private static final int LOOKUP_CHUNK_BYTES = 13;
+
+    private static final int FLOCK_COMMAND_OFFSET = 20;
+    private static final int POSIX_COMMAND_OFFSET = 24;
+
+    private Messages() {}
+
+    /** A position in a file: the chunk with this index, counted from 0. */
+    record Slot(long inode, long index) {}
+
+    /** Whether a message of a registered client is a request that gets a reply. Unknown types are assumed to get one. */
+    static boolean expectsReply(int type, int id) {
+        return id != 0 && type != Packet.NOP && type != REGISTER && !ONE_WAY.contains(type);
+    }
+
+    /** The message id; 0, which no request uses, if the payload is too short. */
+    static int id(Packet packet) {
+        return packet.payload().length < 4 ? 0 : buffer(packet).getInt(0);
+    }
+
+    /** The status of a reply; {@link #OK} for any reply that carries a result. */
+    static int status(Packet reply) {
+        return reply.payload().length == 5 ? u8(reply, 4) : OK;
+    }
+
+    /** The inode of a well-formed READ_CHUNK, WRITE_CHUNK, TRUNCATE or WRITE_CHUNK_END request. */
+    static long inode(Packet request) {
+        return u32(request, request.type() == WRITE_CHUNK_END ? 12 : 4);
+    }
+
+    /** Whether the request has one of the lengths for which the accessors of this class are defined. */
+    static boolean isWellFormed(Packet request) {
+        int length = request.payload().length;
+        return switch (request.type()) {
+            case READ_CHUNK, WRITE_CHUNK -> length == 13; // id:32 inode:32 index:32 flags:8
+            case TRUNCATE -> length >= 25; // id:32 inode:32 flags:8 credentials length:64
+            case WRITE_CHUNK_END -> length >= 24; // id:32 chunk:64 inode:32 ...
+            case CREATE -> length > 8 && length >= 21 + u8(request, 8); // id:32 parent:32 name mode:16 umask:16 ...
+            case FLOCK -> length == 21;
+            case POSIX_LOCK -> length == 42;
+            default -> true;
+        };
+    }
+
+    /** The chunk whose lock the master tests for this request, if any (filesystem.c, fs_try_setlength). */
+    static Optional<Slot> slot(Packet request) {
+        if (request.type() == READ_CHUNK || request.type() == WRITE_CHUNK) {
+            return Optional.of(new Slot(inode(request), u32(request, 8)));
+        }
+        if (request.type() != TRUNCATE || (u8(request, 8) & (TRUNCATE_UPDATE | TRUNCATE_RESERVE)) != 0) {
+            return Optional.empty();
+        }
+        long length = buffer(request).getLong(request.payload().length - 8);
+        return Long.numberOfTrailingZeros(length) >= CHUNK_BITS
+                ? Optional.empty()
+                : Optional.of(new Slot(inode(request), length >>> CHUNK_BITS));
+    }
+
+    /** Whether a TRUNCATE request reserves the offset for an O_APPEND write (mfs_fuse.c, mfs_write). */
+    static boolean reservesAppend(Packet truncate) {
+        return (u8(truncate, 8) & TRUNCATE_RESERVE) != 0;
+    }
+
+    static boolean hasWriteFlag(Packet write, int flag) {
+        return (u8(write, 12) & flag) != 0;
+    }
+
+    static Packet withWriteFlags(Packet write, int flags) {
+        byte[] payload = write.payload().clone();
+        payload[12] |= (byte) flags;
+        return new Packet(write.type(), payload);
+    }
+
+    /** The chunk id in a WRITE_CHUNK_END request. */
+    static long endedChunk(Packet end) {
+        return buffer(end).getLong(4);
+    }
+
+    /** A WRITE_CHUNK_END that only unlocks the chunk: with length 0 and without an index it changes and announces nothing. */
+    static Packet unlock(int id, long chunkId, long inode) {
+        return new Packet(
+                WRITE_CHUNK_END,
+                ByteBuffer.allocate(25)
+                        .putInt(id)
+                        .putLong(chunkId)
+                        .putInt((int) inode)
+                        .array());
+    }
+
+    /** Whether the reply is EPERM, IO or EROFS, with which the master refuses a session that may not write. */
+    static boolean isWriteForbidden(Packet reply) {
+        return status(reply) == 1 || status(reply) == 22 || status(reply) == 33;
+    }
+
+    /** The chunk id in a reply {@code id:32 protocol:8 length:64 chunk:64 version:32 chunkservers}; 0 for other replies. */
+    static long grantedChunk(Packet reply) {
+        return reply.payload().length < 25 ? 0 : buffer(reply).getLong(13);
+    }
+
+    /** Whether the reply to READ_CHUNK, WRITE_CHUNK or TRUNCATE may change when more chunks are registered. */
+    static boolean isPremature(Packet reply) {
+        boolean noCopies = reply.type() == READ_CHUNK + 1 && reply.payload().length == 25 && grantedChunk(reply) != 0;
+        return noCopies || PREMATURE_STATUSES.contains(status(reply));
+    }
+
+    /**
+     * Removes the location of the first chunk from a lookup reply if it lists no chunkserver. mfsmount would cache it and sleep for
+     * ten seconds at the first read (fdcache.c; readdata.c). Without it the mount sends READ_CHUNK, which can be retried.
+     */
+    static Packet withoutUnregisteredChunk(Packet reply) {
+        int flagsEnd = reply.payload().length - LOOKUP_CHUNK_BYTES;
+        // Clients before 3.0.93 get attributes that are one byte shorter.
+        if (flagsEnd != LOOKUP_FLAGS_OFFSET + 2 && flagsEnd != LOOKUP_FLAGS_OFFSET + 1) {
+            return reply;
+        }
+        short flags = buffer(reply).getShort(flagsEnd - 2);
+        if ((flags & LOOKUP_HAS_CHUNK) == 0 || buffer(reply).getLong(flagsEnd + 1) == 0) {
+            return reply;
+        }
+        var shortened = ByteBuffer.wrap(Arrays.copyOf(reply.payload(), flagsEnd));
+        return new Packet(
+                reply.type(),
+                shortened
+                        .putShort(flagsEnd - 2, (short) (flags & ~LOOKUP_HAS_CHUNK))
+                        .array());
+    }
+
+    static byte[] createdName(Packet create) {
+        return Arrays.copyOfRange(create.payload(), 9, 9 + u8(create, 8));
+    }
+
+    /** The LOOKUP of the name that a CREATE request tried to create: the same fields without mode and umask. */
+    static Packet lookupOf(Packet create) {
+        byte[] payload = create.payload();
+        int nameEnd = 9 + u8(create, 8);
+        return new Packet(
+                LOOKUP,
+                ByteBuffer.allocate(payload.length - 4)
+                        .put(payload, 0, nameEnd)
+                        .put(payload, nameEnd + 4, payload.length - nameEnd - 4)
+                        .array());
+    }
+
+    /** The reply to a successful CREATE, built from a lookup reply; empty unless the lookup found the given inode. */
+    static Optional<Packet> createdFrom(Packet lookupReply, long inode) {
+        if (lookupReply.payload().length < LOOKUP_FLAGS_OFFSET + 2 || u32(lookupReply, 4) != inode) {
+            return Optional.empty();
+        }
+        int flags = buffer(lookupReply).getShort(LOOKUP_FLAGS_OFFSET);
+        int openFlags = ((flags & LOOKUP_DIRECT_MODE) != 0 ? 2 : 0) | ((flags & LOOKUP_APPEND_ONLY) != 0 ? 4 : 0);
+        return Optional.of(new Packet(
+                CREATE + 1,
+                ByteBuffer.allocate(LOOKUP_FLAGS_OFFSET + 1)
+                        .putInt(id(lookupReply))
+                        .put((byte) openFlags)
+                        .put(lookupReply.payload(), 4, LOOKUP_FLAGS_OFFSET - 4)
+                        .array()));
+    }
+
+    static Packet error(int requestType, int id, int status) {
+        return new Packet(
+                requestType + 1,
+                ByteBuffer.allocate(5).putInt(id).put((byte) status).array());
+    }
+
+    /** Whether the master may defer the reply until another owner unlocks: LOCK_SHARED, LOCK_EXCLUSIVE or POSIX SET. */
+    static boolean isBlockingLock(Packet request) {
+        return switch (request.type()) {
+            case FLOCK -> u8(request, FLOCK_COMMAND_OFFSET) == 2 || u8(request, FLOCK_COMMAND_OFFSET) == 4;
+            case POSIX_LOCK -> u8(request, POSIX_COMMAND_OFFSET) == 1;
+            default -> false;
+        };
+    }
+
+    /** The request that makes the master answer a waiting lock request with EINTR (flocklocks.c; posixlocks.c). */
+    static Packet interruptOf(Packet lock, int id) {
+        var payload = ByteBuffer.wrap(lock.payload().clone()).putInt(0, id);
+        if (lock.type() == FLOCK) {
+            payload.put(FLOCK_COMMAND_OFFSET, (byte) 5);
+        } else {
+            payload.put(POSIX_COMMAND_OFFSET, (byte) 3);
+        }
+        return new Packet(lock.type(), payload.array());
+    }
+
+    /** The chunk in a notification {@code 0:32 inode:32 index:32 chunk:64 version:32 length:64 truncated:8 [range:64]}. */
+    static Optional<Slot> changedSlot(Packet message) {
+        return message.type() == CHUNK_HAS_CHANGED && message.payload().length >= 33
+                ? Optional.of(new Slot(u32(message, 4), u32(message, 8)))
+                : Optional.empty();
+    }
+
+    /** The same notification for the whole chunk, without effect on the file's length (extrapackets.c). */
+    static Packet invalidationOf(Packet notification) {
+        byte[] payload = Arrays.copyOf(notification.payload(), 33);
+        Arrays.fill(payload, 24, 33, (byte) 0);
+        return new Packet(CHUNK_HAS_CHANGED, payload);
+    }
+
+    static int u8(Packet packet, int offset) {
+        return Byte.toUnsignedInt(packet.payload()[offset]);
+    }
+
+    static long u32(Packet packet, int offset) {
+        return Integer.toUnsignedLong(buffer(packet).getInt(offset));
+    }
+
+    private static ByteBuffer buffer(Packet packet) {
+        return ByteBuffer.wrap(packet.payload());
+    }
+}

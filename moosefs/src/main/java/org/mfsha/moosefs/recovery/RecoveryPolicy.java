@@ -1,0 +1,461 @@
+package org.mfsha.moosefs.recovery;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import org.mfsha.moosefs.recovery.Messages.Slot;
+import org.mfsha.moosefs.takeover.InheritedState;
+import org.mfsha.moosefs.wire.Packet;
+import org.mfsha.moosefs.wire.ProtocolException;
+
+/**
+ * Decides what happens to each request and reply while a promoted master recovers.
+ *
+ * <p>{@link #admits} lists the requests that are delayed, {@link #onReply} the replies that are retried or corrected. Everything
+ * else passes unchanged. A delayed request never delays another one. Each request gets exactly one reply, and is repeated only
+ * after the master has refused it.
+ *
+ * <p>The caller reports every message and calls {@link #tick} every few milliseconds. When {@link #isRecovered} becomes true it
+ * stops accepting connections and calls {@link #startHandover}. Not thread-safe.
+ */
+public final class RecoveryPolicy {
+    /**
+     * How long the end of a write waits for the other sessions that have the file open. The master sends cache invalidations only
+     * to connected clients, and a client whose first reconnection failed retries after 2 s.
+     */
+    static final long INVALIDATION_TIMEOUT = Duration.ofMillis(2_500).toNanos();
+
+    static final long MIN_RETRY_INTERVAL = Duration.ofMillis(10).toNanos();
+    static final long MAX_RETRY_INTERVAL = Duration.ofMillis(160).toNanos();
+
+    private final InheritedState inherited;
+    private final long startedAt;
+    private final Sessions sessions;
+    private final InheritedLocks inheritedLocks;
+    private final ChunkLocks locks = new ChunkLocks();
+    private final BufferedWrites bufferedWrites = new BufferedWrites();
+    private final Set<Client> clients = new LinkedHashSet<>();
+    private final Set<Request> delayed = new LinkedHashSet<>();
+    private final Set<Slot> contended = new HashSet<>();
+    private final Map<Client, Long> unlocksInFlight = new HashMap<>();
+    private final Set<Long> resolvedCreates = new HashSet<>();
+    private Registration.Progress registration = Registration.Progress.NONE;
+    private boolean handingOver;
+    private long delayedTotal;
+
+    /**
+     * Starts when the master listens.
+     *
+     * @param inherited what the changelog shows of the previous master's clients
+     * @param complete whether the changelog has every change that the previous master acknowledged
+     * @param outage upper bound for how long the clients have been without a master
+     */
+    public RecoveryPolicy(InheritedState inherited, boolean complete, Duration outage, long now) {
+        this.inherited = inherited;
+        this.startedAt = now;
+        this.sessions = new Sessions(outage, now);
+        this.inheritedLocks = new InheritedLocks(inherited, complete, now);
+    }
+
+    /** Adds a connection. The result identifies it in the other calls. */
+    public Client open(Client.Endpoint endpoint, long now) {
+        var client = new Client(endpoint, now);
+        clients.add(client);
+        return client;
+    }
+
+    /** Removes a connection and its requests. Its session keeps its chunk locks, as it does in the master. */
+    public void close(Client client, long now) {
+        clients.remove(client);
+        client.requests().forEach(request -> abandon(request, now));
+        Optional.ofNullable(unlocksInFlight.remove(client)).ifPresent(chunk -> inheritedLocks.ending(chunk, false));
+    }
+
+    /**
+     * Handles a message from the client.
+     *
+     * @throws ProtocolException if the client has too many unanswered requests; the caller must close the connection
+     */
+    public void onRequest(Client client, Packet packet, long now) throws ProtocolException {
+        if (!client.isRegistered() || !Messages.expectsReply(packet.type(), Messages.id(packet))) {
+            if (passesUntracked(client, packet)) {
+                client.endpoint.toMaster(packet);
+            }
+        } else if (!client.isHandedOver()) {
+            // The master closes the connection on a malformed request, unless it is a later version that understands
+            // it.
+            var request = track(client, packet, Messages.isWellFormed(packet) ? packet.type() : Request.OPAQUE, now);
+            noteArrival(request, now);
+            if (admits(request, now)) {
+                forward(request);
+            } else {
+                delay(request);
+            }
+        }
+    }
+
+    /**
+     * Handles the start of a message from the client that is too long to buffer. None of those needs to be delayed.
+     *
+     * @return whether to forward it; otherwise the caller discards it, and the client resends it after the handover
+     * @throws ProtocolException as for {@link #onRequest}
+     */
+    public boolean onLongRequest(Client client, int type, int id, long now) throws ProtocolException {
+        Packet head = Client.headOf(type, id);
+        if (!client.isRegistered() || !Messages.expectsReply(type, id)) {
+            return passesUntracked(client, head);
+        }
+        if (!client.isHandedOver()) {
+            track(client, head, Request.OPAQUE, now).inFlight = true;
+        }
+        return !client.isHandedOver();
+    }
+
+    /** One-way messages of a session pass even after its handover, because the client does not resend them. */
+    private static boolean passesUntracked(Client client, Packet packet) {
+        if (!client.isRegistered()) {
+            client.unregisteredRequest(packet);
+            return !client.isHandedOver();
+        }
+        return true;
+    }
+
+    /** Handles a message from the master. */
+    public void onReply(Client client, Packet reply, long now) {
+        if (client.isHandedOver()) {
+            return;
+        }
+        int id = Messages.id(reply);
+        Optional<Request> request = client.request(id).filter(found -> found.inFlight);
+        if (!client.isRegistered()) {
+            if (client.unregisteredReply(reply)) {
+                sessions.reconnected(client.session(), now);
+            }
+            client.endpoint.toClient(reply);
+        } else if (id == Client.INTERRUPT_ID) {
+            client.interruptAnswered();
+        } else if (id == Client.UNLOCK_ID) {
+            onUnlockReply(client, reply, now);
+        } else if (request.isPresent()) {
+            onReply(request.get(), reply, now);
+        } else {
+            client.notification(reply);
+            client.endpoint.toClient(reply);
+        }
+        if (handingOver) {
+            advanceHandover(client, now);
+        }
+    }
+
+    /** Notes that a message from the master that was too long to buffer has been forwarded completely. */
+    public void onLongReply(Client client, int id, long now) {
+        if (client.isRegistered()) {
+            client.request(id).filter(request -> request.inFlight).ifPresent(request -> abandon(request, now));
+        } else {
+            boolean _ = client.unregisteredReply(Client.headOf(Request.OPAQUE, id));
+        }
+    }
+
+    /** Applies timeouts and the latest registration progress, and forwards the requests that need not wait any longer. */
+    public void tick(Registration.Progress progress, long now) {
+        if (progress.chunkserversConnected() > registration.chunkserversConnected()) {
+            for (Request request : delayed) {
+                request.retries = 0;
+                request.retryAt = now;
+            }
+        }
+        registration = progress;
+        locks.expire(now);
+        bufferedWrites.expire(now);
+        forwardDelayed(now);
+        inheritedLocks.expire(sessions, progress.finished(), now).forEach(this::unlock);
+        if (handingOver) {
+            clients.forEach(client -> advanceHandover(client, now));
+        }
+    }
+
+    /** Whether the master would now answer every request correctly without the proxy. */
+    public boolean isRecovered(long now) {
+        return registration.settled() && !awaitsClients(now);
+    }
+
+    /** Whether a session of the previous master has yet to reconnect, or to end a write that it started there. */
+    public boolean awaitsClients(long now) {
+        return !inheritedLocks.isEmpty()
+                || !bufferedWrites.isEmpty()
+                || inherited.sessions().stream().anyMatch(session -> sessions.isPending(session, now));
+    }
+
+    /** Hands the clients over to direct connections from now on. New connections must no longer reach the proxy. */
+    public void startHandover() {
+        handingOver = true;
+    }
+
+    /** The number of requests that wait in the proxy now. */
+    public int delayedRequests() {
+        return delayed.size();
+    }
+
+    /** The number of requests that have been delayed or retried. */
+    public long delayedTotal() {
+        return delayedTotal;
+    }
+
+    /** The number of resent CREATE requests whose error was replaced by the result of their first execution. */
+    public int resolvedCreates() {
+        return resolvedCreates.size();
+    }
+
+    private Request track(Client client, Packet packet, int type, long now) throws ProtocolException {
+        var request = new Request(client, packet, type, now);
+        // A mount with the option mfstimeout gives up a request and reuses its id.
+        client.request(request.id).ifPresent(previous -> abandon(previous, now));
+        client.add(request);
+        return request;
+    }
+
+    private void noteArrival(Request request, long now) {
+        request.slot.ifPresent(slot -> inheritedLocks.requested(request, slot));
+        if (request.type == Messages.WRITE_CHUNK) {
+            boolean resent = sessions.isResending(request.session(), now);
+            bufferedWrites.requested(request.session(), request.slot.orElseThrow(), resent);
+        } else if (request.type == Messages.WRITE_CHUNK_END) {
+            noteEnding(request, true);
+        }
+    }
+
+    private void noteEnding(Request end, boolean onItsWay) {
+        long chunkId = Messages.endedChunk(end.packet);
+        if (!locks.isHeld(end.session(), chunkId)) {
+            inheritedLocks.ending(chunkId, onItsWay);
+        }
+    }
+
+    private boolean admits(Request request, long now) {
+        if (!request.client.isForwarding() || now - request.retryAt < 0) {
+            return false;
+        }
+        boolean ready = switch (request.type) {
+            // A new chunk gets copies only on the chunkservers that are connected, and the reply is a success.
+            case Messages.WRITE_CHUNK -> registration.writable();
+            case Messages.WRITE_CHUNK_END -> reachesAllCaches(request, now);
+            case Messages.TRUNCATE ->
+                Messages.reservesAppend(request.packet) ? hasFinalLength(request, now) : reachesAllCaches(request, now);
+            case Messages.SNAPSHOT, Messages.APPEND_SLICE -> inheritedLocks.admitsSnapshot();
+            // Reports a full file system until the space of all chunkservers has been added up.
+            case Messages.STATFS -> registration.spaceKnown();
+            // REPAIR erases unregistered chunks or accepts an outdated copy; CHECK reports them as missing.
+            case Messages.REPAIR, Messages.CHECK -> registration.finished();
+            default -> true;
+        };
+        return ready
+                && request.slot
+                        .map(slot -> locks.admits(request, slot) && inheritedLocks.admits(request, slot, now))
+                        .orElse(true);
+    }
+
+    private boolean reachesAllCaches(Request request, long now) {
+        return now - startedAt >= INVALIDATION_TIMEOUT
+                || inherited.openers(Messages.inode(request.packet)).stream().allMatch(sessions::hasReconnected);
+    }
+
+    /** Whether the file's length covers every offset that the previous master reserved. */
+    private boolean hasFinalLength(Request request, long now) {
+        long inode = Messages.inode(request.packet);
+        return !sessions.isResending(request.session(), now)
+                && !bufferedWrites.affects(inode)
+                && !inheritedLocks.affects(inode)
+                && inherited.openers(inode).stream().noneMatch(session -> sessions.isPending(session, now));
+    }
+
+    private void delay(Request request) {
+        if (!request.wasDelayed) {
+            request.wasDelayed = true;
+            delayedTotal++;
+        }
+        delayed.add(request);
+        request.slot.ifPresent(contended::add);
+    }
+
+    private void forwardDelayed(long now) {
+        contended.clear();
+        for (Request request : List.copyOf(delayed)) {
+            if (admits(request, now)) {
+                delayed.remove(request);
+                forward(request);
+            } else {
+                request.slot.ifPresent(contended::add);
+            }
+        }
+    }
+
+    private void forward(Request request) {
+        request.inFlight = true;
+        request.finalAttempt = registration.finished() && registration.spaceKnown();
+        Packet packet = request.packet;
+        request.slot.ifPresent(slot -> locks.forwarded(request, slot));
+        if (request.type == Messages.WRITE_CHUNK) {
+            if (inheritedLocks.takesOver(request, request.slot.orElseThrow())) {
+                packet = Messages.withWriteFlags(packet, Messages.CONTINUE_OPERATION);
+            }
+            // The available space is 0 until the whole second after the chunkservers connected (matocsserv.c,
+            // matocsserv_calculate_space). The choice of chunkservers for a new chunk still tests their actual space.
+            if (request.deniedSpace && !registration.spaceKnown()) {
+                packet = Messages.withWriteFlags(packet, Messages.USE_RESERVED_SPACE);
+            }
+        } else if (request.type == Messages.SNAPSHOT || request.type == Messages.APPEND_SLICE) {
+            inheritedLocks.snapshotForwarded();
+        }
+        request.client.endpoint.toMaster(packet);
+    }
+
+    private void onReply(Request request, Packet reply, long now) {
+        request.inFlight = false;
+        if (request.verifiedInode.isPresent()) {
+            finishCreate(request, reply);
+        } else if (request.type == Request.OPAQUE || reply.type() != request.type + 1) {
+            abandon(request, now);
+            request.client.endpoint.toClient(reply);
+        } else if (request.slot.isPresent()) {
+            onChunkReply(request, request.slot.get(), reply, now);
+        } else if (request.interrupted && Messages.status(reply) == Messages.EINTR) {
+            request.interrupted = false;
+            delayed.add(request);
+        } else if (request.type == Messages.WRITE_CHUNK_END) {
+            onWriteEnded(request, reply, now);
+        } else if (request.type == Messages.LOOKUP) {
+            deliver(request, Messages.withoutUnregisteredChunk(reply));
+        } else if (request.type != Messages.CREATE || !startsVerifyingCreate(request, reply)) {
+            deliver(request, reply);
+        }
+    }
+
+    private void onChunkReply(Request request, Slot slot, Packet reply, long now) {
+        long granted = request.type == Messages.WRITE_CHUNK ? Messages.grantedChunk(reply) : 0;
+        locks.answered(request, slot);
+        inheritedLocks.answered(request, slot, granted != 0, now);
+        boolean othersWait = contended.contains(slot);
+        if (Messages.isPremature(reply) && !request.finalAttempt) {
+            // MooseFS 4 has now asked the chunkservers to register this chunk first (MATOCS_REGISTER_FIRST).
+            request.deniedSpace |= Messages.status(reply) == Messages.NOSPACE;
+            request.retryAt = now + Math.min(MAX_RETRY_INTERVAL, MIN_RETRY_INTERVAL << Math.min(request.retries++, 8));
+            delay(request);
+        } else {
+            if (granted != 0) {
+                locks.granted(slot, request.session(), granted, now);
+                bufferedWrites.granted(request.session(), slot, now);
+            } else if (request.type == Messages.WRITE_CHUNK) {
+                bufferedWrites.ended(request.session(), slot, now);
+            }
+            deliver(request, reply);
+        }
+        if (othersWait && granted == 0) {
+            forwardDelayed(now);
+        }
+    }
+
+    private void onWriteEnded(Request end, Packet reply, long now) {
+        long chunkId = Messages.endedChunk(end.packet);
+        Optional<Slot> slot = locks.release(end.session(), chunkId);
+        boolean grantedEarlier = slot.isEmpty();
+        if (grantedEarlier) {
+            slot = inheritedLocks.ended(chunkId);
+        }
+        Slot written = slot.orElse(new Slot(Messages.inode(end.packet), -1));
+        if (grantedEarlier) {
+            // Any write that the previous master granted may be followed by more buffered data.
+            bufferedWrites.requested(end.session(), written, true);
+        }
+        bufferedWrites.ended(end.session(), written, now);
+        deliver(end, reply);
+        if (slot.filter(contended::contains).isPresent()) {
+            forwardDelayed(now);
+        }
+    }
+
+    /**
+     * A resent CREATE fails with EEXIST if the previous master executed it. The changelog shows which session created a name; a
+     * lookup verifies that the name still refers to that inode, and supplies the attributes for the reply.
+     */
+    private boolean startsVerifyingCreate(Request create, Packet reply) {
+        if (Messages.status(reply) != Messages.EEXIST
+                || !create.client.knowsOpenFlags()
+                || !sessions.isResending(create.session(), create.arrivedAt)) {
+            return false;
+        }
+        OptionalLong inode = inherited.created(create.session(), Messages.createdName(create.packet));
+        if (inode.isEmpty()) {
+            return false;
+        }
+        create.verifiedInode = inode;
+        create.inFlight = true;
+        create.client.endpoint.toMaster(Messages.lookupOf(create.packet));
+        return true;
+    }
+
+    private void finishCreate(Request create, Packet lookupReply) {
+        long inode = create.verifiedInode.orElseThrow();
+        deliver(
+                create,
+                Messages.createdFrom(lookupReply, inode)
+                        .filter(_ -> resolvedCreates.add(inode)) // One execution answers one request.
+                        .orElseGet(() -> Messages.error(Messages.CREATE, create.id, Messages.EEXIST)));
+    }
+
+    private static void deliver(Request request, Packet reply) {
+        request.client.remove(request);
+        request.client.endpoint.toClient(reply);
+    }
+
+    /** Forgets a request whose outcome the proxy will not see. */
+    private void abandon(Request request, long now) {
+        request.client.remove(request);
+        delayed.remove(request);
+        request.slot.ifPresent(slot -> {
+            locks.answered(request, slot);
+            inheritedLocks.answered(request, slot, false, now);
+        });
+        if (request.type == Messages.WRITE_CHUNK) {
+            bufferedWrites.ended(request.session(), request.slot.orElseThrow(), now);
+        } else if (request.type == Messages.WRITE_CHUNK_END) {
+            noteEnding(request, false);
+        }
+    }
+
+    /** Unlocks a chunk through any session that may write; the master does not check who ends a write (fs_writeend). */
+    private void unlock(InheritedLocks.Lock lock) {
+        clients.stream()
+                .filter(client -> client.isRegistered() && client.mayUnlock && !unlocksInFlight.containsKey(client))
+                .findFirst()
+                .ifPresent(client -> {
+                    long chunkId = lock.write.chunkId();
+                    unlocksInFlight.put(client, chunkId);
+                    inheritedLocks.ending(chunkId, true);
+                    client.endpoint.toMaster(Messages.unlock(Client.UNLOCK_ID, chunkId, lock.write.inode()));
+                });
+    }
+
+    private void onUnlockReply(Client client, Packet reply, long now) {
+        Optional.ofNullable(unlocksInFlight.remove(client)).ifPresent(chunkId -> {
+            if (Messages.isWriteForbidden(reply)) {
+                client.mayUnlock = false;
+                inheritedLocks.ending(chunkId, false);
+            } else if (inheritedLocks.ended(chunkId).filter(contended::contains).isPresent()) {
+                forwardDelayed(now);
+            }
+        });
+    }
+
+    private void advanceHandover(Client client, long now) {
+        if (client.advanceHandover(now)) {
+            client.requests().forEach(request -> abandon(request, now));
+            locks.forget(client.session());
+        }
+    }
+}

@@ -1,0 +1,162 @@
+package org.mfsha.moosefs.recovery;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import org.mfsha.moosefs.wire.ChunkProgress;
+import org.mfsha.moosefs.wire.ChunkserverList;
+import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
+
+/**
+ * Derives the progress of chunk registration from periodic samples of the master's counters.
+ *
+ * <p>Every stage ends on what the master reports. Timeouts apply only to a chunkserver that does not reconnect, and they restart
+ * whenever another one does. Not thread-safe.
+ */
+public final class Registration {
+    /** A chunkserver sends its labels one round trip after it connects (masterconn.c, masterconn_master_ack). */
+    private static final long LABELS_DELAY = Duration.ofMillis(5).toNanos();
+
+    /** Time for the chunkservers of a host that was presumed lost, but is not, to arrive in the same round as the others. */
+    private static final long SAME_ROUND = Duration.ofMillis(200).toNanos();
+
+    /** The master adds up the chunkservers' space on every whole second (matocsserv.c, matocsserv_calculate_space). */
+    private static final long SPACE_DELAY = Duration.ofMillis(1_100).toNanos();
+
+    /** The master empties its repair queue at 500 chunks per 5 ms (chunks.c, chunk_jobs_main) and does not report when. */
+    private static final long REPAIR_QUEUE_DELAY = Duration.ofMillis(250).toNanos();
+
+    /**
+     * The chunkservers to wait for.
+     *
+     * @param count how many the previous master had, without those on the lost host; 0 if unknown, which means all that the
+     *     metadata lists and that are not in maintenance
+     * @param lostHost dotted IPv4 addresses of the previous leader if its host may be down, otherwise empty
+     * @param writeTimeout how long writes wait for a chunkserver that does not reconnect
+     * @param replicationTimeout how long replication, and requests for chunks without a copy, wait for it
+     */
+    public record Expectation(int count, Set<String> lostHost, Duration writeTimeout, Duration replicationTimeout) {
+        /** Copies the set. */
+        public Expectation {
+            lostHost = Set.copyOf(lostHost);
+        }
+    }
+
+    /**
+     * The state of registration. Immutable. The four flags never return to false.
+     *
+     * @param copiesRegistered copies that the master knows, up to each chunk's goal
+     * @param copiesExpected the sum of the goals of all chunks
+     * @param remaining estimate from the rate so far; empty until there is one
+     * @param writable new chunks can be placed with all their copies
+     * @param spaceKnown the master's figure for the available space is correct
+     * @param finished no chunkserver is registering or awaited: a chunk without a copy is missing
+     * @param settled the master has been allowed to replicate, and wakes requests that wait for a chunk lock again
+     */
+    public record Progress(
+            int chunkserversConnected,
+            int chunkserversExpected,
+            long copiesRegistered,
+            long copiesExpected,
+            Optional<Duration> remaining,
+            boolean writable,
+            boolean spaceKnown,
+            boolean finished,
+            boolean settled) {
+        /** The state before the first sample. */
+        public static final Progress NONE = new Progress(0, 0, 0, 0, Optional.empty(), false, false, false, false);
+    }
+
+    private final Expectation expectation;
+    private Optional<ChunkProgress> chunks = Optional.empty();
+    private int connected;
+    private int expected;
+    private int maxConnected;
+    private long lastArrivalAt;
+    private Optional<Long> completeAt = Optional.empty();
+    private Optional<Long> writableAt = Optional.empty();
+    private Optional<Long> replicatingAt = Optional.empty();
+    private Optional<Sample> firstCopies = Optional.empty();
+    private boolean finished;
+
+    private record Sample(long copies, long at) {}
+
+    /** Starts when the master listens. */
+    public Registration(Expectation expectation, long now) {
+        this.expectation = expectation;
+        this.expected = expectation.count();
+        this.lastArrivalAt = now;
+    }
+
+    /** Takes a sample. The counters must have been read after the list, so that they cover every chunkserver in it. */
+    public void observe(ChunkserverList list, ChunkProgress counters, long now) {
+        chunks = Optional.of(counters);
+        connected = (int) list.servers().stream().filter(Chunkserver::connected).count();
+        long survivors = list.servers().stream()
+                .filter(server -> server.connected() && !expectation.lostHost().contains(server.address()))
+                .count();
+        expected = expectation.count() > 0
+                ? (int) Math.max(connected, expectation.count() + connected - survivors)
+                : (int) list.servers().stream()
+                        .filter(server -> server.connected() || !server.maintenance())
+                        .count();
+        if (connected > maxConnected) {
+            maxConnected = connected;
+            lastArrivalAt = now;
+        }
+        boolean allSurvivors = expectation.count() > 0 && survivors >= expectation.count();
+        long quiet = now - lastArrivalAt;
+        if (completeAt.isEmpty()
+                && (list.allConnected() ? quiet >= LABELS_DELAY : allSurvivors && quiet >= SAME_ROUND)) {
+            completeAt = Optional.of(now);
+        }
+        if (firstCopies.isEmpty() && counters.registeredCopies() > 0) {
+            firstCopies = Optional.of(new Sample(counters.registeredCopies(), now));
+        }
+    }
+
+    /** Notes that the master did not respond. Chunkservers cannot connect then either, so the timeouts restart. */
+    public void unreachable(long now) {
+        lastArrivalAt = now;
+    }
+
+    /** Notes that the master has been allowed to replicate. */
+    public void replicationAllowed(long now) {
+        replicatingAt = replicatingAt.or(() -> Optional.of(now));
+    }
+
+    /** Applies the timeouts and returns the current state. It advances even if the master's replies cannot be decoded. */
+    public Progress progress(long now) {
+        long quiet = now - lastArrivalAt;
+        boolean writeTimedOut = quiet >= expectation.writeTimeout().toNanos();
+        boolean gaveUp =
+                writeTimedOut && quiet >= expectation.replicationTimeout().toNanos();
+        boolean complete = completeAt.isPresent() || gaveUp;
+        if (writableAt.isEmpty() && (complete || (writeTimedOut && (connected > 0 || chunks.isEmpty())))) {
+            writableAt = Optional.of(now);
+        }
+        finished |= complete && !chunks.map(ChunkProgress::registering).orElse(false);
+        return new Progress(
+                connected,
+                expected,
+                chunks.map(ChunkProgress::registeredCopies).orElse(0L),
+                chunks.map(ChunkProgress::expectedCopies).orElse(0L),
+                remaining(now),
+                writableAt.isPresent(),
+                writableAt.filter(since -> now - since >= SPACE_DELAY).isPresent(),
+                finished,
+                replicatingAt.filter(since -> now - since >= REPAIR_QUEUE_DELAY).isPresent());
+    }
+
+    private Optional<Duration> remaining(long now) {
+        if (finished) {
+            return Optional.of(Duration.ZERO);
+        }
+        return firstCopies.flatMap(first -> chunks.filter(latest -> latest.registeredCopies() > first.copies())
+                .map(latest -> {
+                    double nanosPerCopy = (double) (now - first.at()) / (latest.registeredCopies() - first.copies());
+                    return Duration.ofNanos(
+                            (long) (nanosPerCopy * (latest.expectedCopies() - latest.registeredCopies())));
+                }));
+    }
+}

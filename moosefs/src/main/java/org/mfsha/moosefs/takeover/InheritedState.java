@@ -1,0 +1,87 @@
+package org.mfsha.moosefs.takeover;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.LongFunction;
+
+/** The activity of the previous master's clients at the takeover, as far as the changelog shows it. Immutable. */
+public final class InheritedState {
+    /**
+     * How long after its changelog entry a client may write to a chunk without contacting the master: 65 s of sending and 15 s of
+     * waiting for the chunkservers (writedata.c, WORKER_BUSY_*, 4.57.5), plus one because entries have whole seconds.
+     */
+    public static final long MAX_WRITE_SECONDS = 81;
+
+    /**
+     * A chunk that is still locked for a write in the new master.
+     *
+     * @param inode the file; 0 if it is not known for certain
+     * @param index the chunk's position in the file, counted from 0
+     * @param shared whether the chunk may belong to a snapshot as well, or no longer to this file
+     * @param writerTimeout from the takeover until the writer has certainly stopped
+     * @param lockTimeout from the takeover until the lock expires by itself
+     */
+    public record OpenWrite(
+            long chunkId, long inode, long index, boolean shared, Duration writerTimeout, Duration lockTimeout) {
+        /** Whether inode and index are known. */
+        public boolean isLocated() {
+            return inode != 0;
+        }
+    }
+
+    /**
+     * A file that a session created and opened with one request.
+     *
+     * @param name the bytes of the file name as ISO 8859-1 characters
+     */
+    public record Creation(long session, String name) {}
+
+    private final List<OpenWrite> writes;
+    private final Set<Long> sessions;
+    private final LongFunction<Set<Long>> openers;
+    private final Map<Creation, Long> creations;
+
+    /**
+     * Copies the collections.
+     *
+     * @param writes oldest first
+     * @param sessions the sessions that may have files open
+     * @param openers maps an inode to the sessions that may have it open; its results must not change
+     * @param creations the inodes of the most recent creations
+     */
+    public InheritedState(
+            List<OpenWrite> writes,
+            Set<Long> sessions,
+            LongFunction<Set<Long>> openers,
+            Map<Creation, Long> creations) {
+        this.writes = List.copyOf(writes);
+        this.sessions = Set.copyOf(sessions);
+        this.openers = openers;
+        this.creations = Map.copyOf(creations);
+    }
+
+    /** The unfinished writes, oldest first. */
+    public List<OpenWrite> writes() {
+        return writes;
+    }
+
+    /** The sessions that may have files open. */
+    public Set<Long> sessions() {
+        return sessions;
+    }
+
+    /** The sessions that may have this file open. A mount reports a file as open for some minutes after closing it. */
+    public Set<Long> openers(long inode) {
+        return openers.apply(inode);
+    }
+
+    /** The inode of the last file with this name, in any directory, that the session created shortly before the takeover. */
+    public OptionalLong created(long session, byte[] name) {
+        Long inode = creations.get(new Creation(session, new String(name, StandardCharsets.ISO_8859_1)));
+        return inode == null ? OptionalLong.empty() : OptionalLong.of(inode);
+    }
+}
