@@ -36,17 +36,13 @@ final class Daemons {
                     bareMaster(host);
                 }
             }
-            case CHUNKSERVER ->
-                moosefs(
-                        host,
-                        "mfschunkserver",
-                        pid -> HostProcess.isConnected(pid, spec.ports().chunkservers()));
+            case CHUNKSERVER -> chunkserver(host);
             case METALOGGER -> moosefs(host, "mfsmetalogger", _ -> true);
             case CLIENT -> mount(host);
         }
     }
 
-    private static void unlessRuns(Host host, ProcessSelector selector, Up up, String log, String... command)
+    private void unlessRuns(Host host, ProcessSelector selector, Up up, String log, String... command)
             throws IOException, InterruptedException {
         if (host.processes(selector).isEmpty()) {
             awaitUp(host, host.start(log, command), log, up);
@@ -81,7 +77,16 @@ final class Daemons {
                 host.etc("mfsmaster.cfg").toString());
     }
 
-    private static void moosefs(Host host, String program, Up up) throws IOException, InterruptedException {
+    private void chunkserver(Host host) throws IOException, InterruptedException {
+        String program = "mfschunkserver";
+        if (spec.files() > 0
+                && host.processes(new ProcessSelector.Named(program)).isEmpty()) {
+            ChunkserverDisk.of(spec, host).writeIndex(host.moosefs().version().major());
+        }
+        moosefs(host, program, pid -> HostProcess.isConnected(pid, spec.ports().chunkservers()));
+    }
+
+    private void moosefs(Host host, String program, Up up) throws IOException, InterruptedException {
         String path = host.moosefs().program(program).toString();
         String configuration = host.etc(program + ".cfg").toString();
         unlessRuns(host, new ProcessSelector.Named(program), up, program, path, "-f", "-c", configuration);
@@ -102,10 +107,10 @@ final class Daemons {
         awaitUp(host, pid, "mfsmount", _ -> Mounts.isMountPoint(host.mountPoint()));
     }
 
-    private static void awaitUp(Host host, long pid, String program, Up up) throws IOException, InterruptedException {
+    private void awaitUp(Host host, long pid, String program, Up up) throws IOException, InterruptedException {
         boolean ready;
         try {
-            ready = Await.value(program + " on " + host.name(), START_LIMIT, () -> {
+            ready = Await.value(program + " on " + host.name(), spec.scaled(START_LIMIT), () -> {
                 if (up.holds(pid)) {
                     return Optional.of(true);
                 }

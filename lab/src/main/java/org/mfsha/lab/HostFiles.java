@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
@@ -22,6 +23,8 @@ import org.mfsha.lab.system.Commands;
  *   <li>mfschunkserver {@code HDD_LEAVE_SPACE_DEFAULT = 16MiB} (256 MiB): tests work on nearly full disks
  *   <li>mfsmetalogger {@code MASTER_RECONNECTION_DELAY = 1} (5)
  *   <li>everywhere {@code WORKING_USER = root} (mfs), only when the lab lies where the user mfs may not go
+ *   <li>mfsmaster {@code CHUNKS_WRITE_REP_LIMIT = 0} and mfschunkserver {@code HDD_TEST_SPEED = 0}, only with generated files:
+ *       most of their chunks do not exist on disk ({@link Installation})
  * </ul>
  *
  * mfsmaster and mfsmount run with their defaults. The agent adds its own settings to mfsmaster's.
@@ -55,8 +58,32 @@ final class HostFiles {
             case METALOGGER -> metalogger(host);
             case CLIENT -> Files.createDirectories(host.mountPoint());
         }
+        chown(host.var(""));
+    }
+
+    /** Installs the generated files, if the lab has any: metadata on the first candidate, chunks on the chunkservers. */
+    void populate(Lab lab) throws IOException, InterruptedException {
+        if (spec.files() == 0) {
+            return;
+        }
+        Path metadata = lab.hosts().getFirst().var("mfs").resolve("metadata.mfs");
+        Files.copy(lab.generatedMetadata(), metadata, StandardCopyOption.REPLACE_EXISTING);
+        for (Host host : spec.hosts()) {
+            if (host.kind() == HostKind.CANDIDATE) {
+                // A single value applies to all replication classes in every version (chunks.c, chunk_parse_rep_list).
+                Files.writeString(host.etc("mfsmaster.cfg"), "CHUNKS_WRITE_REP_LIMIT = 0\n", StandardOpenOption.APPEND);
+                chown(host.var("mfs"));
+            } else if (host.kind() == HostKind.CHUNKSERVER) {
+                Files.writeString(host.etc("mfschunkserver.cfg"), "HDD_TEST_SPEED = 0\n", StandardOpenOption.APPEND);
+                ChunkserverDisk.of(spec, host).writeSamples();
+                chown(host.var("hdd"));
+            }
+        }
+    }
+
+    private void chown(Path directory) throws IOException, InterruptedException {
         if (daemonUser.isEmpty()) {
-            Commands.run("chown", "-R", "mfs:mfs", host.var("").toString());
+            Commands.run("chown", "-R", "mfs:mfs", directory.toString());
         }
     }
 

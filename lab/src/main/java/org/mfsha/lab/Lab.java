@@ -47,7 +47,8 @@ public final class Lab implements AutoCloseable {
     }
 
     /**
-     * Makes a lab and starts everything in it. With agents it returns when there is a leader. On failure nothing is
+     * Makes a lab and starts everything in it. With agents it returns when there is a leader, with generated
+     * files when their chunks are registered. On failure nothing is
      * left behind.
      *
      * @throws LabException if there is such a lab already, or a daemon does not start
@@ -60,6 +61,7 @@ public final class Lab implements AutoCloseable {
     public static Lab up(LabSpec spec, Preparation preparation) throws IOException, InterruptedException {
         return new LabCreation(spec).make(lab -> {
             preparation.of(lab);
+            new HostFiles(spec).populate(lab);
             lab.startAll();
         });
     }
@@ -71,7 +73,7 @@ public final class Lab implements AutoCloseable {
 
     /** Makes a lab in which nothing runs yet, so that its hosts' files can still be changed. */
     public static Lab prepare(LabSpec spec) throws IOException, InterruptedException {
-        return new LabCreation(spec).make(_ -> {});
+        return new LabCreation(spec).make(lab -> new HostFiles(spec).populate(lab));
     }
 
     /** Finds a lab made earlier, by this process or another one, in the default home. */
@@ -87,6 +89,12 @@ public final class Lab implements AutoCloseable {
     /** What this lab consists of. */
     public LabSpec spec() {
         return spec;
+    }
+
+    /** Returns the cached metadata file that a lab with generated files starts from. */
+    public Path generatedMetadata() throws IOException, InterruptedException {
+        return new MetadataGenerator(LabNames.metadataCache())
+                .metadata(hosts.getFirst().moosefs(), spec.files());
     }
 
     /** Its hosts, in the order in which they start. */
@@ -214,13 +222,21 @@ public final class Lab implements AutoCloseable {
                 start(host.name());
             }
         }
+        if (spec.files() > 0) {
+            try {
+                Recovery.awaitRegistration(this, spec.scaled(FIRST_LEADER_LIMIT));
+            } catch (TimeoutException timeout) {
+                throw new LabException(timeout.getMessage(), timeout);
+            }
+        }
     }
 
     private void awaitFirstLeader() throws IOException, InterruptedException {
+        Duration timeout = spec.scaled(FIRST_LEADER_LIMIT);
         try {
-            awaitLeader(0, FIRST_LEADER_LIMIT);
+            awaitLeader(0, timeout);
         } catch (TimeoutException none) {
-            StringBuilder story = new StringBuilder("no agent leads within " + FIRST_LEADER_LIMIT.toSeconds() + " s");
+            StringBuilder story = new StringBuilder("no agent leads within " + timeout.toSeconds() + " s");
             for (Host host : hosts) {
                 logTail(host.name(), 15).forEach(line -> story.append('\n').append(line));
             }

@@ -49,4 +49,11 @@ final class LabNames {
                 .map(home -> Path.of(home).toAbsolutePath().normalize())
                 .orElseGet(() -> root().resolve("build").resolve("lab"));
     }
+
+    /** Returns the cache for generated metadata: {@code MFSHA_METADATA_CACHE}, or {@code build/metadata} of the checkout. */
+    static Path metadataCache() {
+        return Optional.ofNullable(System.getenv("MFSHA_METADATA_CACHE"))
+                .map(cache -> Path.of(cache).toAbsolutePath().normalize())
+                .orElseGet(() -> root().resolve("build").resolve("metadata"));
+    }
 }

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
@@ -20,11 +21,12 @@ import tools.jackson.jr.ob.JSON;
  *
  * @param name lower-case letters, digits and _, 24 at most
  * @param home directory that will hold a directory of that name
- * @param counts how many hosts of each kind: up to 9, and one candidate at least
+ * @param counts number of hosts of each kind: at least one candidate; at most 60 chunkservers, 100 clients and 9 of each other kind
  * @param bare without agents: mfsmaster starts directly on the first candidate, which holds the shared address
  * @param masterProgram the mfsmaster to run, if it is not that of the host's MooseFS
  * @param agentProgram what starts the agent: {@code bin/mfsha} of this checkout
  * @param ports where mfsmaster listens
+ * @param files number of generated files, see {@link Installation}; 0 for an empty file system
  */
 public record LabSpec(
         String name,
@@ -33,14 +35,15 @@ public record LabSpec(
         boolean bare,
         Optional<Path> masterProgram,
         Path agentProgram,
-        MasterPorts ports) {
+        MasterPorts ports,
+        long files) {
     private static final String FILE = "lab.json";
-    private static final int MOST = 9;
+    private static final int LOAD_SECONDS_PER_MILLION_FILES = 30;
 
     /** Two candidates, a witness, two chunkservers, two clients. */
     public static LabSpec named(String name) {
         Path mfsha = LabNames.root().resolve("bin").resolve("mfsha");
-        return new LabSpec(name, LabNames.defaultHome(), Map.of(), false, Optional.empty(), mfsha, MasterPorts.USUAL)
+        return new LabSpec(name, LabNames.defaultHome(), Map.of(), false, Optional.empty(), mfsha, MasterPorts.USUAL, 0)
                 .withHosts(2, 1, 2, 2);
     }
 
@@ -62,33 +65,48 @@ public record LabSpec(
         Map<HostKind, Integer> all = new EnumMap<>(HostKind.class);
         all.putAll(counts);
         all.putAll(others);
-        return new LabSpec(name, home, all, bare, masterProgram, agentProgram, ports);
+        return new LabSpec(name, home, all, bare, masterProgram, agentProgram, ports, files);
     }
 
     /** The same without agents. */
     public LabSpec asBare() {
-        return new LabSpec(name, home, counts, true, masterProgram, agentProgram, ports);
+        return new LabSpec(name, home, counts, true, masterProgram, agentProgram, ports, files);
     }
 
     /** The same with another home. */
     public LabSpec at(Path other) {
         Path absolute = other.toAbsolutePath().normalize();
-        return new LabSpec(name, absolute, counts, bare, masterProgram, agentProgram, ports);
+        return new LabSpec(name, absolute, counts, bare, masterProgram, agentProgram, ports, files);
     }
 
     /** The same with another mfsmaster. */
     public LabSpec withMasterProgram(Path program) {
-        return new LabSpec(name, home, counts, bare, Optional.of(program), agentProgram, ports);
+        return new LabSpec(name, home, counts, bare, Optional.of(program), agentProgram, ports, files);
     }
 
     /** The same with another launcher of the agent. */
     public LabSpec withAgentProgram(Path program) {
-        return new LabSpec(name, home, counts, bare, masterProgram, program, ports);
+        return new LabSpec(name, home, counts, bare, masterProgram, program, ports, files);
     }
 
     /** The same with an mfsmaster that listens elsewhere, and everybody who looks for it. */
     public LabSpec withPorts(MasterPorts others) {
-        return new LabSpec(name, home, counts, bare, masterProgram, agentProgram, others);
+        return new LabSpec(name, home, counts, bare, masterProgram, agentProgram, others, files);
+    }
+
+    /** Returns a copy with this many generated files, whose chunks the chunkservers register; see {@link Installation}. */
+    public LabSpec withFiles(long count) {
+        return new LabSpec(name, home, counts, bare, masterProgram, agentProgram, ports, count);
+    }
+
+    /** Returns the generated contents of the file system. */
+    public Installation installation() {
+        return new Installation(files, counts.getOrDefault(HostKind.CHUNKSERVER, 0));
+    }
+
+    /** Extends a timeout by a generous allowance for loading the generated files or registering their chunks. */
+    public Duration scaled(Duration timeout) {
+        return timeout.plusSeconds(files * LOAD_SECONDS_PER_MILLION_FILES / 1_000_000);
     }
 
     Path masterProgram(Host host) {
@@ -118,9 +136,13 @@ public record LabSpec(
         for (HostKind kind : HostKind.values()) {
             int least = kind == HostKind.CANDIDATE ? 1 : 0;
             int count = counts.getOrDefault(kind, 0);
-            if (count < least || count > MOST) {
-                throw new LabException("a lab has " + least + " to " + MOST + " hosts of kind " + kind);
+            if (count < least || count > kind.maxHosts()) {
+                throw new LabException("a lab has " + least + " to " + kind.maxHosts() + " hosts of kind " + kind);
             }
+        }
+        if (files != 0 && (files < 2 || installation().chunkservers() < Installation.COPIES)) {
+            throw new LabException("a generated installation needs at least 2 files and " + Installation.COPIES
+                    + " chunkservers; got " + files + " and " + installation().chunkservers());
         }
     }
 
@@ -128,6 +150,7 @@ public record LabSpec(
         Map<String, Object> fields = new LinkedHashMap<>();
         counts.forEach((kind, count) -> fields.put(kind.name(), count));
         fields.put("bare", bare);
+        fields.put("files", files);
         fields.put("masterProgram", masterProgram.map(Path::toString).orElse(""));
         fields.put("agentProgram", agentProgram.toString());
         Files.writeString(directory().resolve(FILE), JSON.std.asString(fields) + "\n");
@@ -149,7 +172,8 @@ public record LabSpec(
                     fields.flag("bare"),
                     fields.text("masterProgram").map(Path::of),
                     Path.of(fields.text("agentProgram").orElseThrow()),
-                    MasterPorts.of(MasterConfigFile.read(first.resolve("etc").resolve("mfsmaster.cfg"))));
+                    MasterPorts.of(MasterConfigFile.read(first.resolve("etc").resolve("mfsmaster.cfg"))),
+                    fields.number("files"));
         } catch (NoSuchFileException noLab) {
             throw new LabException("no lab \"" + name + "\" under " + home + " (`bin/lab up` makes one)", noLab);
         }

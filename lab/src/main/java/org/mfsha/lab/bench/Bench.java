@@ -17,6 +17,7 @@ import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabGuard;
 import org.mfsha.lab.LabSpec;
+import org.mfsha.lab.Recovery;
 import org.mfsha.lab.bench.Plan.Case;
 import org.mfsha.lab.bench.Plan.Tool;
 import org.mfsha.lab.bench.Plan.Trial;
@@ -216,12 +217,12 @@ public final class Bench extends Experiment {
     }
 
     private Map<String, Object> fault(Trial trial) throws IOException, InterruptedException, TimeoutException {
-        Path metadata = metadata(trial);
-        Contender contender = contender(trial.tool());
+        Contender contender = contender(trial);
         // Long enough for the slowest tool that does take over; the same for all tools.
         Duration limit = Duration.ofSeconds(trial.inodes() > Plan.SMALL ? 60 : 40);
         try (var _ = guard(contender.lab(), trial.toString())) {
-            contender.start(metadata, START_LIMIT);
+            contender.start(START_LIMIT);
+            Recovery.awaitRegistration(contender.lab(), START_LIMIT);
             contender.awaitCalm(START_LIMIT);
             Map<String, Object> result = new FaultTrial(contender, trial, limit).run();
             Fields told = new Fields(result);
@@ -236,21 +237,19 @@ public final class Bench extends Experiment {
     }
 
     /** A new tool is a {@link Contender}, a line here, a constant in {@link Tool}, and its colour and set-up in bin/bench-report. */
-    private Contender contender(Tool tool) throws IOException, InterruptedException {
-        return switch (tool) {
-            case HOW_TO -> ScriptedContender.howTo(classic());
-            case KEEPALIVED -> ScriptedContender.keepalived(classic());
-            case MFSHA_UCARP -> new Mfsha(nextCluster(), true);
-            case MFSHA -> new Mfsha(nextCluster(), false);
+    private Contender contender(Trial trial) throws IOException, InterruptedException {
+        LabSpec withWitness = cluster(trial);
+        LabSpec withoutWitness = withWitness.withHosts(2, 0, 2, 2);
+        return switch (trial.tool()) {
+            case HOW_TO -> ScriptedContender.howTo(Lab.prepare(withoutWitness.asBare()));
+            case KEEPALIVED -> ScriptedContender.keepalived(Lab.prepare(withoutWitness.asBare()));
+            case MFSHA_UCARP -> new Mfsha(withoutWitness, true);
+            case MFSHA -> new Mfsha(withWitness, false);
         };
     }
 
-    private Lab classic() throws IOException, InterruptedException {
-        return Lab.prepare(nextCluster().asBare().withHosts(2, 0, 2, 2));
-    }
-
-    private Path metadata(Trial trial) throws IOException, InterruptedException, TimeoutException {
-        return new MetadataMill(output().resolve("metadata"), false).of(trial.inodes());
+    private LabSpec cluster(Trial trial) {
+        return nextCluster().withFiles(trial.inodes());
     }
 
     private LabGuard guard(Lab lab, String name) {
@@ -258,11 +257,9 @@ public final class Bench extends Experiment {
     }
 
     private List<Map<String, Object>> costs(Trial trial) throws IOException, InterruptedException, TimeoutException {
-        Path metadata = metadata(trial);
-        Lab.Preparation install = lab -> MetadataMill.install(metadata, lab.host(Contender.FIRST));
         Map<String, List<Map<String, Object>>> measured = new LinkedHashMap<>(yardstick(trial));
-        measured.putAll(synchronous(trial, install));
-        measured.putAll(copies(trial, install));
+        measured.putAll(synchronous(trial));
+        measured.putAll(copies(trial));
         List<Map<String, Object>> entries = new ArrayList<>();
         measured.forEach((copy, loads) -> {
             Map<String, Object> entry = new LinkedHashMap<>();
@@ -280,14 +277,12 @@ public final class Bench extends Experiment {
         }
     }
 
-    private Map<String, List<Map<String, Object>>> synchronous(Trial trial, Lab.Preparation install)
+    private Map<String, List<Map<String, Object>>> synchronous(Trial trial)
             throws IOException, InterruptedException, TimeoutException {
-        Lab.Preparation configure = lab -> {
-            install.of(lab);
-            replicateSynchronously(lab);
-        };
-        try (LabGuard without = guard(Lab.up(nextCluster(), install), trial + "-" + CostTrial.ASYNCHRONOUS);
-                LabGuard with = guard(Lab.up(nextCluster(), configure), trial + "-" + CostTrial.SYNCHRONOUS)) {
+        try (LabGuard without = guard(Lab.up(cluster(trial)), trial + "-" + CostTrial.ASYNCHRONOUS);
+                LabGuard with = guard(
+                        Lab.up(cluster(trial), lab -> replicateSynchronously(lab)),
+                        trial + "-" + CostTrial.SYNCHRONOUS)) {
             without.lab().awaitHot(without.lab().besides(Contender.FIRST), START_LIMIT);
             with.lab().awaitSynchronous(START_LIMIT);
             Map<String, Lab> clusters = new LinkedHashMap<>();
@@ -297,19 +292,18 @@ public final class Bench extends Experiment {
         }
     }
 
-    private Map<String, List<Map<String, Object>>> copies(Trial trial, Lab.Preparation metadata)
+    private Map<String, List<Map<String, Object>>> copies(Trial trial)
             throws IOException, InterruptedException, TimeoutException {
-        LabSpec stock = nextCluster().asBare().withHosts(1, 0, 2, 2);
-        LabSpec logged = nextCluster().asBare().withHosts(1, 0, 2, 2).withMetaloggers(1);
+        LabSpec stock = cluster(trial).asBare().withHosts(1, 0, 2, 2);
+        LabSpec logged = cluster(trial).asBare().withHosts(1, 0, 2, 2).withMetaloggers(1);
         // mfsha sets this mode for its own mfsmaster. With the default, 0, the baselines would not be comparable.
         Lab.Preparation install = lab -> {
-            metadata.of(lab);
             Path configuration = lab.host(Contender.FIRST).etc("mfsmaster.cfg");
             Files.writeString(configuration, "CHANGELOG_SAVE_MODE = 1\n", StandardOpenOption.APPEND);
         };
         try (LabGuard alone = guard(Lab.up(stock, install), trial + "-" + CostTrial.NOBODY);
                 LabGuard metalogger = guard(Lab.up(logged, install), trial + "-" + CostTrial.METALOGGER);
-                LabGuard standby = guard(Lab.up(nextCluster(), install), trial + "-" + CostTrial.MFSHA)) {
+                LabGuard standby = guard(Lab.up(cluster(trial), install), trial + "-" + CostTrial.MFSHA)) {
             standby.lab().awaitHot(standby.lab().besides(Contender.FIRST), START_LIMIT);
             Map<String, Lab> clusters = new LinkedHashMap<>();
             clusters.put(CostTrial.NOBODY, alone.lab());

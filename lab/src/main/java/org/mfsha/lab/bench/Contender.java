@@ -1,7 +1,6 @@
 package org.mfsha.lab.bench;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -26,12 +25,11 @@ interface Contender {
     Lab lab();
 
     /**
-     * Starts everything: a master with this metadata, whoever may take over, chunkservers, clients.
+     * Starts everything: a master with the first candidate's metadata, its standby, chunkservers and clients.
      *
-     * @param metadata a complete {@code metadata.mfs}
      * @param limit for the whole of it
      */
-    void start(Path metadata, Duration limit) throws IOException, InterruptedException, TimeoutException;
+    void start(Duration limit) throws IOException, InterruptedException, TimeoutException;
 
     /** Waits until somebody leads and the other candidate could take over. */
     void awaitCalm(Duration limit) throws IOException, InterruptedException, TimeoutException;

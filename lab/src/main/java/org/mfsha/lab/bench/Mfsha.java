@@ -37,7 +37,7 @@ final class Mfsha implements Contender {
     private long epochBefore;
 
     Mfsha(LabSpec spec, boolean withUcarp) throws IOException, InterruptedException {
-        this.lab = Lab.prepare(spec.withHosts(2, withUcarp ? 0 : 1, 2, 2));
+        this.lab = Lab.prepare(spec);
         this.withUcarp = withUcarp;
     }
 
@@ -82,8 +82,7 @@ final class Mfsha implements Contender {
     }
 
     @Override
-    public void start(Path metadata, Duration limit) throws IOException, InterruptedException, TimeoutException {
-        MetadataMill.install(metadata, lab.host(FIRST));
+    public void start(Duration limit) throws IOException, InterruptedException, TimeoutException {
         for (Host host : lab.hosts()) {
             if (host.hasAgent()) {
                 if (withUcarp) {

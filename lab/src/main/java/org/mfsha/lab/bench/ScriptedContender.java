@@ -122,13 +122,12 @@ final class ScriptedContender implements Contender {
     }
 
     @Override
-    public void start(Path metadata, Duration limit) throws IOException, InterruptedException, TimeoutException {
+    public void start(Duration limit) throws IOException, InterruptedException, TimeoutException {
         List<Host> machines = lab.hosts(HostKind.CANDIDATE);
         for (Host machine : machines) {
             configure(machine);
         }
         Host first = machines.getFirst();
-        MetadataMill.install(metadata, first);
         start(first, "mfsmaster");
         Await.until("mfsmaster on " + first.name(), limit, () -> listens(first));
         startElector(first);

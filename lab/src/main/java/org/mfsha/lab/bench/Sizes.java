@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.ProcessSelector;
+import org.mfsha.lab.Recovery;
 import org.mfsha.lab.control.Takeover;
 import org.mfsha.lab.experiment.Experiment;
 import org.mfsha.lab.experiment.Footprint;
@@ -33,7 +34,7 @@ import picocli.CommandLine.Option;
         mixinStandardHelpOptions = true,
         description =
                 "Measures memory, disk and time that metadata of several sizes takes. Needs root, and memory for three"
-                        + " mfsmasters with the largest size.")
+                        + " mfsmasters and four chunkservers with the largest size.")
 public final class Sizes extends Experiment {
     private static final Duration LIMIT = Duration.ofMinutes(15);
     private static final double MILLION = 1e6;
@@ -44,7 +45,7 @@ public final class Sizes extends Experiment {
             names = "--files",
             split = ",",
             defaultValue = "2000000,5000000,10000000",
-            description = "how many, each with one chunk (default: ${DEFAULT-VALUE})")
+            description = "how many, each with one chunk in two registered copies (default: ${DEFAULT-VALUE})")
     private List<Long> sizes;
 
     /** Figures of each size, by what they mean. */
@@ -59,19 +60,13 @@ public final class Sizes extends Experiment {
     public Integer call() throws IOException, InterruptedException {
         for (long size : sizes) {
             say("%,d files ...", size);
-            try {
-                Path metadata = new MetadataMill(output().resolve("metadata"), true).of(size);
-                note("metadata.mfs, MiB", Files.size(metadata) / KIB / KIB);
-                Optional<String> broken = withCluster(
-                        nextCluster().withHosts(2, 1, 1, 2),
-                        lab -> MetadataMill.install(metadata, lab.host(Contender.FIRST)),
-                        output().resolve("logs").resolve(Long.toString(size)),
-                        this::measure);
-                if (broken.isPresent()) {
-                    return 1;
-                }
-            } catch (TimeoutException e) {
-                throw new IOException("no metadata of this size", e);
+            Optional<String> broken = withCluster(
+                    nextCluster().withHosts(2, 1, 4, 2).withFiles(size),
+                    _ -> {},
+                    output().resolve("logs").resolve(Long.toString(size)),
+                    this::measure);
+            if (broken.isPresent()) {
+                return 1;
             }
             write(output().resolve("results.json"), Map.of("files", sizes, "measured", measured));
         }
@@ -87,6 +82,7 @@ public final class Sizes extends Experiment {
         String leader = lab.awaitLeader(0, LIMIT).node();
         String standby = lab.besides(leader);
         lab.awaitHot(standby, LIMIT);
+        note("metadata.mfs, MiB", Files.size(lab.generatedMetadata()) / KIB / KIB);
         noteSecondsUntilHotAgain(lab, standby);
         Footprint footprint = Footprint.of(lab);
         note("mfsmaster of the leader, MiB", footprint.residentKib().get(leader + " mfsmaster") / KIB);
@@ -163,6 +159,8 @@ public final class Sizes extends Experiment {
         long fault = System.nanoTime();
         lab.powerOff(leader);
         lab.awaitLeader(epoch, LIMIT);
+        long registered = Recovery.awaitRegistration(lab, LIMIT).getLast().nanos();
+        note("until all chunks are registered when the host is lost, s", (registered - fault) / 1e9);
         workload.awaitProgress(System.nanoTime(), 50, LIMIT);
         note(
                 "clients without metadata when the host is lost, ms",

@@ -7,6 +7,7 @@ import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.HostKind;
+import org.mfsha.lab.Installation;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.Lab.HostView;
 import org.mfsha.lab.LabSpec;
@@ -91,6 +92,14 @@ public final class LabCommand implements Callable<Integer> {
                     int chunkservers,
             @Option(names = "--metaloggers", paramLabel = "N", defaultValue = "0", description = COUNT) int metaloggers,
             @Option(names = "--clients", paramLabel = "N", defaultValue = "2", description = COUNT) int clients,
+            @Option(
+                            names = "--files",
+                            paramLabel = "N",
+                            defaultValue = "0",
+                            description =
+                                    "generate N files of one chunk each; the chunkservers register two copies of every chunk,"
+                                            + " but only a sample of the files can be read and written")
+                    long files,
             @Option(names = "--bare", description = "no agents: plain MooseFS, its master on m1, nobody takes over")
                     boolean bare,
             @Option(
@@ -103,12 +112,19 @@ public final class LabCommand implements Callable<Integer> {
             throws IOException, InterruptedException {
         LabSpec wanted = LabSpec.named(name)
                 .withHosts(candidates, witnesses, chunkservers, clients)
-                .withMetaloggers(metaloggers);
+                .withMetaloggers(metaloggers)
+                .withFiles(files);
         Lab lab = Lab.up(bare ? wanted.asBare() : wanted, made -> install(made, versions));
         out().println("lab " + name + " is up");
         for (Host host : lab.hosts()) {
             String where = host.kind() == HostKind.CLIENT ? "mounted at " + host.mountPoint() : "";
             out().printf("  %-8s %-12s %s%n", host.name(), host.address(), where);
+        }
+        if (files > 0) {
+            long interval = wanted.installation().sampleInterval();
+            out().printf(
+                            "Read and write only files whose number is a multiple of %d, such as %s. The others have no data on disk.%n",
+                            interval, Installation.path(interval));
         }
     }
 

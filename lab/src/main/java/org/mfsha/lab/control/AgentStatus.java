@@ -13,6 +13,7 @@ import java.util.Optional;
  * @param addressHolder who holds the shared address, as far as this agent knows
  * @param pause what becomes of a pause, in a word, if there is one
  * @param synchronous the standbys that have every change that clients were told of
+ * @param recovering whether the agent reports an active recovery after a takeover
  */
 public record AgentStatus(
         String node,
@@ -24,7 +25,8 @@ public record AgentStatus(
         List<Node> nodes,
         List<String> problems,
         Optional<String> pause,
-        List<String> synchronous) {
+        List<String> synchronous,
+        boolean recovering) {
 
     /**
      * One node as another one sees it.
@@ -68,7 +70,8 @@ public record AgentStatus(
                 fields.objects("nodes").stream().map(AgentStatus::nodeFrom).toList(),
                 fields.texts("problems"),
                 fields.object("pause").text("phase"),
-                fields.object("synchronous").texts("standbys"));
+                fields.object("synchronous").texts("standbys"),
+                fields.object("recovery").flag("active"));
     }
 
     private static Node nodeFrom(Fields fields) {

@@ -1,19 +1,29 @@
 package org.mfsha.lab.system;
 
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
+import org.mfsha.linux.FileDescriptor;
+import org.mfsha.linux.NativeFunction;
 
 /** A named network namespace, as {@code ip netns} keeps them under {@code /run/netns}. */
 public record NetworkNamespace(String name) {
     private static final Path DIRECTORY = Path.of("/run/netns");
     private static final Duration DEATH_LIMIT = Duration.ofSeconds(10);
+    private static final Duration CALL_TIMEOUT = Duration.ofMinutes(1);
+    private static final NativeFunction OPEN =
+            NativeFunction.bind("open", NativeFunction.INT, NativeFunction.POINTER, NativeFunction.INT);
+    private static final NativeFunction SETNS =
+            NativeFunction.bind("setns", NativeFunction.INT, NativeFunction.INT, NativeFunction.INT);
+    private static final int CLONE_NEWNET = 0x40000000;
 
     /** All namespaces whose names start like this, by name. */
     public static List<NetworkNamespace> startingWith(String prefix) throws IOException {
@@ -61,6 +71,25 @@ public record NetworkNamespace(String name) {
         List<String> inside = new ArrayList<>(List.of("nsenter", "--net=" + path(), "--"));
         inside.addAll(command);
         return inside;
+    }
+
+    /**
+     * Runs code on a new thread inside the namespace. A socket that it opens stays in the namespace and can be used by any thread.
+     *
+     * @throws IOException if the code fails or does not return within a minute
+     */
+    public <T> T call(Callable<T> work) throws IOException, InterruptedException {
+        try {
+            return Await.within("call in " + name, CALL_TIMEOUT, () -> {
+                try (Arena arena = Arena.ofConfined();
+                        var handle = FileDescriptor.owning(OPEN.call(arena.allocateFrom(path().toString()), 0))) {
+                    SETNS.call(handle.number(), CLONE_NEWNET);
+                }
+                return work.call();
+            });
+        } catch (TimeoutException timeout) {
+            throw new IOException(timeout.getMessage(), timeout);
+        }
     }
 
     /** The ids of all processes in the namespace, zombies excepted. Empty when there is no such namespace. */

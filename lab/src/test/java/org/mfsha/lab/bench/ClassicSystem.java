@@ -3,6 +3,7 @@ package org.mfsha.lab.bench;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeoutException;
@@ -28,7 +29,10 @@ public final class ClassicSystem {
     public static ClassicSystem start(Lab lab, Path metadata)
             throws IOException, InterruptedException, TimeoutException {
         var system = new ClassicSystem(ScriptedContender.howTo(lab));
-        system.howTo.start(metadata, LIMIT);
+        Path data = lab.host(Contender.FIRST).var("mfs");
+        Files.copy(metadata, data.resolve("metadata.mfs"), StandardCopyOption.REPLACE_EXISTING);
+        Commands.run("chown", "-R", "--reference=" + data, data.toString());
+        system.howTo.start(LIMIT);
         return system;
     }
 
