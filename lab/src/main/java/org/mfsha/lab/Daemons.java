@@ -2,6 +2,7 @@ package org.mfsha.lab;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -99,12 +100,18 @@ final class Daemons {
             }
             Mounts.detach(host.mountPoint());
         }
-        List<String> command = new ArrayList<>(List.of(
-                host.moosefs().program("mfsmount").toString(), host.mountPoint().toString()));
+        mount(host, host.mountPoint());
+    }
+
+    /** Starts an mfsmount on the host and returns its process id when the directory is mounted. */
+    long mount(Host host, Path directory) throws IOException, InterruptedException {
+        List<String> command =
+                new ArrayList<>(List.of(host.moosefs().program("mfsmount").toString(), directory.toString()));
         command.addAll(List.of("-f", "-H", LabNetwork.SHARED_ADDRESS, "-P"));
         command.add(Integer.toString(spec.ports().clients()));
         long pid = host.start("mfsmount", command.toArray(String[]::new));
-        awaitUp(host, pid, "mfsmount", _ -> Mounts.isMountPoint(host.mountPoint()));
+        awaitUp(host, pid, "mfsmount", _ -> Mounts.isMountPoint(directory));
+        return pid;
     }
 
     private void awaitUp(Host host, long pid, String program, Up up) throws IOException, InterruptedException {

@@ -19,6 +19,7 @@ import org.mfsha.lab.control.Takeover;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.HostProcess;
+import org.mfsha.lab.system.Mounts;
 import org.mfsha.lab.system.NetworkNamespace;
 import org.mfsha.lab.system.Signals;
 
@@ -252,6 +253,44 @@ public final class Lab implements AutoCloseable {
         }
         daemons.start(host);
         return host.mountPoint();
+    }
+
+    /**
+     * Starts an additional mfsmount on a client. It has its own session and empty caches, in the kernel and in mfsmount, so it
+     * shows what the master and the chunkservers have stored. The caller must close it.
+     */
+    public TemporaryMount mountTemporarily(String client) throws IOException, InterruptedException {
+        Host host = host(client);
+        Path directory = Files.createTempDirectory(host.directory(), "mnt");
+        return new TemporaryMount(directory, daemons.mount(host, directory));
+    }
+
+    /**
+     * An additional mount, see {@link #mountTemporarily}.
+     *
+     * @param path its mount point
+     * @param pid the process id of its mfsmount
+     */
+    public record TemporaryMount(Path path, long pid) implements AutoCloseable {
+        private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(30);
+
+        /** Unmounts it and waits until mfsmount has closed its session and exited. */
+        @Override
+        public void close() throws IOException {
+            try {
+                Mounts.detach(path);
+                Await.until(
+                        "exit of mfsmount for " + path,
+                        EXIT_TIMEOUT,
+                        () -> HostProcess.look(pid).isEmpty());
+                Files.delete(path);
+            } catch (TimeoutException timeout) {
+                throw new LabException(timeout.getMessage(), timeout);
+            } catch (InterruptedException interrupted) {
+                Thread.currentThread().interrupt();
+                throw new LabException("interrupted while unmounting " + path, interrupted);
+            }
+        }
     }
 
     /** Installs another MooseFS on a host. What runs there goes on as it is until it is started again. */

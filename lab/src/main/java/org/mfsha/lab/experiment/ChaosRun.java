@@ -101,7 +101,8 @@ final class ChaosRun implements AutoCloseable {
             Observation seen = observer.observe(strikes, System.nanoTime(), scene, after.leader());
             List<Violation> violations = Judge.violations(seen, repeatsMillis);
             repeatsMillis += Bounds.repeatsMillis(seen); // Not before: its own standstill would excuse a busy round's.
-            return seen.result(kinds, what + " -> " + after.leader() + " leads", violations);
+            return seen.result(kinds, what + " -> " + after.leader() + " leads", violations)
+                    .with(observer.takeAppendCounts());
         } catch (TimeoutException late) {
             Violation violation = new Violation(Rule.CALM_RETURNS, late.getMessage() + why());
             return new Result(kinds, what, Figures.NONE, Figures.NONE, Figures.NONE, List.of(), List.of(violation));

@@ -97,7 +97,7 @@ public final class Demo extends Experiment {
         Scene scene = Scene.ready(lab, LIMIT);
         say("%s leads, %s is its hot standby. Two applications begin to work:", scene.leader(), scene.standby());
         say("one creates, renames and removes files, one writes, fsyncs and reads data.");
-        try (Workload workload = new Workload(lab.mount("client1"), lab.mount("client2"), "run" + number, number)) {
+        try (Workload workload = Workload.standard(lab, "run" + number, number, Duration.ZERO)) {
             workload.awaitProgress(System.nanoTime(), WARM_OPERATIONS, LIMIT);
             for (Step step : STEPS) {
                 results.add(run(step, lab, workload, SECOND_MILLIS * number / runs));

@@ -90,7 +90,7 @@ final class Judge {
         Reign reign = seen.reign();
         Set<String> names = reign.lostNames();
         return reign.takeovers().stream().anyMatch(takeover -> !takeover.complete())
-                && lost.acknowledgedNanos() - reign.lastListeningNanos() <= Bounds.ANSWER_NANOS
+                && lost.writtenNanos() - reign.lastListeningNanos() <= Bounds.ANSWER_NANOS
                 && seen.strikes().stream().anyMatch(strike -> couldCost(strike, lost))
                 && (names.contains(lost.operation().path())
                         || lost.operation().target().filter(names::contains).isPresent());
@@ -103,7 +103,7 @@ final class Judge {
             case LAST_MOMENT -> strike.struckNanos() + Bounds.LAST_LEASE_NANOS;
             case ANY_MOMENT -> strike.overNanos() + Bounds.LAST_LEASE_NANOS;
         };
-        return lost.acknowledgedNanos() - from >= 0 && lost.acknowledgedNanos() - until <= 0;
+        return lost.acknowledgedNanos() - from >= 0 && lost.writtenNanos() - until <= 0;
     }
 
     private static void masters(Observation seen, List<Violation> violations) {

@@ -151,7 +151,7 @@ public final class Losses extends Experiment {
     private Result one(Lab lab, int number, Kind kind, List<Workload> workloads)
             throws IOException, InterruptedException, TimeoutException {
         Scene.ready(lab, LIMIT); // Nobody works meanwhile, so a lost host is back sooner.
-        try (Workload workload = new Workload(lab.mount("client1"), lab.mount("client2"), "fault" + number, number)) {
+        try (Workload workload = Workload.standard(lab, "fault" + number, number, Duration.ZERO)) {
             workloads.add(workload);
             long begunNanos = System.nanoTime();
             workload.awaitWarm(begunNanos, WARM_OPERATIONS, WARM_AGE, LIMIT);

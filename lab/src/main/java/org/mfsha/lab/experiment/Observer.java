@@ -24,6 +24,7 @@ import org.mfsha.lab.control.Takeover;
 import org.mfsha.lab.experiment.Observation.Reign;
 import org.mfsha.lab.experiment.Observation.Sighting;
 import org.mfsha.lab.experiment.Observation.Strike;
+import org.mfsha.lab.load.AppendCounts;
 import org.mfsha.lab.load.Completion;
 import org.mfsha.lab.load.LockContest;
 import org.mfsha.lab.load.Missing;
@@ -66,7 +67,7 @@ final class Observer implements AutoCloseable {
         Path second = lab.mount("client2");
         history = new HistoryFile(output.resolve("history.tsv"));
         watch = Watch.begin(lab, output.resolve("wire.txt"), LOOK_PAUSE);
-        workload = new Workload(first, second, "chaos", seed, REST, history);
+        workload = Workload.standard(lab, "chaos", seed, REST, history);
         locks = new LockContest(first, second, "chaos", history);
         workload.awaitProgress(System.nanoTime(), WARM_OPERATIONS, PROGRESS_LIMIT);
     }
@@ -153,6 +154,11 @@ final class Observer implements AutoCloseable {
         togetherTold = together.size();
         serversTold = servers.size();
         return sighting;
+    }
+
+    /** Returns the counts of appended lines that were verified since the previous call. */
+    AppendCounts takeAppendCounts() {
+        return workload.takeAppendCounts();
     }
 
     /** Makes what was recorded so far readable. */

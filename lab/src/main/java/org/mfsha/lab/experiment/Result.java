@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.mfsha.lab.experiment.Violation.Rule;
+import org.mfsha.lab.load.AppendCounts;
 import org.mfsha.lab.load.Figures;
 import org.mfsha.lab.load.Missing;
 import org.mfsha.lab.load.Operation;
@@ -83,6 +84,12 @@ final class Result {
     /** Adds a figure. */
     Result with(String name, Object value) {
         figures.put(name, value);
+        return this;
+    }
+
+    /** Adds the counts of appended lines. */
+    Result with(AppendCounts lines) {
+        figures.putAll(lines.toJson());
         return this;
     }
 

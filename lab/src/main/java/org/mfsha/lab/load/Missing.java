@@ -1,12 +1,19 @@
 package org.mfsha.lab.load;
 
 /**
- * An acknowledged operation whose effect is not there.
+ * An acknowledged operation whose effect is not there. The master recorded the operation at some time between the two given
+ * ones ({@link System#nanoTime()}), so a permitted loss requires that this interval overlaps the window of the fault.
  *
- * @param acknowledgedNanos when it was acknowledged ({@link System#nanoTime()})
+ * @param writtenNanos for an appended line, when write(2) returned; otherwise equal to {@code acknowledgedNanos}
+ * @param acknowledgedNanos when it was acknowledged
  * @param finding what was found instead
  */
-public record Missing(Operation operation, long acknowledgedNanos, String finding) {
+public record Missing(Operation operation, long writtenNanos, long acknowledgedNanos, String finding) {
+    /** Describes an operation that is not buffered by the client. */
+    public Missing(Operation operation, long acknowledgedNanos, String finding) {
+        this(operation, acknowledgedNanos, acknowledgedNanos, finding);
+    }
+
     @Override
     public String toString() {
         return operation + ": " + finding;

@@ -6,23 +6,29 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import org.mfsha.lab.Lab;
 import org.mfsha.lab.system.Await;
 
-/** Both applications, each on a mount of its own, and the check of everything they were promised. */
+/** Runs the metadata, data and append loads on two mounts, and verifies everything that was acknowledged to them. */
 public final class Workload implements AutoCloseable {
     private static final Duration QUIET_LIMIT = Duration.ofMinutes(1);
     private static final int PROOF_OPERATIONS = 50;
 
     private final Turnstile turnstile = new Turnstile();
-    private final MetadataLoad metadata;
-    private final DataLoad data;
-    private final Verification metadataCheck;
-    private final Verification dataCheck;
+    private final List<Load> loads = new ArrayList<>();
+    private final List<Turnstile.Quiet<List<Missing>>> checks = new ArrayList<>();
+    private Optional<Ledger> metadata = Optional.empty();
+    private Optional<Ledger> data = Optional.empty();
+    private Optional<AppendLoad> appends = Optional.empty();
+
+    private Workload() {}
 
     /**
-     * Starts them in a new directory each.
+     * Starts only the metadata and data loads, each in a new directory. The benchmarks use this: their stall times must not
+     * include the waits of two mounts for one chunk lock.
      *
      * @param name of those directories; not used before on this file system
      */
@@ -31,55 +37,112 @@ public final class Workload implements AutoCloseable {
     }
 
     /**
-     * Starts gentler ones, for tests in which the speed of the work is not the point.
+     * Starts only the metadata and data loads, at a lower rate.
      *
-     * @param rest how much longer each of their threads pauses after every turn
+     * @param rest additional pause of each thread after every iteration
      */
     public Workload(Path metadataMount, Path dataMount, String name, long seed, Duration rest) throws IOException {
-        this(metadataMount, dataMount, name, seed, rest, _ -> {});
+        startFiles(metadataMount, dataMount, name, seed, rest, _ -> {});
     }
 
     /**
-     * Starts gentle ones whose every operation is also told to somebody else.
+     * Starts the standard workload on client1 and client2: the metadata, data and append loads, each in a new directory.
      *
-     * @param observer gets the operations as they end, from several threads
+     * @param name of those directories; not used before on this file system
+     * @param rest additional pause of each thread after every iteration; zero for full load
      */
-    public Workload(
+    public static Workload standard(Lab lab, String name, long seed, Duration rest)
+            throws IOException, InterruptedException {
+        return standard(lab, name, seed, rest, _ -> {});
+    }
+
+    /**
+     * Starts the standard workload with an observer.
+     *
+     * @param observer receives the operations as they complete, from several threads
+     */
+    public static Workload standard(Lab lab, String name, long seed, Duration rest, Consumer<Completion> observer)
+            throws IOException, InterruptedException {
+        Workload workload = new Workload();
+        workload.startAppends(lab, name, rest, observer);
+        workload.startFiles(lab.mount("client1"), lab.mount("client2"), name, seed, rest, observer);
+        return workload;
+    }
+
+    /** Starts only the append load, which needs a fraction of the CPU time of the standard workload. */
+    public static Workload appendsOnly(Lab lab, String name) throws IOException, InterruptedException {
+        Workload workload = new Workload();
+        workload.startAppends(lab, name, Duration.ZERO, _ -> {});
+        return workload;
+    }
+
+    private void startFiles(
             Path metadataMount, Path dataMount, String name, long seed, Duration rest, Consumer<Completion> observer)
             throws IOException {
         String metadataDirectory = "metadata-" + name;
         String dataDirectory = "data-" + name;
         Files.createDirectory(metadataMount.resolve(metadataDirectory));
         Files.createDirectory(dataMount.resolve(dataDirectory));
-        metadata = new MetadataLoad(metadataMount, metadataDirectory, turnstile, rest, observer);
-        data = new DataLoad(dataMount, dataDirectory, seed, turnstile, rest, observer);
-        metadataCheck = new Verification(dataMount, metadataDirectory);
-        dataCheck = new Verification(metadataMount, dataDirectory);
+        metadata = add(
+                new MetadataLoad(metadataMount, metadataDirectory, turnstile, rest, observer),
+                new Verification(dataMount, metadataDirectory));
+        data = add(
+                new DataLoad(dataMount, dataDirectory, seed, turnstile, rest, observer),
+                new Verification(metadataMount, dataDirectory));
+    }
+
+    private Optional<Ledger> add(Load load, Verification verification) {
+        loads.add(load);
+        checks.add(() -> verification.run(load.ledger()));
+        return Optional.of(load.ledger());
+    }
+
+    private void startAppends(Lab lab, String name, Duration rest, Consumer<Completion> observer)
+            throws IOException, InterruptedException {
+        AppendLoad load = new AppendLoad(lab, "appends-" + name, turnstile, rest, observer);
+        loads.add(load);
+        checks.add(load::check);
+        appends = Optional.of(load);
     }
 
     /** What the metadata application felt. */
     public Figures metadataFigures(long fromNanos, long toNanos) {
-        return metadata.ledger().figures(fromNanos, toNanos);
+        return figures(metadata, fromNanos, toNanos);
     }
 
-    /** What the data application felt. */
+    /** Returns the figures of the data and append loads: counts are added, and times are those of the slower load. */
     public Figures dataFigures(long fromNanos, long toNanos) {
-        return data.ledger().figures(fromNanos, toNanos);
+        return figures(data, fromNanos, toNanos).and(figures(appends.map(Load::ledger), fromNanos, toNanos));
+    }
+
+    private static Figures figures(Optional<Ledger> ledger, long fromNanos, long toNanos) {
+        return ledger.map(present -> present.figures(fromNanos, toNanos)).orElse(Figures.NONE);
+    }
+
+    /** Returns the counts of appended lines from all verifications since the previous call. */
+    public AppendCounts takeAppendCounts() {
+        return appends.map(AppendLoad::takeCounts).orElse(AppendCounts.NONE);
     }
 
     /** The metadata operations that were completed between two moments. */
     public List<Completion> metadataOperations(long fromNanos, long toNanos) {
-        return metadata.ledger().between(fromNanos, toNanos);
+        return metadata.map(ledger -> ledger.between(fromNanos, toNanos)).orElse(List.of());
     }
 
     /** Waits until each application has completed this many operations since then. */
     public void awaitProgress(long sinceNanos, int operations, Duration limit)
             throws IOException, InterruptedException, TimeoutException {
-        Await.until("progress of both applications", limit, () -> {
-            long slowest = Math.min(
-                    metadata.ledger().completedSince(sinceNanos), data.ledger().completedSince(sinceNanos));
-            return slowest >= operations;
-        });
+        Await.until(
+                "progress of all applications",
+                limit,
+                () -> loads.stream().allMatch(load -> load.ledger().completedSince(sinceNanos) >= operations));
+    }
+
+    /** Waits until every single {@code O_APPEND} writer has completed this many more appends. */
+    public void awaitAppends(int lines, Duration timeout) throws IOException, InterruptedException, TimeoutException {
+        if (appends.isPresent()) {
+            appends.get().awaitLines(lines, timeout);
+        }
     }
 
     /**
@@ -97,8 +160,7 @@ public final class Workload implements AutoCloseable {
     }
 
     /**
-     * Holds both applications between two operations and compares what they were promised with what the other one's
-     * mount shows.
+     * Pauses all loads between two operations and compares what was acknowledged with what another mount shows.
      *
      * @throws TimeoutException if an operation hangs for a minute
      */
@@ -118,28 +180,28 @@ public final class Workload implements AutoCloseable {
     /** The same, but operations that hang longer than this are told instead of waited for. */
     public Verified verifyAllBut(Duration hanging) throws IOException, InterruptedException {
         return turnstile.almostQuiet(hanging, () -> {
-            List<Operation> unanswered = new ArrayList<>(metadata.ledger().unanswered());
-            unanswered.addAll(data.ledger().unanswered());
+            List<Operation> unanswered = new ArrayList<>();
+            loads.forEach(load -> unanswered.addAll(load.ledger().unanswered()));
             return new Verified(missing(), unanswered);
         });
     }
 
-    private List<Missing> missing() throws IOException {
-        List<Missing> missing = new ArrayList<>(metadataCheck.run(metadata.ledger()));
-        missing.addAll(dataCheck.run(data.ledger()));
+    private List<Missing> missing() throws IOException, InterruptedException {
+        List<Missing> missing = new ArrayList<>();
+        for (Turnstile.Quiet<List<Missing>> check : checks) {
+            missing.addAll(check.run());
+        }
         return missing;
     }
 
     /** Drops the times of operations that ended before this moment; what must be there is not forgotten. */
     public void forgetBefore(long nanos) {
-        metadata.ledger().forgetBefore(nanos);
-        data.ledger().forgetBefore(nanos);
+        loads.forEach(load -> load.ledger().forgetBefore(nanos));
     }
 
-    /** Ends both applications. */
+    /** Stops all loads. */
     @Override
     public void close() {
-        metadata.close();
-        data.close();
+        loads.forEach(Load::close);
     }
 }

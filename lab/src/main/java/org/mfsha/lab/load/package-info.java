@@ -6,6 +6,9 @@
  * monotonic times of its begin and end. From that follow the figures (stall, longest operation, errors) and what must
  * be there now; {@code Verification} compares the latter with what another mount shows.
  *
+ * <p>{@code AppendLoad} appends lines with {@code O_APPEND} from one and from two mounts. {@code AppendedFile} compares them
+ * with the content that a new mount reads.
+ *
  * <p>Repeated operations: when the master dies after it executed a request and before its answer arrived, mfsmount asks
  * the next master again (mfsclient/mastercomm.c, 3.0.117). An operation that works only once then reports EEXIST or
  * ENOENT although it succeeded. The loads use names of their own, so they can tell: if the effect is there and the

@@ -70,6 +70,17 @@ class JudgeTest {
     }
 
     @Test
+    void permitsLossOfBufferedLineOnlyIfItWasWrittenBeforeTheLeaseEnded() {
+        Operation append = Operation.on(Operation.Kind.APPEND, "f");
+        long end = STRUCK + Bounds.LAST_LEASE_NANOS;
+        scenario.missing = List.of(new Missing(append, BEGIN - SECOND, END + SECOND, "lost"));
+        assertThat(violations(Kind.HOST_LOST)).isEmpty();
+
+        scenario.missing = List.of(new Missing(append, end + MILLI, END + SECOND, "lost"));
+        assertThat(violations(Kind.HOST_LOST)).containsExactly(Rule.ACKNOWLEDGED_STAYS);
+    }
+
+    @Test
     void whatTheReturningHostDoesNotNameIsNotExcused() {
         scenario.missing = List.of(lost(BEGIN));
         scenario.lostNames = Set.of("g");

@@ -41,7 +41,7 @@ final class Applications implements AutoCloseable {
     private volatile long standstillNanos;
 
     Applications(Cluster cluster) throws IOException, InterruptedException, TimeoutException {
-        workload = new Workload(cluster.lab().mount("client1"), cluster.lab().mount("client2"), "load", 1, REST);
+        workload = Workload.standard(cluster.lab(), "load", 1, REST);
         awaitProgress(WARM_OPERATIONS);
         clock.start();
     }
@@ -87,7 +87,7 @@ final class Applications implements AutoCloseable {
         assertUnharmedSince(
                 faultNanos,
                 (missing, slackNanos) -> missing.acknowledgedNanos() - faultNanos >= -EXCUSABLE_NANOS - slackNanos
-                        && missing.acknowledgedNanos() - faultNanos <= LEASE_NANOS + slackNanos);
+                        && missing.writtenNanos() - faultNanos <= LEASE_NANOS + slackNanos);
     }
 
     /** The same, but the last operations before the fault may be missing; nothing that was acknowledged after it. */
@@ -95,7 +95,7 @@ final class Applications implements AutoCloseable {
         assertUnharmedSince(
                 faultNanos,
                 (missing, slackNanos) -> missing.acknowledgedNanos() - faultNanos >= -EXCUSABLE_NANOS - slackNanos
-                        && missing.acknowledgedNanos() - faultNanos <= 0);
+                        && missing.writtenNanos() - faultNanos <= 0);
     }
 
     /** Whether something may be missing after the fault. */

@@ -1,0 +1,256 @@
+package org.mfsha.lab.load;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.mfsha.lab.Lab;
+import org.mfsha.lab.LabException;
+import org.mfsha.lab.load.AppendedFile.Line;
+import org.mfsha.lab.load.Operation.Kind;
+import org.mfsha.lab.system.Await;
+
+/**
+ * Appends lines to files opened with {@code O_APPEND}, and checks them through a new mount. For each {@link Style} there is one
+ * file with a single writer and one file with a writer on each of two mounts.
+ *
+ * <p>A line is <em>acknowledged</em> when its write(2) has returned and a later fsync(2) or close(2) of the same descriptor has
+ * succeeded, with no error in between. An acknowledged line must occur exactly once, intact. Any other line may be absent.
+ */
+final class AppendLoad extends Load {
+    private static final Duration INTERVAL = Duration.ofMillis(20);
+
+    /** Longer than a chunk lock that a reset connection leaves behind (LOCKTIMEOUT, 120 s, chunks.c, 4.59.2). */
+    private static final Duration CHECK_TIMEOUT = Duration.ofMinutes(3);
+
+    /** A longer file is replaced after its next check, which bounds the time of a check and the memory used. */
+    private static final int MAX_LINES = 4000;
+
+    /** How a writer uses its descriptor. One that is kept open is closed only before a check. */
+    private enum Style {
+        OPEN(true, false),
+        OPEN_FSYNC(true, true),
+        REOPEN(false, false),
+        REOPEN_FSYNC(false, true);
+
+        private final boolean keepsOpen;
+        private final boolean fsyncs;
+
+        Style(boolean keepsOpen, boolean fsyncs) {
+            this.keepsOpen = keepsOpen;
+            this.fsyncs = fsyncs;
+        }
+    }
+
+    private final Lab lab;
+    private final List<Log> logs = new ArrayList<>();
+    private AppendCounts counts = AppendCounts.NONE;
+
+    /** Creates the directory and the files, and starts the writers on client1 and client2. */
+    AppendLoad(Lab lab, String directory, Turnstile turnstile, Duration rest, Consumer<Completion> observer)
+            throws IOException, InterruptedException {
+        super(lab.mount("client1"), turnstile, observer);
+        this.lab = lab;
+        List<Attempt> mounts = List.of(attempt(), new Attempt(lab.mount("client2"), ledger()));
+        Files.createDirectory(attempt().at(directory));
+        for (Style style : Style.values()) {
+            String name = directory + "/" + style.name().toLowerCase(Locale.ROOT);
+            logs.add(new Log(name + "-single", style, List.of(style.fsyncs ? mounts.getFirst() : mounts.getLast())));
+            logs.add(new Log(name + "-shared", style, mounts));
+        }
+        for (Log log : logs) {
+            for (Writer writer : log.writers) {
+                work(log.name + "-" + writer.number, INTERVAL.plus(rest), writer::turn, writer::finish);
+            }
+        }
+    }
+
+    /** Waits until every writer has completed this many more appends, successfully or not. */
+    void awaitLines(int lines, Duration timeout) throws IOException, InterruptedException, TimeoutException {
+        List<Writer> writers =
+                logs.stream().flatMap(log -> log.writers.stream()).toList();
+        List<Long> targets =
+                writers.stream().map(writer -> writer.turns.get() + lines).toList();
+        long deadline = System.nanoTime() + timeout.toNanos();
+        for (int i = 0; i < writers.size(); i++) {
+            Writer writer = writers.get(i);
+            long target = targets.get(i);
+            Await.until(
+                    lines + " appends to " + writer.log.name,
+                    Duration.ofNanos(deadline - System.nanoTime()),
+                    () -> writer.turns.get() >= target);
+        }
+    }
+
+    /**
+     * Closes the descriptors, reads the files through a new mount and returns the defects not reported before. The writers must
+     * be paused. A file with an operation in progress is skipped.
+     */
+    List<Missing> check() throws IOException, InterruptedException {
+        Set<String> busy = ledger().unanswered().stream().map(Operation::path).collect(Collectors.toSet());
+        List<Log> idle =
+                logs.stream().filter(log -> !busy.contains(log.file.path())).toList();
+        try {
+            return Await.within("check of the appended files", CHECK_TIMEOUT, () -> check(idle));
+        } catch (TimeoutException timeout) {
+            throw new LabException(timeout.getMessage(), timeout);
+        }
+    }
+
+    private List<Missing> check(List<Log> idle) throws IOException, InterruptedException {
+        // Concurrently, because one writer's close waits for the chunk lock of the other writer.
+        List<CompletableFuture<Void>> closing = idle.stream()
+                .flatMap(log -> log.writers.stream())
+                .map(writer -> CompletableFuture.runAsync(
+                        writer::finish, task -> Thread.ofPlatform().daemon().start(task)))
+                .toList();
+        closing.forEach(CompletableFuture::join);
+        List<Missing> findings = new ArrayList<>(ledger().takeVanished());
+        try (Lab.TemporaryMount cold = lab.mountTemporarily("client2")) {
+            for (Log log : idle) {
+                AppendedFile.Report report = log.file.check(read(cold.path().resolve(log.file.path())));
+                findings.addAll(report.findings());
+                addCounts(report.counts());
+                if (log.file.size() > MAX_LINES) {
+                    log.startFile();
+                }
+            }
+        }
+        return findings;
+    }
+
+    private static byte[] read(Path file) throws IOException {
+        try {
+            return Files.readAllBytes(file);
+        } catch (NoSuchFileException _) {
+            return new byte[0]; // Each of its acknowledged lines is then reported as lost.
+        }
+    }
+
+    private synchronized void addCounts(AppendCounts more) {
+        counts = counts.plus(more);
+    }
+
+    /** Returns the counts of all checks since the previous call. */
+    synchronized AppendCounts takeCounts() {
+        AppendCounts taken = counts;
+        counts = AppendCounts.NONE;
+        return taken;
+    }
+
+    /** A series of files and their writers. */
+    private final class Log {
+        private final String name;
+        private final Style style;
+        private final List<Writer> writers = new ArrayList<>();
+        private int files;
+        private volatile AppendedFile file;
+
+        Log(String name, Style style, List<Attempt> mounts) throws IOException {
+            this.name = name;
+            this.style = style;
+            startFile();
+            mounts.forEach(mount -> writers.add(new Writer(this, writers.size(), mount)));
+        }
+
+        void startFile() throws IOException {
+            String path = name + "." + files++;
+            Files.createFile(attempt().at(path));
+            file = new AppendedFile(path);
+        }
+    }
+
+    /** Appends to one file through one mount. */
+    private final class Writer {
+        private final Log log;
+        private final int number;
+        private final Attempt mount;
+        private final List<Line> unacknowledged = new ArrayList<>();
+        private Optional<FileChannel> open = Optional.empty();
+        private long openedNanos;
+        private final AtomicLong turns = new AtomicLong();
+
+        Writer(Log log, int number, Attempt mount) {
+            this.log = log;
+            this.number = number;
+            this.mount = mount;
+        }
+
+        synchronized void turn() {
+            mount.make(Operation.on(Kind.APPEND, log.file.path()), () -> {
+                try {
+                    append();
+                } catch (IOException failure) {
+                    unacknowledged.clear();
+                    try {
+                        closeFile();
+                    } catch (IOException second) {
+                        failure.addSuppressed(second);
+                    }
+                    throw failure;
+                }
+            });
+            turns.incrementAndGet();
+        }
+
+        private void append() throws IOException {
+            if (open.isEmpty()) {
+                open = Optional.of(FileChannel.open(mount.at(log.file.path()), StandardOpenOption.APPEND));
+                openedNanos = System.nanoTime();
+            }
+            Line line = log.file.next(number);
+            int written = open.get().write(ByteBuffer.wrap(line.bytes()));
+            log.file.written(line, System.nanoTime());
+            if (written != AppendedFile.LINE_BYTES) {
+                throw new IOException("short write: " + written + " of " + AppendedFile.LINE_BYTES + " bytes");
+            }
+            unacknowledged.add(line);
+            if (log.style.fsyncs) {
+                open.get().force(true);
+                acknowledge();
+            }
+            if (!log.style.keepsOpen) {
+                closeFile();
+            }
+        }
+
+        /** Closes the descriptor. This happens outside the measured period, so a failure is reported as a finding. */
+        synchronized void finish() {
+            try {
+                closeFile();
+            } catch (IOException failure) {
+                unacknowledged.clear();
+                Operation append = Operation.on(Kind.APPEND, log.file.path());
+                ledger().find(new Missing(append, openedNanos, System.nanoTime(), "close failed: " + failure));
+            }
+        }
+
+        private void closeFile() throws IOException {
+            if (open.isPresent()) {
+                FileChannel channel = open.get();
+                open = Optional.empty();
+                channel.close();
+                acknowledge();
+            }
+        }
+
+        private void acknowledge() {
+            log.file.acknowledge(unacknowledged, System.nanoTime());
+            unacknowledged.clear();
+        }
+    }
+}
