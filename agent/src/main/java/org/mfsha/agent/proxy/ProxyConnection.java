@@ -30,6 +30,9 @@ final class ProxyConnection implements Client.Endpoint {
     /** Covers one retransmitted SYN, in case the master's backlog was full. */
     private static final long CONNECT_TIMEOUT = Duration.ofSeconds(2).toNanos();
 
+    /** A working master accepts a connection within this time, even if the peer sends nothing that it would answer. */
+    private static final long ACCEPT_DELAY = Duration.ofMillis(50).toNanos();
+
     /** How long a half-closed connection is kept. Both peers give up a silent one after 10 s. */
     private static final long CLOSE_TIMEOUT = Duration.ofSeconds(10).toNanos();
 
@@ -40,6 +43,7 @@ final class ProxyConnection implements Client.Endpoint {
     private final Side client;
     private final Side master;
     private final String peer;
+    private final long openedAt;
     private long now;
     private long deadline;
     private boolean masterResponded;
@@ -106,6 +110,7 @@ final class ProxyConnection implements Client.Endpoint {
         this.client = new Side(downstream, selector, new Framer(Framer.MAX_REQUEST_BYTES, new Requests()));
         this.master = new Side(upstream, selector, new Framer(Integer.MAX_VALUE, new Replies()));
         this.now = BootClock.nanos();
+        this.openedAt = now;
         this.deadline = now + CONNECT_TIMEOUT;
         this.state = policy.open(this, now);
     }
@@ -169,6 +174,11 @@ final class ProxyConnection implements Client.Endpoint {
     /** Whether one direction ended so long ago that the other one is not expected to. */
     boolean hasCloseTimedOut(long time) {
         return (client.inputEnded || master.inputEnded || handedOver) && time - deadline >= 0;
+    }
+
+    /** Whether the upstream connection may still be waiting in the master's backlog. */
+    boolean isConnecting(long time) {
+        return !masterResponded && time - openedAt < ACCEPT_DELAY;
     }
 
     boolean hasMasterResponded() {

@@ -1,5 +1,6 @@
 package org.mfsha.agent.proxy;
 
+import java.util.OptionalLong;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -24,8 +25,8 @@ import org.mfsha.moosefs.recovery.Registration;
 /**
  * Relays all proxied connections on one thread, from the takeover until the last client has been handed over.
  *
- * <p>If the proxy fails, it resets its connections and stops intercepting, so that the clients reconnect directly. {@link #stop},
- * {@link #counters} and {@link #awaitRelayed} may be called by any thread.
+ * <p>If the proxy fails, it resets its connections and stops intercepting, so that the clients reconnect directly. All methods
+ * except {@link #run} may be called by any thread.
  */
 final class ProxyLoop {
     private static final Logger LOG = System.getLogger(ProxyLoop.class.getName());
@@ -56,7 +57,10 @@ final class ProxyLoop {
     private final Semaphore ticks = new Semaphore(0);
     private volatile Counters counters = Counters.NONE;
     private volatile boolean stopped;
+    private volatile boolean suspended;
+    private OptionalLong suspendedAt = OptionalLong.empty();
     private boolean reachedMaster;
+    private boolean acceptFailed;
     private boolean handingOver;
     private long connecting;
 
@@ -88,6 +92,11 @@ final class ProxyLoop {
     /** Makes {@link #run} return within a few milliseconds. */
     void stop() {
         stopped = true;
+    }
+
+    /** Stops the policy's timeouts while the master is suspended, and restarts them afterwards. */
+    void suspended(boolean isSuspended) {
+        suspended = isSuspended;
     }
 
     Counters counters() {
@@ -134,11 +143,26 @@ final class ProxyLoop {
 
     private void acceptAll(Selector selector, long maxConnecting) throws IOException {
         while (connecting < maxConnecting) {
-            Optional<SocketChannel> accepted = interceptor.accept();
+            Optional<SocketChannel> accepted = accept();
             if (accepted.isEmpty()) {
                 return;
             }
             connect(accepted.get(), selector);
+        }
+    }
+
+    /** A temporary failure, such as a lack of file descriptors, must not cost the clients that are being served. */
+    private Optional<SocketChannel> accept() throws IOException {
+        try {
+            return interceptor.accept();
+        } catch (IOException e) {
+            if (!reachedMaster) {
+                throw e;
+            }
+            LOG.log(acceptFailed ? Level.DEBUG : Level.WARNING, "Recovery proxy: cannot accept a connection: {0}", e.getMessage());
+            acceptFailed = true;
+            connecting = MAX_CONNECTING; // Pauses until the next tick.
+            return Optional.empty();
         }
     }
 
@@ -171,9 +195,8 @@ final class ProxyLoop {
         for (ProxyConnection connection : connections) {
             reachedMaster |= connection.hasMasterResponded();
             if (connection.hasConnectTimedOut(now)) {
-                if (!reachedMaster) {
-                    throw new IOException(
-                            "connections to mfsmaster from the clients' addresses time out; check that the"
+                if (!reachedMaster && !suspended) {
+                    throw new IOException("connections to mfsmaster from the clients' addresses time out; check that the"
                                     + " firewall accepts all traffic on the loopback interface");
                 }
                 connection.close(true);
@@ -181,16 +204,22 @@ final class ProxyLoop {
                 connection.close(false);
             } else if (!connection.isClosed()) {
                 retained += CONNECTION_BYTES + connection.retainedBytes();
-                connecting += connection.hasMasterResponded() ? 0 : 1;
+                connecting += connection.isConnecting(now) ? 1 : 0;
             }
         }
         connections.removeIf(ProxyConnection::isClosed);
         if (retained > MAX_RETAINED_BYTES) {
             closeLargest();
         }
-        policy.tick(registration.get(), now);
-        if (!handingOver && policy.isRecovered(now)) {
-            startHandover(selector);
+        if (suspended) {
+            suspendedAt = OptionalLong.of(suspendedAt.orElse(now));
+        } else {
+            suspendedAt.ifPresent(since -> policy.resumed(Duration.ofNanos(now - since), now));
+            suspendedAt = OptionalLong.empty();
+            policy.tick(registration.get(), now);
+            if (!handingOver && policy.isRecovered(now)) {
+                startHandover(selector);
+            }
         }
         publish();
     }

@@ -230,6 +230,11 @@ public final class Recovery implements AutoCloseable {
                 .toList();
     }
 
+    /** Notes that the guard has suspended the master because the lease is lost, or has resumed it. */
+    public void suspended(boolean isSuspended) {
+        running.flatMap(Running::loop).ifPresent(loop -> loop.suspended(isSuspended));
+    }
+
     /** Waits until the proxy has passed on what the master has sent so far, or until the deadline on the boot clock. */
     public void awaitRelayed(long deadlineNanos) throws InterruptedException {
         Running current = running.orElseThrow();

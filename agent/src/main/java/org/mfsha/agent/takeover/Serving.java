@@ -248,12 +248,14 @@ public final class Serving implements AutoCloseable {
     /** The lease is lost and the process stopped. Whoever takes over asks how far this node's data reaches. */
     public void suspended() {
         health.suspended(true);
+        recovery.suspended(true);
         var _ = changes.takeNew();
     }
 
     /** The process goes on. */
     public void resumed() {
         health.suspended(false);
+        recovery.suspended(false);
     }
 
     /**

@@ -17,8 +17,9 @@ import org.mfsha.moosefs.takeover.InheritedState;
  * master's memory (appendres.c), and the file length is logged when the write ends. Until these writes have ended, the new master
  * would reserve the same offsets again, and the appends would overwrite each other.
  *
- * <p>A client with buffered data always holds the chunk's lock, has requested it, or requests it immediately after ending the
- * previous write (writedata.c, write_job_end). So a write is tracked if the client resent it, or if it follows a tracked one.
+ * <p>A client with buffered data holds the chunk's lock, has requested it, or requests it immediately after ending the previous
+ * write (writedata.c, write_job_end). So a write is tracked if it arrives while its session catches up ({@link Sessions}), or if it
+ * follows a tracked one.
  */
 final class BufferedWrites {
     /** How long after a write its successor may start: 1 ms after the first failure at a chunkserver, 301 ms after the second. */
@@ -26,6 +27,9 @@ final class BufferedWrites {
 
     /** Ends the chain of a client that never stops writing. Sixteen chunks hold four times mfsmount's default write cache. */
     static final int MAX_FOLLOW_UPS = 16;
+
+    /** A client that was refused a chunk retries after up to 10 s (writedata.c, write_worker). */
+    private static final long RETRY_WINDOW = Duration.ofSeconds(10).toNanos() + FOLLOW_UP_WINDOW;
 
     private static final long WRITE_TIMEOUT =
             Duration.ofSeconds(InheritedState.MAX_WRITE_SECONDS).toNanos();
@@ -38,6 +42,7 @@ final class BufferedWrites {
         final long earlierNanos;
 
         boolean requested = true;
+        boolean refused;
         long lockedNanos;
         long since;
         long expiresAt;
@@ -52,7 +57,7 @@ final class BufferedWrites {
 
     private final Map<Long, List<Write>> byInode = new HashMap<>();
 
-    /** @param resent whether the request may have been sent to the previous master */
+    /** @param resent whether the request may be the first for data from before the takeover */
     void requested(long session, Slot slot, boolean resent) {
         Optional<Write> previous = byInode.getOrDefault(slot.inode(), List.of()).stream()
                 .filter(write -> write.session == session)
@@ -63,7 +68,7 @@ final class BufferedWrites {
             Write last = previous.get();
             long earlierNanos = last.earlierNanos + last.lockedNanos;
             if (last.followUps < MAX_FOLLOW_UPS && earlierNanos < WRITE_TIMEOUT) {
-                track(slot, new Write(session, slot.index(), last.followUps + 1, earlierNanos));
+                track(slot, new Write(session, slot.index(), last.followUps + (last.refused ? 0 : 1), earlierNanos));
             } else {
                 find(session, slot).ifPresent(byInode.get(slot.inode())::remove);
             }
@@ -78,7 +83,17 @@ final class BufferedWrites {
         });
     }
 
-    /** The write has ended, was refused, or its connection has closed. */
+    /** The master has refused the request with an error after which the client keeps its data and retries. */
+    void refused(long session, Slot slot, long now) {
+        find(session, slot).ifPresent(write -> {
+            write.lockedNanos = FOLLOW_UP_WINDOW; // The client's shortest steady interval; it bounds the number of retries.
+            write.requested = false;
+            write.refused = true;
+            write.expiresAt = now + RETRY_WINDOW;
+        });
+    }
+
+    /** The write has ended, has failed permanently, or its connection has closed. */
     void ended(long session, Slot slot, long now) {
         find(session, slot).ifPresent(write -> {
             write.lockedNanos = write.requested ? 0 : now - write.since;
@@ -96,6 +111,10 @@ final class BufferedWrites {
 
     boolean affects(long inode) {
         return byInode.containsKey(inode);
+    }
+
+    boolean hasWritesOf(long session) {
+        return byInode.values().stream().flatMap(List::stream).anyMatch(write -> write.session == session);
     }
 
     boolean isEmpty() {

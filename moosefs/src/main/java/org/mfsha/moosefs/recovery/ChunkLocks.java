@@ -31,7 +31,7 @@ final class ChunkLocks {
     /** Whether the master would process this request without queueing it. */
     boolean admits(Request request, Slot slot) {
         Lock lock = locks.get(slot);
-        if (lock != null && !(request.type == Messages.WRITE_CHUNK && lock.owner.session == request.session())) {
+        if (lock != null && !(request.continuesWrite() && lock.owner.session == request.session())) {
             return false;
         }
         return inFlight.getOrDefault(slot, Set.of()).stream()
@@ -60,6 +60,14 @@ final class ChunkLocks {
 
     boolean isHeld(long session, long chunkId) {
         return slots.containsKey(new Owner(session, chunkId));
+    }
+
+    /** The position of a chunk that any session holds. */
+    Optional<Slot> slotOf(long chunkId) {
+        return slots.entrySet().stream()
+                .filter(entry -> entry.getKey().chunkId == chunkId)
+                .map(Map.Entry::getValue)
+                .findAny();
     }
 
     /** Releases the session's lock and returns its position; empty if the lock was not granted through the proxy. */

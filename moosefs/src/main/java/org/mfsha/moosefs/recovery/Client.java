@@ -205,7 +205,7 @@ public final class Client {
             return false;
         }
         if (!registered) {
-            return !awaitsReply && now - openedAt >= TOOL_LIFETIME && handOver();
+            return now - openedAt >= (awaitsReply ? REPLY_TIMEOUT : TOOL_LIFETIME) && handOver();
         }
         if (phase == Phase.PROXIED) {
             if (now - phaseEndsAt < 0) {

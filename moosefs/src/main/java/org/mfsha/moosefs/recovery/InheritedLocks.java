@@ -43,8 +43,8 @@ final class InheritedLocks {
 
     private enum State {
         HELD,
-        /** A request that takes the lock over or ends it is on its way. */
-        CHANGING,
+        /** A request that takes the lock over is in flight. */
+        TAKING_OVER,
         /** Taken over. The former owner, if there is one, has yet to notice. */
         FENCED
     }
@@ -57,6 +57,7 @@ final class InheritedLocks {
         private long writerGoneAt;
         private boolean shared;
         private boolean blocksReader;
+        private boolean ending;
         private State state = State.HELD;
 
         private Lock(OpenWrite write, Set<Long> candidates, long writerGoneAt, long expiresAt) {
@@ -96,24 +97,29 @@ final class InheritedLocks {
         }
     }
 
-    /** Notes the arrival of a request for a chunk. */
-    void requested(Request request, Slot slot) {
+    /** Notes the arrival of a request for a chunk, and returns whether the chunk has an inherited lock. */
+    boolean requested(Request request, Slot slot) {
         Lock lock = bySlot.get(slot);
-        if (lock != null && !isOwner(request)) {
+        if (lock != null && !request.continuesWrite()) {
             lock.candidates.remove(request.session());
             lock.blocksReader |= request.type != Messages.WRITE_CHUNK;
         }
+        return lock != null;
+    }
+
+    Optional<Slot> slotOf(long chunkId) {
+        return Optional.ofNullable(byChunk.get(chunkId)).filter(lock -> lock.write.isLocated()).map(Lock::slot);
     }
 
     boolean admits(Request request, Slot slot, long now) {
         Lock lock = bySlot.get(slot);
-        if (lock == null || lock.state == State.FENCED) {
+        if (lock == null || lock.state == State.FENCED || request.type == Messages.WRITE_CHUNK_END) {
             return true;
         }
-        if (lock.state == State.CHANGING || request.type != Messages.WRITE_CHUNK) {
+        if (lock.state == State.TAKING_OVER || lock.ending || request.type != Messages.WRITE_CHUNK) {
             return false;
         }
-        return isOwner(request) || (!lock.shared && (lock.candidates.isEmpty() || now - startedAt >= FENCE_DELAY));
+        return request.continuesWrite() || (!lock.shared && (lock.candidates.isEmpty() || now - startedAt >= FENCE_DELAY));
     }
 
     /** Notes that an admitted request is forwarded, and returns whether it takes an inherited lock over. */
@@ -122,7 +128,7 @@ final class InheritedLocks {
         if (lock == null || lock.state != State.HELD) {
             return false;
         }
-        lock.state = State.CHANGING;
+        lock.state = State.TAKING_OVER;
         takeoversInFlight.add(request);
         return true;
     }
@@ -134,19 +140,17 @@ final class InheritedLocks {
         }
         if (!granted) {
             lock.state = State.HELD;
-        } else if (isOwner(request)) {
+            if (request.finalAttempt) {
+                // A copy is missing or outdated, which the master repairs only in an unlocked chunk. An owner cannot write either.
+                lock.writerGoneAt = Math.min(lock.writerGoneAt, startedAt + STALLED_WRITER_TIMEOUT);
+            }
+        } else if (request.continuesWrite()) {
             remove(lock);
         } else {
             lock.state = State.FENCED;
             lock.writerGoneAt =
                     Math.min(lock.writerGoneAt, Math.max(startedAt + STALLED_WRITER_TIMEOUT, now + FENCE_DELAY));
         }
-    }
-
-    /** Only the owner of a lock sets CONTINUEOP (writedata.c, continueop). */
-    private static boolean isOwner(Request request) {
-        return request.type == Messages.WRITE_CHUNK
-                && Messages.hasWriteFlag(request.packet, Messages.CONTINUE_OPERATION);
     }
 
     /** A snapshot must not share a chunk between the decision to take its lock over and the master's version increase. */
@@ -162,16 +166,14 @@ final class InheritedLocks {
     /** Notes that a request to unlock the chunk has arrived, or that it has failed. */
     void ending(long chunkId, boolean onItsWay) {
         Lock lock = byChunk.get(chunkId);
-        if (lock != null && lock.state != State.FENCED) {
-            lock.state = onItsWay ? State.CHANGING : State.HELD;
+        if (lock != null) {
+            lock.ending = onItsWay;
         }
     }
 
-    /** The chunk is unlocked. Returns its position if that is known. */
-    Optional<Slot> ended(long chunkId) {
-        Optional<Lock> lock = Optional.ofNullable(byChunk.get(chunkId));
-        lock.ifPresent(this::remove);
-        return lock.filter(known -> known.write.isLocated()).map(Lock::slot);
+    /** The chunk is unlocked. */
+    void ended(long chunkId) {
+        Optional.ofNullable(byChunk.get(chunkId)).ifPresent(this::remove);
     }
 
     /**
@@ -189,8 +191,7 @@ final class InheritedLocks {
             if (now - lock.expiresAt >= 0 || (lock.candidates.isEmpty() && !needsUnlock)) {
                 remove(lock);
             } else if (lock.candidates.isEmpty()
-                    && lock.state == State.HELD
-                    && (registered || lock.shared || lock.blocksReader)) {
+                    && lock.state == State.HELD && !lock.ending && (registered || lock.shared || lock.blocksReader)) {
                 ownerless.add(lock);
             }
         }

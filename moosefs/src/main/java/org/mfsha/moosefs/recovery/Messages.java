@@ -146,6 +146,11 @@ final class Messages {
                         .array());
     }
 
+    /** Whether mfsmount repeats a write request after this reply: a premature one, LOCKED or CHUNKBUSY. */
+    static boolean isRetriedByClient(Packet reply) {
+        return isPremature(reply) || status(reply) == 11 || status(reply) == 14;
+    }
+
     /** Whether the reply is EPERM, IO or EROFS, with which the master refuses a session that may not write. */
     static boolean isWriteForbidden(Packet reply) {
         return status(reply) == 1 || status(reply) == 22 || status(reply) == 33;

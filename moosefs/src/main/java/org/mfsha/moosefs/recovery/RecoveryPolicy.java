@@ -1,5 +1,6 @@
 package org.mfsha.moosefs.recovery;
 
+import java.util.stream.Collectors;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -30,6 +31,9 @@ public final class RecoveryPolicy {
      * to connected clients, and a client whose first reconnection failed retries after 2 s.
      */
     static final long INVALIDATION_TIMEOUT = Duration.ofMillis(2_500).toNanos();
+
+    /** mfsmount has 250 write workers (writedata.c, MAX_WORKERS), some of which may be busy with granted writes. */
+    private static final int MANY_WRITE_WORKERS = 150;
 
     static final long MIN_RETRY_INTERVAL = Duration.ofMillis(10).toNanos();
     static final long MAX_RETRY_INTERVAL = Duration.ofMillis(160).toNanos();
@@ -73,7 +77,13 @@ public final class RecoveryPolicy {
     /** Removes a connection and its requests. Its session keeps its chunk locks, as it does in the master. */
     public void close(Client client, long now) {
         clients.remove(client);
-        client.requests().forEach(request -> abandon(request, now));
+        long session = client.session();
+        if (client.isRegistered()
+                && (sessions.isCatchingUp(session, now) || bufferedWrites.hasWritesOf(session))
+                && clients.stream().noneMatch(other -> other.session() == session)) {
+            sessions.disconnected(session, now);
+        }
+        client.requests().forEach(request -> forget(request, now));
         Optional.ofNullable(unlocksInFlight.remove(client)).ifPresent(chunk -> inheritedLocks.ending(chunk, false));
     }
 
@@ -156,7 +166,7 @@ public final class RecoveryPolicy {
     /** Notes that a message from the master that was too long to buffer has been forwarded completely. */
     public void onLongReply(Client client, int id, long now) {
         if (client.isRegistered()) {
-            client.request(id).filter(request -> request.inFlight).ifPresent(request -> abandon(request, now));
+            client.request(id).filter(request -> request.inFlight).ifPresent(request -> forget(request, now));
         } else {
             boolean _ = client.unregisteredReply(Client.headOf(Request.OPAQUE, id));
         }
@@ -171,6 +181,7 @@ public final class RecoveryPolicy {
             }
         }
         registration = progress;
+        noteStalledSessions(now);
         locks.expire(now);
         bufferedWrites.expire(now);
         forwardDelayed(now);
@@ -178,6 +189,11 @@ public final class RecoveryPolicy {
         if (handingOver) {
             clients.forEach(client -> advanceHandover(client, now));
         }
+    }
+
+    /** Notes that the master was unreachable while its lease was lost. The caller must not {@link #tick} during that time. */
+    public void resumed(Duration suspension, long now) {
+        sessions.resumed(suspension.toNanos(), now);
     }
 
     /** Whether the master would now answer every request correctly without the proxy. */
@@ -215,26 +231,45 @@ public final class RecoveryPolicy {
     private Request track(Client client, Packet packet, int type, long now) throws ProtocolException {
         var request = new Request(client, packet, type, now);
         // A mount with the option mfstimeout gives up a request and reuses its id.
-        client.request(request.id).ifPresent(previous -> abandon(previous, now));
+        client.request(request.id).ifPresent(previous -> forget(previous, now));
         client.add(request);
         return request;
     }
 
     private void noteArrival(Request request, long now) {
-        request.slot.ifPresent(slot -> inheritedLocks.requested(request, slot));
+        boolean wasLocked = request.slot.filter(slot -> inheritedLocks.requested(request, slot)).isPresent();
         if (request.type == Messages.WRITE_CHUNK) {
-            boolean resent = sessions.isResending(request.session(), now);
-            bufferedWrites.requested(request.session(), request.slot.orElseThrow(), resent);
-        } else if (request.type == Messages.WRITE_CHUNK_END) {
-            noteEnding(request, true);
+            request.catchingUp = wasLocked || sessions.isCatchingUp(request.session(), now);
+            bufferedWrites.requested(request.session(), request.slot.orElseThrow(), request.catchingUp);
+        } else if (request.type == Messages.WRITE_CHUNK_END && isGrantedEarlier(request)) {
+            // The master does not check who ends a write, so this must not overlap another session's lock of the chunk.
+            long chunkId = Messages.endedChunk(request.packet);
+            request.slot = inheritedLocks.slotOf(chunkId).or(() -> locks.slotOf(chunkId));
+            if (now - startedAt < ChunkLocks.LOCK_TIMEOUT
+                    && inherited.openers(Messages.inode(request.packet)).contains(request.session())) {
+                request.catchingUp = true;
+                inheritedLocks.ending(chunkId, true);
+                bufferedWrites.requested(request.session(), earlierWrite(request), true);
+            }
         }
     }
 
-    private void noteEnding(Request end, boolean onItsWay) {
-        long chunkId = Messages.endedChunk(end.packet);
-        if (!locks.isHeld(end.session(), chunkId)) {
-            inheritedLocks.ending(chunkId, onItsWay);
-        }
+    /** Whether this ends a write that was not granted through the proxy. */
+    private boolean isGrantedEarlier(Request end) {
+        return !locks.isHeld(end.session(), Messages.endedChunk(end.packet));
+    }
+
+    /** Identifies such a write, whose index old clients do not send, among the session's writes to the file. */
+    private static Slot earlierWrite(Request end) {
+        return new Slot(Messages.inode(end.packet), -Messages.endedChunk(end.packet));
+    }
+
+    private void noteStalledSessions(long now) {
+        delayed.stream()
+                .filter(request -> request.type == Messages.WRITE_CHUNK && request.catchingUp && (request.retries > 0 || !registration.writable()))
+                .collect(Collectors.groupingBy(Request::session, Collectors.counting()))
+                .forEach((session, writes) ->
+                        sessions.stalled(session, writes >= MANY_WRITE_WORKERS, now + BufferedWrites.FOLLOW_UP_WINDOW));
     }
 
     private boolean admits(Request request, long now) {
@@ -262,13 +297,13 @@ public final class RecoveryPolicy {
 
     private boolean reachesAllCaches(Request request, long now) {
         return now - startedAt >= INVALIDATION_TIMEOUT
-                || inherited.openers(Messages.inode(request.packet)).stream().allMatch(sessions::hasReconnected);
+                || inherited.openers(Messages.inode(request.packet)).stream().allMatch(sessions::isConnected);
     }
 
     /** Whether the file's length covers every offset that the previous master reserved. */
     private boolean hasFinalLength(Request request, long now) {
         long inode = Messages.inode(request.packet);
-        return !sessions.isResending(request.session(), now)
+        return !sessions.isCatchingUp(request.session(), now)
                 && !bufferedWrites.affects(inode)
                 && !inheritedLocks.affects(inode)
                 && inherited.openers(inode).stream().noneMatch(session -> sessions.isPending(session, now));
@@ -320,15 +355,15 @@ public final class RecoveryPolicy {
         if (request.verifiedInode.isPresent()) {
             finishCreate(request, reply);
         } else if (request.type == Request.OPAQUE || reply.type() != request.type + 1) {
-            abandon(request, now);
+            forget(request, now);
             request.client.endpoint.toClient(reply);
+        } else if (request.type == Messages.WRITE_CHUNK_END) {
+            onWriteEnded(request, reply, now);
         } else if (request.slot.isPresent()) {
             onChunkReply(request, request.slot.get(), reply, now);
         } else if (request.interrupted && Messages.status(reply) == Messages.EINTR) {
             request.interrupted = false;
             delayed.add(request);
-        } else if (request.type == Messages.WRITE_CHUNK_END) {
-            onWriteEnded(request, reply, now);
         } else if (request.type == Messages.LOOKUP) {
             deliver(request, Messages.withoutUnregisteredChunk(reply));
         } else if (request.type != Messages.CREATE || !startsVerifyingCreate(request, reply)) {
@@ -350,6 +385,8 @@ public final class RecoveryPolicy {
             if (granted != 0) {
                 locks.granted(slot, request.session(), granted, now);
                 bufferedWrites.granted(request.session(), slot, now);
+            } else if (request.type == Messages.WRITE_CHUNK && Messages.isRetriedByClient(reply)) {
+                bufferedWrites.refused(request.session(), slot, now);
             } else if (request.type == Messages.WRITE_CHUNK) {
                 bufferedWrites.ended(request.session(), slot, now);
             }
@@ -362,19 +399,17 @@ public final class RecoveryPolicy {
 
     private void onWriteEnded(Request end, Packet reply, long now) {
         long chunkId = Messages.endedChunk(end.packet);
-        Optional<Slot> slot = locks.release(end.session(), chunkId);
-        boolean grantedEarlier = slot.isEmpty();
-        if (grantedEarlier) {
-            slot = inheritedLocks.ended(chunkId);
+        Optional<Slot> held = locks.release(end.session(), chunkId);
+        held.ifPresent(slot -> bufferedWrites.ended(end.session(), slot, now));
+        if (Messages.status(reply) == Messages.OK) {
+            sessions.endedAWrite(end.session());
+            if (held.isEmpty()) {
+                inheritedLocks.ended(chunkId);
+            }
         }
-        Slot written = slot.orElse(new Slot(Messages.inode(end.packet), -1));
-        if (grantedEarlier) {
-            // Any write that the previous master granted may be followed by more buffered data.
-            bufferedWrites.requested(end.session(), written, true);
-        }
-        bufferedWrites.ended(end.session(), written, now);
-        deliver(end, reply);
-        if (slot.filter(contended::contains).isPresent()) {
+        forget(end, now);
+        end.client.endpoint.toClient(reply);
+        if (held.or(() -> end.slot).filter(contended::contains).isPresent()) {
             forwardDelayed(now);
         }
     }
@@ -413,8 +448,8 @@ public final class RecoveryPolicy {
         request.client.endpoint.toClient(reply);
     }
 
-    /** Forgets a request whose outcome the proxy will not see. */
-    private void abandon(Request request, long now) {
+    /** Forgets a request and everything that it excludes. */
+    private void forget(Request request, long now) {
         request.client.remove(request);
         delayed.remove(request);
         request.slot.ifPresent(slot -> {
@@ -424,7 +459,10 @@ public final class RecoveryPolicy {
         if (request.type == Messages.WRITE_CHUNK) {
             bufferedWrites.ended(request.session(), request.slot.orElseThrow(), now);
         } else if (request.type == Messages.WRITE_CHUNK_END) {
-            noteEnding(request, false);
+            bufferedWrites.ended(request.session(), earlierWrite(request), now);
+            if (request.catchingUp) {
+                inheritedLocks.ending(Messages.endedChunk(request.packet), false);
+            }
         }
     }
 
@@ -446,7 +484,8 @@ public final class RecoveryPolicy {
             if (Messages.isWriteForbidden(reply)) {
                 client.mayUnlock = false;
                 inheritedLocks.ending(chunkId, false);
-            } else if (inheritedLocks.ended(chunkId).filter(contended::contains).isPresent()) {
+            } else {
+                inheritedLocks.ended(chunkId);
                 forwardDelayed(now);
             }
         });
@@ -454,7 +493,7 @@ public final class RecoveryPolicy {
 
     private void advanceHandover(Client client, long now) {
         if (client.advanceHandover(now)) {
-            client.requests().forEach(request -> abandon(request, now));
+            client.requests().forEach(request -> forget(request, now));
             locks.forget(client.session());
         }
     }

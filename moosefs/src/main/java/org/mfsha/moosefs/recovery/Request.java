@@ -14,8 +14,13 @@ final class Request {
     final Packet packet;
     final int id;
     final int type;
-    final Optional<Slot> slot;
     final long arrivedAt;
+
+    /** The chunk for which this request must wait its turn. The end of a write has one only if it is not the holder's. */
+    Optional<Slot> slot;
+
+    /** For a write or its end: whether it may concern data from before the takeover. */
+    boolean catchingUp;
 
     boolean inFlight;
     boolean wasDelayed;
@@ -53,5 +58,10 @@ final class Request {
 
     boolean isBlockingLock() {
         return type != OPAQUE && Messages.isBlockingLock(packet);
+    }
+
+    /** Whether the sender holds the chunk's lock and asks for its locations again (writedata.c, continueop). */
+    boolean continuesWrite() {
+        return type == Messages.WRITE_CHUNK && Messages.hasWriteFlag(packet, Messages.CONTINUE_OPERATION);
     }
 }

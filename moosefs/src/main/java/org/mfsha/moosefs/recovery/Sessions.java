@@ -12,54 +12,108 @@ import java.util.Map;
  */
 final class Sessions {
     /** Covers the third attempt, which occurs when takeovers follow each other. */
-    static final long RESEND_WINDOW = Duration.ofMillis(700).toNanos();
+    private static final long RESEND_WINDOW = Duration.ofMillis(700).toNanos();
 
     /** A client that missed the new leader's reset gives up its connection after 10 s and retries every 2 s. */
-    static final long RECONNECT_TIMEOUT = Duration.ofSeconds(15).toNanos();
+    private static final long RECONNECT_TIMEOUT = Duration.ofSeconds(15).toNanos();
 
     /** The pause after a failed reconnection (mastercomm.c, fs_receive_thread). A shorter outage had no such failure. */
     private static final long RECONNECT_PAUSE = Duration.ofSeconds(2).toNanos();
 
-    private static final double MAX_SLEEP_SECONDS = 10;
+    private static final long MAX_SLEEP = Duration.ofSeconds(10).toNanos();
     private static final double NANOS_PER_SECOND = 1e9;
 
-    private final long startedAt;
-    private final long outageNanos;
-    private final Map<Long, Long> resendsUntil = new HashMap<>();
+    private static final class Session {
+        boolean connected;
+        boolean endedAWrite;
+        long disconnectedAt;
+        long goneAt;
+        long resendsUntil;
+        long stalledUntil;
+    }
+
+    private final Map<Long, Session> sessions = new HashMap<>();
+
+    /** The state of every session that has not been seen yet. */
+    private final Session absent = new Session();
 
     /** @param outage for how long the clients may have been without a master at {@code now} */
     Sessions(Duration outage, long now) {
-        this.startedAt = now;
-        this.outageNanos = outage.toNanos();
+        absent.disconnectedAt = now - outage.toNanos();
+        absent.goneAt = now + RECONNECT_TIMEOUT;
     }
 
-    void reconnected(long session, long now) {
-        long disconnected = outageNanos + now - startedAt;
-        long window = RESEND_WINDOW;
-        if (disconnected >= RECONNECT_PAUSE && !resendsUntil.containsKey(session)) {
-            // n attempts take about 0.15 n^2 s, and the next sleep is 0.3 n s.
-            double sleepSeconds = Math.min(MAX_SLEEP_SECONDS, Math.sqrt(0.6 * disconnected / NANOS_PER_SECOND));
-            window = (long) (sleepSeconds * NANOS_PER_SECOND) + RESEND_WINDOW / 2;
+    void reconnected(long id, long now) {
+        Session before = get(id);
+        long disconnected = before.connected ? 0 : now - before.disconnectedAt;
+        // n attempts take about 0.15 n^2 s, and the next sleep is 0.3 n s.
+        long sleep = Math.min(MAX_SLEEP, (long) Math.sqrt(0.6 * NANOS_PER_SECOND * disconnected));
+        var session = new Session();
+        session.connected = true;
+        session.resendsUntil = now + (disconnected < RECONNECT_PAUSE ? RESEND_WINDOW : sleep + RESEND_WINDOW / 2);
+        session.stalledUntil = now;
+        sessions.put(id, session);
+    }
+
+    /** The session has lost its connection while it may still have had data from before the takeover. */
+    void disconnected(long id, long now) {
+        var session = new Session();
+        session.disconnectedAt = now;
+        session.goneAt = now + RECONNECT_TIMEOUT;
+        sessions.put(id, session);
+    }
+
+    /** The master could not be reached for a while: TCP retransmits with a delay of up to that time. */
+    void resumed(long suspendedNanos, long now) {
+        absent.goneAt = now + RECONNECT_TIMEOUT;
+        for (Session session : sessions.values()) {
+            session.goneAt = absent.goneAt;
+            session.stalledUntil = now + RESEND_WINDOW + Math.min(MAX_SLEEP, suspendedNanos);
         }
-        resendsUntil.merge(session, now + window, Math::max);
     }
 
-    boolean hasReconnected(long session) {
-        return resendsUntil.containsKey(session);
+    /**
+     * Notes that writes of this session wait for chunkservers. They may occupy the mount's write cache or all its workers
+     * (writedata.c, write_cb_acquire and MAX_WORKERS), so that other data cannot even be requested. The end of any write frees
+     * cache; it does not help if the workers are exhausted.
+     */
+    void stalled(long id, boolean workersExhausted, long until) {
+        Session session = get(id);
+        if (session.connected && (workersExhausted || !session.endedAWrite)) {
+            session.stalledUntil = Math.max(session.stalledUntil, until);
+        }
+    }
+
+    void endedAWrite(long id) {
+        Session session = get(id);
+        session.endedAWrite = session.connected;
+    }
+
+    boolean isConnected(long id) {
+        return get(id).connected;
     }
 
     /** Whether a request that arrives now may already have been sent to the previous master. */
-    boolean isResending(long session, long now) {
-        return hasReconnected(session) && now - resendsUntil.get(session) < 0;
+    boolean isResending(long id, long now) {
+        return isConnected(id) && now - get(id).resendsUntil < 0;
+    }
+
+    /** Whether a write request that arrives now may be the first for data that was buffered before the takeover. */
+    boolean isCatchingUp(long id, long now) {
+        return isResending(id, now) || (isConnected(id) && now - get(id).stalledUntil < 0);
     }
 
     /** Whether the session is presumed dead. */
-    boolean isGone(long session, long now) {
-        return !hasReconnected(session) && now - startedAt >= RECONNECT_TIMEOUT;
+    boolean isGone(long id, long now) {
+        return !isConnected(id) && now - get(id).goneAt >= 0;
     }
 
-    /** Whether requests from before the takeover may still arrive from this session of the previous master. */
-    boolean isPending(long session, long now) {
-        return hasReconnected(session) ? isResending(session, now) : !isGone(session, now);
+    /** Whether this session of the previous master may have buffered data for which no request has arrived yet. */
+    boolean isPending(long id, long now) {
+        return isConnected(id) ? isCatchingUp(id, now) : !isGone(id, now);
+    }
+
+    private Session get(long id) {
+        return sessions.getOrDefault(id, absent);
     }
 }

@@ -1,0 +1,149 @@
+package org.mfsha.moosefs.recovery;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.mfsha.moosefs.takeover.InheritedState;
+import org.mfsha.moosefs.takeover.InheritedState.Creation;
+import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
+import org.mfsha.moosefs.wire.Packet;
+import org.mfsha.moosefs.wire.ProtocolException;
+
+/** Drives a {@link RecoveryPolicy} on virtual time. The test plays the clients and the master. */
+final class Scenario {
+    static final Registration.Progress NO_CHUNKSERVER = Registration.Progress.NONE;
+    static final Registration.Progress CONNECTED = progress(false, false);
+    static final Registration.Progress REGISTERING = progress(true, false);
+    static final Registration.Progress FINISHED = progress(true, true);
+
+    final RecoveryPolicy policy;
+    Registration.Progress registration = REGISTERING;
+
+    /** Starts close to the overflow of a long, which a monotonic clock may reach. */
+    long now = Long.MAX_VALUE - Duration.ofHours(1).toNanos();
+
+    /** @param openers the sessions that have each inode open */
+    Scenario(Map<Long, Set<Long>> openers, OpenWrite... writes) {
+        this(inherited(openers, Map.of(), writes), true, Duration.ofMillis(600));
+    }
+
+    Scenario(InheritedState inherited, boolean complete, Duration outage) {
+        policy = new RecoveryPolicy(inherited, complete, outage, now);
+        advance(0);
+    }
+
+    static InheritedState inherited(Map<Long, Set<Long>> openers, Map<Creation, Long> creations, OpenWrite... writes) {
+        Set<Long> sessions = openers.values().stream().flatMap(Set::stream).collect(Collectors.toSet());
+        return new InheritedState(List.of(writes), sessions, inode -> openers.getOrDefault(inode, Set.of()), creations);
+    }
+
+    static OpenWrite openWrite(long chunk, long inode, boolean shared) {
+        return new OpenWrite(chunk, inode, 0, shared, Duration.ofSeconds(81), Duration.ofMinutes(2));
+    }
+
+    private static Registration.Progress progress(boolean spaceKnown, boolean finished) {
+        return new Registration.Progress(2, 2, 1, 2, Optional.empty(), true, spaceKnown, finished, finished);
+    }
+
+    /** Lets time pass, with a tick every 10 ms and one at the end. */
+    void advance(long millis) {
+        long left = millis;
+        do {
+            now += Duration.ofMillis(Math.min(10, left)).toNanos();
+            policy.tick(registration, now);
+            left -= 10;
+        } while (left > 0);
+    }
+
+    void registration(Registration.Progress progress) {
+        registration = progress;
+        advance(0);
+    }
+
+    Mount reconnect(long session) {
+        var mount = new Mount();
+        mount.passes(Wire.reconnect(session, Wire.VERSION_4_59_2));
+        mount.gets(Wire.reconnected(0));
+        return mount;
+    }
+
+    /** One proxied connection. */
+    final class Mount implements Client.Endpoint {
+        final Client client = policy.open(this, now);
+        final List<Packet> toMaster = new ArrayList<>();
+        final List<Packet> toClient = new ArrayList<>();
+        boolean handedOver;
+
+        @Override
+        public void toMaster(Packet packet) {
+            toMaster.add(packet);
+        }
+
+        @Override
+        public void toClient(Packet packet) {
+            assertThat(handedOver).as("a message after the handover").isFalse();
+            toClient.add(packet);
+        }
+
+        @Override
+        public void handOver() {
+            handedOver = true;
+        }
+
+        void sends(Packet request) {
+            try {
+                policy.onRequest(client, request, now);
+            } catch (ProtocolException e) {
+                throw new IllegalStateException(e);
+            }
+        }
+
+        void masterSends(Packet reply) {
+            policy.onReply(client, reply, now);
+        }
+
+        /** The request reaches the master immediately and unchanged. */
+        void passes(Packet request) {
+            sends(request);
+            masterReceived(request);
+        }
+
+        void isDelayed(Packet request) {
+            sends(request);
+            masterReceived();
+        }
+
+        /** The reply reaches the client immediately and unchanged. */
+        void gets(Packet reply) {
+            masterSends(reply);
+            clientReceived(reply);
+        }
+
+        /** Asserts what the master has received since the last call. */
+        void masterReceived(Packet... expected) {
+            assertReceived(toMaster, expected);
+        }
+
+        void clientReceived(Packet... expected) {
+            assertReceived(toClient, expected);
+        }
+
+        private static void assertReceived(List<Packet> actual, Packet... expected) {
+            assertThat(format(actual)).isEqualTo(format(List.of(expected)));
+            actual.clear();
+        }
+
+        private static List<String> format(List<Packet> packets) {
+            return packets.stream()
+                    .map(packet -> packet.type() + ":" + HexFormat.of().formatHex(packet.payload()))
+                    .toList();
+        }
+    }
+}
