@@ -21,7 +21,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "history",
         description = {
-            "Show the takeovers that this node knows of, with their phases and lost changes, and the latest"
+            "Show the takeovers that this node knows of, with their phases, recovery and lost changes, and the latest"
                     + " verifications of this node's metadata.",
             "",
             "Reasons: first-start; adoption (of a master that ran without mfsha); lease-lost (the leader was"

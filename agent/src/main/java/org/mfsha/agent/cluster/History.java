@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.mfsha.agent.status.LostStatus.Change;
 import org.mfsha.agent.status.RecordFile;
+import org.mfsha.agent.status.RecoveryRecord;
 import org.mfsha.agent.status.TakeoverRecord;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.takeover.LostChange;
@@ -70,7 +71,12 @@ public final class History {
         boolean knowsBetter = known.phases().isEmpty() || (news.complete() && !known.complete());
         TakeoverRecord base = knowsBetter ? news : known;
         List<String> lost = known.lost().size() >= news.lost().size() ? known.lost() : news.lost();
-        return base.withLost(lost, Math.max(known.lostCount(), news.lostCount()));
+        Optional<RecoveryRecord> recovery = known.recovery()
+                .filter(RecoveryRecord::completed)
+                .or(news::recovery)
+                .or(known::recovery);
+        return base.withLost(lost, Math.max(known.lostCount(), news.lostCount()))
+                .withRecovery(recovery);
     }
 
     /**
@@ -93,9 +99,9 @@ public final class History {
         return last();
     }
 
-    /** A takeover as other nodes are told: one line, short enough for a datagram, without what was lost. */
+    /** Serializes a takeover for a heartbeat: one line that fits into a datagram, without its losses and its recovery. */
     public static String told(TakeoverRecord record) {
-        return RecordFile.line(record.withLost(List.of(), 0));
+        return RecordFile.line(record.withLost(List.of(), 0).withRecovery(Optional.empty()));
     }
 
     /** Adds takeovers as other nodes tell them, which they do again and again. For one thread. */
@@ -160,7 +166,7 @@ public final class History {
 
     private static TakeoverRecord unknown(long epoch) {
         return new TakeoverRecord(
-                epoch, "", Optional.empty(), "", Instant.EPOCH, Optional.empty(), List.of(), List.of(), 0, false);
+                epoch, "", Optional.empty(), "", Instant.EPOCH, Optional.empty(), List.of(), List.of(), 0, false, Optional.empty());
     }
 
     /** All takeovers, oldest first. */

@@ -18,6 +18,7 @@ public final class Inbox implements Consumer<Received> {
     private final PeerBoard peers;
     private final PauseBoard pauses;
     private final KnownConnections connections;
+    private final RecoveryTracker recoveries;
     private final Company company;
     private final PeerBoard strangers = new PeerBoard();
     private final SpokenVersions versions = new SpokenVersions();
@@ -31,10 +32,16 @@ public final class Inbox implements Consumer<Received> {
         boolean heeds(NodeId node, long rules);
     }
 
-    public Inbox(PeerBoard peers, PauseBoard pauses, KnownConnections connections, Company company) {
+    public Inbox(
+            PeerBoard peers,
+            PauseBoard pauses,
+            KnownConnections connections,
+            RecoveryTracker recoveries,
+            Company company) {
         this.peers = peers;
         this.pauses = pauses;
         this.connections = connections;
+        this.recoveries = recoveries;
         this.company = company;
     }
 
@@ -75,6 +82,11 @@ public final class Inbox implements Consumer<Received> {
                 case PeerMessage.PauseNews(long theirs, var notice) -> {
                     if (company.heeds(from, theirs)) {
                         pauses.accept(from, notice);
+                    }
+                }
+                case PeerMessage.RecoveryReport report -> {
+                    if (company.contains(from)) {
+                        recoveries.accept(report);
                     }
                 }
                 case PeerMessage.Connections message -> connections.accept(message);

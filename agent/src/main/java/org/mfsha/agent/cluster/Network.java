@@ -92,7 +92,9 @@ public final class Network implements AutoCloseable {
 
     private void send(NodeId to, PeerMessage message) {
         int version = versions.towards(to, message, System.nanoTime());
-        transport.send(to.name(), PeerCodec.encode(message, version));
+        if (PeerCodec.supports(version, message)) {
+            transport.send(to.name(), PeerCodec.encode(message, version));
+        }
     }
 
     /**

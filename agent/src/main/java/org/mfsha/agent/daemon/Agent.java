@@ -34,6 +34,7 @@ import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.PauseBoard;
 import org.mfsha.agent.cluster.PeerBoard;
+import org.mfsha.agent.cluster.RecoveryTracker;
 import org.mfsha.agent.cluster.ViewBoard;
 import org.mfsha.agent.config.AddressConfig;
 import org.mfsha.agent.config.ClusterConfig;
@@ -70,12 +71,14 @@ import org.mfsha.agent.operations.Switchover;
 import org.mfsha.agent.operations.VerifyVerb;
 import org.mfsha.agent.peer.PauseNotice;
 import org.mfsha.agent.peer.PeerMessage;
+import org.mfsha.agent.peer.PeerMessage.RecoveryReport;
 import org.mfsha.agent.peer.PeerStatus;
 import org.mfsha.agent.replica.ReplicaManager;
 import org.mfsha.agent.security.ClusterKey;
 import org.mfsha.agent.security.KeyException;
 import org.mfsha.agent.security.KeyFile;
 import org.mfsha.agent.status.RecordJson;
+import org.mfsha.agent.status.RecoveryStatus;
 import org.mfsha.agent.store.BallotFile;
 import org.mfsha.agent.store.ElectionSettings;
 import org.mfsha.agent.store.ElectionSettingsFile;
@@ -122,6 +125,7 @@ public final class Agent implements AutoCloseable {
     private final Inbox inbox;
     private final Cluster cluster;
     private final PauseBoard pauses;
+    private final RecoveryTracker recoveries = new RecoveryTracker();
     private final Optional<HookDuty> hooks;
     private final Optional<Candidate> candidate;
     private final Supervision supervision;
@@ -159,7 +163,7 @@ public final class Agent implements AutoCloseable {
         var rules = new ElectionPeers(config, settings, members);
         var peers = new PeerBoard();
         var connections = new KnownConnections();
-        this.inbox = new Inbox(peers, pauses, connections, rules);
+        this.inbox = new Inbox(peers, pauses, connections, recoveries, rules);
         this.cluster = new Cluster(
                 members,
                 new Network(members, rules, key, session, inbox),
@@ -220,7 +224,12 @@ public final class Agent implements AutoCloseable {
                 candidate.map(Candidate::maintenance),
                 cluster.history());
         this.status = new StatusBoard(
-                cluster, heartbeat, pauses, this::ownProblems, () -> replica.flatMap(ReplicaManager::waitMicros));
+                cluster,
+                heartbeat,
+                pauses,
+                this::ownProblems,
+                () -> replica.flatMap(ReplicaManager::waitMicros),
+                this::recovery);
         this.switchover = new Switchover(self(), cluster.core(), hooks, cluster.history());
         this.relay = new Relay(self(), cluster.network()::ask, clusterVerbs(rules));
         this.electorVerbs = new ElectorVerbs(
@@ -256,7 +265,7 @@ public final class Agent implements AutoCloseable {
                                 cluster.peers()::isSomebodyHot)),
                 Map.entry(
                         "member",
-                        new MemberVerb(members, rules, cluster.peers(), inbox.strangers(), inbox.versions(), client)),
+                        new MemberVerb(members, rules, cluster.peers(), inbox.strangers(), client)),
                 Map.entry(
                         "leave", new LeaveVerb(self(), cluster.view(), new Leaves(members::cluster, cluster.peers()))),
                 Map.entry(
@@ -478,14 +487,34 @@ public final class Agent implements AutoCloseable {
             Optional<PauseNotice> pause = pauses.own();
             cluster.network().broadcast(rules -> new PeerMessage.Heartbeat(rules, now));
             pause.ifPresent(notice -> cluster.network().broadcast(rules -> new PeerMessage.PauseNews(rules, notice)));
+            ownRecovery().ifPresent(report -> {
+                recoveries.accept(report);
+                cluster.network().broadcast(_ -> report);
+            });
             // Not where it arrives: it goes to the disk, and decisions come the same way.
             cluster.history()
                     .addTold(cluster.peers().reachable().stream()
                             .flatMap(peer -> peer.takeover().stream())
                             .toList());
+            recoveries.recordIn(cluster.history());
         } catch (RuntimeException e) {
             LOG.log(Level.ERROR, "cannot tell the others", e); // The timer would end silently otherwise.
         }
+    }
+
+    private Optional<RecoveryReport> ownRecovery() {
+        return candidate.flatMap(own -> own.replicaManager().recovery());
+    }
+
+    /** The current state if this node is the leader, otherwise the leader's latest report. */
+    private Optional<RecoveryStatus> recovery(String leader) {
+        if (leader.equals(self().name())) {
+            return ownRecovery().map(RecoveryReport::status);
+        }
+        return cluster.history()
+                .last()
+                .filter(takeover -> takeover.leader().equals(leader))
+                .flatMap(takeover -> recoveries.of(takeover.epoch()));
     }
 
     private void watchAddress(Candidate own) {

@@ -66,7 +66,8 @@ final class Rehearsal {
                 new Phases().laps(),
                 List.of(),
                 0,
-                false);
+                false,
+                Optional.empty());
         History.told(record);
     }
 

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.History;
@@ -20,6 +21,7 @@ import org.mfsha.agent.config.NodeKind;
 import org.mfsha.agent.peer.PeerStatus;
 import org.mfsha.agent.status.NodeStatus;
 import org.mfsha.agent.status.PauseStatus;
+import org.mfsha.agent.status.RecoveryStatus;
 import org.mfsha.agent.status.Status;
 import org.mfsha.agent.status.SynchronousStatus;
 import org.mfsha.core.NodeId;
@@ -41,17 +43,20 @@ final class StatusBoard {
     private final PauseBoard pauses;
     private final Supplier<List<String>> ownProblems;
     private final Supplier<Optional<Long>> waitMicros;
+    private final Function<String, Optional<RecoveryStatus>> recovery;
 
     /**
      * @param ownProblems what the parts of this agent want somebody to look at
      * @param waitMicros how long clients of this node wait for standbys
+     * @param recovery returns the state of a leader's recovery, given the leader's name
      */
     StatusBoard(
             Cluster cluster,
             Heartbeat heartbeat,
             PauseBoard pauses,
             Supplier<List<String>> ownProblems,
-            Supplier<Optional<Long>> waitMicros) {
+            Supplier<Optional<Long>> waitMicros,
+            Function<String, Optional<RecoveryStatus>> recovery) {
         this.members = cluster.members();
         this.peers = cluster.peers();
         this.heartbeat = heartbeat;
@@ -61,6 +66,7 @@ final class StatusBoard {
         this.pauses = pauses;
         this.ownProblems = ownProblems;
         this.waitMicros = waitMicros;
+        this.recovery = recovery;
     }
 
     Status now() {
@@ -92,7 +98,8 @@ final class StatusBoard {
                 history.last(),
                 allProblems(nodes, pause, leader.flatMap(_ -> synchronous)),
                 pause,
-                synchronous);
+                synchronous,
+                leader.flatMap(recovery));
     }
 
     /** A node that leads knows best, but each hears it ten times a second. */

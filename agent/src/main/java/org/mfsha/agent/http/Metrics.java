@@ -9,7 +9,8 @@ public final class Metrics {
     /** Content type of the format. */
     static final String TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
-    public static final List<Metric> ALL = Stream.of(ClusterMetrics.ALL, TakeoverMetrics.ALL, AgentMetrics.ALL)
+    public static final List<Metric> ALL = Stream.of(
+                    ClusterMetrics.ALL, TakeoverMetrics.ALL, RecoveryMetrics.ALL, AgentMetrics.ALL)
             .flatMap(List::stream)
             .toList();
 

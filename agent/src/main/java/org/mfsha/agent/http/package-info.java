@@ -6,8 +6,9 @@
  * {@link org.mfsha.agent.http.Metrics}, {@link org.mfsha.agent.http.Overview}. {@link org.mfsha.agent.http.Routes} knows which
  * question gets which answer, and {@link org.mfsha.agent.http.WebServer} carries them.
  *
- * <p>To add a metric, write it in {@link org.mfsha.agent.http.AgentMetrics}, {@link org.mfsha.agent.http.ClusterMetrics} or {@link
- * org.mfsha.agent.http.TakeoverMetrics}. A fact that {@code Snapshot} lacks is filled in in {@code daemon.Figures}.
+ * <p>To add a metric, write it in {@link org.mfsha.agent.http.AgentMetrics}, {@link org.mfsha.agent.http.ClusterMetrics}, {@link
+ * org.mfsha.agent.http.TakeoverMetrics} or {@link org.mfsha.agent.http.RecoveryMetrics}.
+ * A fact that {@code Snapshot} lacks is filled in in {@code daemon.Figures}.
  *
  * <p>Whoever asks must not be able to harm the agent. However many ask, a snapshot is taken a few times a second at most
  * ({@link org.mfsha.agent.http.Latest}); connections, and size and time of requests, are bounded; no thread of the agent

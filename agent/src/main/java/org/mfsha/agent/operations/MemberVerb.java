@@ -19,7 +19,6 @@ import org.mfsha.agent.config.NodeKind;
 import org.mfsha.agent.control.VerbException;
 import org.mfsha.agent.peer.PeerStatus;
 import org.mfsha.agent.peer.RosterCodec;
-import org.mfsha.agent.peer.SpokenVersions;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.Roster;
 import org.mfsha.core.election.Coordinator;
@@ -37,7 +36,6 @@ public final class MemberVerb implements ClusterVerb {
     private final ElectionPeers rules;
     private final PeerBoard peers;
     private final PeerBoard strangers;
-    private final SpokenVersions versions;
     private final CoreClient core;
 
     /** @param strangers who is heard and does not belong to the cluster */
@@ -46,9 +44,7 @@ public final class MemberVerb implements ClusterVerb {
             ElectionPeers rules,
             PeerBoard peers,
             PeerBoard strangers,
-            SpokenVersions versions,
             CoreClient core) {
-        this.versions = versions;
         this.members = members;
         this.rules = rules;
         this.peers = peers;
@@ -230,9 +226,6 @@ public final class MemberVerb implements ClusterVerb {
             throw new VerbException(
                     "the nodes' names and addresses are too long together for the messages between agents: take a shorter name, or fewer addresses");
         }
-        if (RosterCodec.needsLatestVersion(roster) && !RosterCodec.needsLatestVersion(Members.roster(nodes()))) {
-            requireLatestVersion();
-        }
         int mayFail = nodes.size() - (nodes.size() / 2 + 1);
         if (!rehearsal) {
             progress.accept("asking the nodes to go by the new list");
@@ -250,17 +243,6 @@ public final class MemberVerb implements ClusterVerb {
                     + ". Clients would notice nothing. Nothing was done";
         }
         return name + " is " + done + ". The nodes are " + outcome;
-    }
-
-    /** An agent that cannot read the list could never vote again. */
-    private void requireLatestVersion() throws VerbException {
-        for (Node peer : members.cluster().peers()) {
-            if (!versions.knowsLatest(new NodeId(peer.name()), System.nanoTime())) {
-                throw new VerbException(
-                        peer.name()
-                                + " is not heard, or its mfsha is too old for such addresses: upgrade and restart its agent first");
-            }
-        }
     }
 
     /** Has a list accepted, or only asks whether that would be tried. */

@@ -15,6 +15,8 @@ import org.mfsha.agent.peer.PeerMessage.Connections;
 import org.mfsha.agent.peer.PeerMessage.Decision;
 import org.mfsha.agent.peer.PeerMessage.Heartbeat;
 import org.mfsha.agent.peer.PeerMessage.PauseNews;
+import org.mfsha.agent.peer.PeerMessage.RecoveryReport;
+import org.mfsha.agent.status.RecoveryStatus;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.PauseView;
 import org.mfsha.core.history.Position;
@@ -26,15 +28,16 @@ import org.mfsha.moosefs.config.MasterPorts;
  */
 public final class PeerCodec {
     /** The version that agents of this kind speak to each other. */
-    public static final int VERSION = 7;
+    public static final int VERSION = 8;
 
-    /** The one before, that they also know. It lacks only nodes with several addresses or with IPv6 ({@link RosterCodec}). */
-    public static final int FORMER_VERSION = 6;
+    /** The previous version, which this agent also supports. It lacks only {@link RecoveryReport}. */
+    public static final int FORMER_VERSION = 7;
 
     private static final int DECISION = 1;
     private static final int HEARTBEAT = 2;
     private static final int CONNECTIONS = 3;
     private static final int PAUSE = 4;
+    private static final int RECOVERY = 5;
     private static final int IPV4_BYTES = 4;
     /** Longest reason, in bytes as written; with the longest takeover a message still fits into a datagram. */
     private static final int MAX_REASON_BYTES = 225;
@@ -42,6 +45,11 @@ public final class PeerCodec {
     private static final int MAX_TAKEOVER_BYTES = 800;
 
     private PeerCodec() {}
+
+    /** Whether a protocol version has this kind of message. An agent logs a warning for each message of an unknown kind. */
+    public static boolean supports(int version, PeerMessage message) {
+        return version == VERSION || !(message instanceof RecoveryReport);
+    }
 
     /** The bytes of a message in the latest version. */
     public static byte[] encode(PeerMessage message) {
@@ -68,6 +76,11 @@ public final class PeerCodec {
                     out.writeByte(PAUSE);
                     out.writeLong(rules);
                     writeNotice(out, notice);
+                }
+                case RecoveryReport(long epoch, RecoveryStatus status) -> {
+                    out.writeByte(RECOVERY);
+                    out.writeLong(epoch);
+                    writeRecovery(out, status);
                 }
                 case Connections connections -> {
                     out.writeByte(CONNECTIONS);
@@ -103,6 +116,7 @@ public final class PeerCodec {
                 case HEARTBEAT -> new Heartbeat(in.readLong(), readStatus(in));
                 case CONNECTIONS -> readConnections(in);
                 case PAUSE -> new PauseNews(in.readLong(), readNotice(in));
+                case RECOVERY -> new RecoveryReport(in.readLong(), readRecovery(in));
                 default -> throw new IOException("message of unknown kind " + kind);
             };
             if (in.read() >= 0) {
@@ -143,6 +157,41 @@ public final class PeerCodec {
         out.writeUTF(status.takeover()
                 .filter(json -> fitting(json, MAX_TAKEOVER_BYTES) == json.length())
                 .orElse(""));
+    }
+
+    private static void writeRecovery(DataOutputStream out, RecoveryStatus status) throws IOException {
+        out.writeBoolean(status.active());
+        out.writeUTF(status.phase().name());
+        out.writeLong(status.elapsedMillis());
+        out.writeLong(status.registrationMillis().orElse(-1L));
+        out.writeInt(status.chunkserversConnected());
+        out.writeInt(status.chunkserversExpected());
+        out.writeLong(status.copiesRegistered());
+        out.writeLong(status.copiesExpected());
+        out.writeLong(status.remainingMillis().orElse(-1L));
+        out.writeInt(status.proxiedClients());
+        out.writeInt(status.delayedRequests());
+        out.writeLong(status.delayedRequestsTotal());
+        out.writeInt(status.resolvedCreates());
+        out.writeUTF(shortened(status.proxyFailure().orElse("")));
+    }
+
+    private static RecoveryStatus readRecovery(DataInputStream in) throws IOException {
+        return new RecoveryStatus(
+                in.readBoolean(),
+                RecoveryStatus.Phase.valueOf(in.readUTF()),
+                in.readLong(),
+                Optional.of(in.readLong()).filter(millis -> millis >= 0),
+                in.readInt(),
+                in.readInt(),
+                in.readLong(),
+                in.readLong(),
+                Optional.of(in.readLong()).filter(millis -> millis >= 0),
+                in.readInt(),
+                in.readInt(),
+                in.readLong(),
+                in.readInt(),
+                Optional.of(in.readUTF()).filter(why -> !why.isEmpty()));
     }
 
     private static void writeNotice(DataOutputStream out, PauseNotice notice) throws IOException {

@@ -1,6 +1,7 @@
 package org.mfsha.agent.peer;
 
 import java.util.List;
+import org.mfsha.agent.status.RecoveryStatus;
 import org.mfsha.core.protocol.Message;
 
 /** One datagram between agents. */
@@ -26,6 +27,13 @@ public sealed interface PeerMessage {
      * @param rules as in a {@link Decision}
      */
     record PauseNews(long rules, PauseNotice notice) implements PeerMessage {}
+
+    /**
+     * The state of the leader's recovery, sent with each of its heartbeats. Since protocol version 8.
+     *
+     * @param epoch of the takeover that started the recovery; a later epoch bump does not change it
+     */
+    record RecoveryReport(long epoch, RecoveryStatus status) implements PeerMessage {}
 
     /**
      * Some of the leader's established client connections, for the next leader's announcement.

@@ -24,8 +24,8 @@ public final class RosterCodec {
 
     private RosterCodec() {}
 
-    /** Whether a node has anything but one IPv4 address: agents of the former version would not understand that. */
-    public static boolean needsLatestVersion(Roster roster) {
+    /** Whether a node has anything but one IPv4 address, so that the list needs the longer encoding. */
+    private static boolean needsAnyAddresses(Roster roster) {
         return roster.members().stream()
                 .map(member -> Addresses.parse(member.address()))
                 .anyMatch(own -> own.all().size() > 1 || own.hasIpv6());
@@ -46,7 +46,7 @@ public final class RosterCodec {
         if (roster.equals(Roster.CONFIGURED)) {
             return;
         }
-        boolean any = needsLatestVersion(roster);
+        boolean any = needsAnyAddresses(roster);
         out.writeByte(roster.members().size() | (any ? ANY_ADDRESSES : 0));
         for (Member member : roster.members()) {
             out.writeUTF(member.id().name());

@@ -26,12 +26,6 @@ public final class SpokenVersions {
         });
     }
 
-    /** Whether a node has spoken the latest version lately. */
-    public boolean knowsLatest(NodeId node, long nowNanos) {
-        Heard heard = nodes.get(node);
-        return heard != null && nowNanos - heard.latestAt() < MEMORY_NANOS;
-    }
-
     /** The version for the next message to a node. */
     public int towards(NodeId to, PeerMessage message, long nowNanos) {
         Heard heard = nodes.computeIfPresent(

@@ -334,7 +334,8 @@ final class LeaderDuties {
                 start.phases().laps(),
                 List.of(),
                 0,
-                adopting || start.complete());
+                adopting || start.complete(),
+                Optional.empty());
     }
 
     /** A leadership begins; its takeover follows. */

@@ -17,6 +17,7 @@ import org.mfsha.agent.archive.keeping.Live;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.master.MasterVersions;
+import org.mfsha.agent.peer.PeerMessage.RecoveryReport;
 import org.mfsha.agent.standby.Standby;
 import org.mfsha.agent.store.ImageStore;
 import org.mfsha.agent.takeover.Serving;
@@ -210,6 +211,11 @@ public final class ReplicaManager implements VerifyDuty.Charge, ArchiveDuty.Char
     /** How long clients of this leader waited for standbys lately, on average for each answer. */
     public Optional<Long> waitMicros() {
         return shared.state.ifServing().flatMap(Serving::waitMicros);
+    }
+
+    /** The state of the recovery after this node's takeover; empty unless this node serves. */
+    public Optional<RecoveryReport> recovery() {
+        return shared.state.ifServing().map(serving -> new RecoveryReport(serving.takeoverEpoch(), serving.recovery()));
     }
 
     /** The serving mfsmaster reads its own files again: exports, topology. Returns whether there is one. */

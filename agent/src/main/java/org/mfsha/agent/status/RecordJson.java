@@ -19,7 +19,7 @@ import tools.jackson.jr.ob.JSON;
  * Records as JSON has them, and back: a member for each component, none for an empty {@link Optional}. So what commands are
  * answered, what HTTP tells and what is kept in files has one form, and a new component is a new member everywhere.
  *
- * <p>Components may be text, {@code long}, {@code boolean}, {@link Instant}s (ISO 8601), enums (as words: {@code not-compared}),
+ * <p>Components may be text, {@code int}, {@code long}, {@code boolean}, {@link Instant}s (ISO 8601), enums (as words: {@code not-compared}),
  * records, and lists and {@link Optional}s of these. Thread-safe.
  */
 public final class RecordJson {
@@ -106,6 +106,9 @@ public final class RecordJson {
         Class<?> kind = (Class<?>) type;
         if (kind == long.class || kind == Long.class) {
             return expect(Number.class, name, value).longValue();
+        }
+        if (kind == int.class) {
+            return expect(Number.class, name, value).intValue();
         }
         if (kind == boolean.class) { // Files of earlier agents have nothing where none was ever true.
             return value != null && expect(Boolean.class, name, value);

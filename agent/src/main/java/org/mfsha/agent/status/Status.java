@@ -18,6 +18,7 @@ import java.util.Optional;
  * @param problems what somebody should look at, one sentence each
  * @param pause what is known of a pause
  * @param synchronous what is known of synchronous replication, by the leader's latest word; empty where it is not wanted
+ * @param recovery the progress or result of the leader's recovery after its takeover; empty if no leader reports one
  */
 public record Status(
         String node,
@@ -31,7 +32,8 @@ public record Status(
         Optional<TakeoverRecord> lastTakeover,
         List<String> problems,
         Optional<PauseStatus> pause,
-        Optional<SynchronousStatus> synchronous) {
+        Optional<SynchronousStatus> synchronous,
+        Optional<RecoveryStatus> recovery) {
     /** The problem that matters most while there is a leader. */
     public static final String NO_STANDBY =
             "no standby is hot: if the leader fails now, nobody takes over until one is";
@@ -63,6 +65,7 @@ public record Status(
                 takeover,
                 problems,
                 pause,
-                synchronous);
+                synchronous,
+                recovery);
     }
 }

@@ -8,6 +8,8 @@ import java.util.Optional;
 
 /** {@link Status} for a terminal: one screen, in words. */
 public final class StatusText {
+    private static final String INDENT = " ".repeat("Recovery: ".length());
+
     private final Paint paint;
 
     private StatusText(Paint paint) {
@@ -35,6 +37,7 @@ public final class StatusText {
         lines.add(addressLine(status));
         status.synchronous().ifPresent(known -> lines.add(synchronous(known)));
         status.pause().ifPresent(pause -> lines.add("Paused:   " + paint.unusual(pause.inWords())));
+        status.recovery().ifPresent(recovery -> lines.addAll(recoveryLines(recovery)));
         lines.add("");
         lines.addAll(nodeTable(status));
         status.lastTakeover().ifPresent(takeover -> {
@@ -68,6 +71,46 @@ public final class StatusText {
                 + (known.standbys().isEmpty() ? paint.bad("none") : paint.good(String.join(", ", known.standbys())))
                 + " has every change that clients were told of since "
                 + known.since().truncatedTo(ChronoUnit.SECONDS) + cost;
+    }
+
+    /** A recovery that has completed without a failure is shown only in the history. */
+    private List<String> recoveryLines(RecoveryStatus recovery) {
+        Optional<String> failure = recovery.proxyFailure().map(why -> paint.bad("proxy failed") + ": " + why);
+        if (!recovery.active()) {
+            return failure.map(line -> List.of("Recovery: " + outcome(RecoveryRecord.of(recovery)), INDENT + line))
+                    .orElse(List.of());
+        }
+        String phase = switch (recovery.phase()) {
+            case REGISTRATION -> "registering chunks";
+            case CLIENTS -> "waiting for clients";
+            case HANDOVER, COMPLETE -> "moving clients to direct connections";
+        };
+        String remaining = recovery.remainingMillis()
+                .filter(_ -> recovery.phase() == RecoveryStatus.Phase.REGISTRATION)
+                .map(millis -> ", about " + Math.ceilDiv(millis, 1_000) + " s remaining")
+                .orElse("");
+        String proxy = "proxied clients: " + recovery.proxiedClients() + ", delayed requests: "
+                + recovery.delayedRequests() + " now, " + recovery.delayedRequestsTotal() + " in total";
+        return List.of(
+                "Recovery: " + paint.unusual(phase) + ", "
+                        + copies(recovery.copiesRegistered(), recovery.copiesExpected()) + remaining,
+                INDENT + "chunkservers: " + recovery.chunkserversConnected() + " of " + recovery.chunkserversExpected()
+                        + ", " + failure.orElse(proxy));
+    }
+
+    private static String outcome(RecoveryRecord recovery) {
+        return (recovery.completed() ? "completed in " : "interrupted by the next takeover after ")
+                + duration(recovery.durationMillis()) + "; registration "
+                + recovery.registrationMillis()
+                        .map(millis -> "took " + duration(millis))
+                        .orElse("did not finish")
+                + ", " + copies(recovery.copiesRegistered(), recovery.copiesExpected());
+    }
+
+    /** Rounds down, so that 100% means all copies. */
+    private static String copies(long registered, long expected) {
+        return String.format(Locale.ROOT, "%,d of %,d copies", registered, expected)
+                + (expected == 0 ? "" : " (" + registered * 100 / expected + "%)");
     }
 
     private static String addressLine(Status status) {
@@ -150,6 +193,12 @@ public final class StatusText {
                 takeover.listeningAt().isPresent()
                         ? String.format(Locale.ROOT, "  %10.1f ms  in all until mfsmaster listened", millis(takeover))
                         : "  mfsmaster never listened");
+        takeover.recovery().ifPresent(recovery -> {
+            lines.add("  recovery " + outcome(recovery));
+            lines.add("  delayed requests: " + recovery.delayedRequestsTotal() + ", resolved creates: "
+                    + recovery.resolvedCreates());
+            recovery.proxyFailure().ifPresent(why -> lines.add("  proxy failed: " + why));
+        });
         lines.add("  " + lost(takeover) + (takeover.lost().isEmpty() ? "" : ":"));
         takeover.lost().forEach(change -> lines.add("    " + change));
         if (takeover.lostCount() > takeover.lost().size()) {

@@ -17,6 +17,7 @@ import java.util.Optional;
  * @param lost changes of the previous leader that the new one does not have, by name; the first ones if there are many
  * @param lostCount how many there are
  * @param complete whether the new leader had everything that clients were told of, for certain
+ * @param recovery empty until the recovery has ended, and if the leader never reported on it
  */
 public record TakeoverRecord(
         long epoch,
@@ -28,7 +29,8 @@ public record TakeoverRecord(
         List<Phase> phases,
         List<String> lost,
         long lostCount,
-        boolean complete) {
+        boolean complete,
+        Optional<RecoveryRecord> recovery) {
     public TakeoverRecord {
         phases = List.copyOf(phases);
         lost = List.copyOf(lost);
@@ -47,6 +49,12 @@ public record TakeoverRecord(
     /** The same takeover with other losses. */
     public TakeoverRecord withLost(List<String> named, long count) {
         return new TakeoverRecord(
-                epoch, leader, previousLeader, reason, startedAt, listeningAt, phases, named, count, complete);
+                epoch, leader, previousLeader, reason, startedAt, listeningAt, phases, named, count, complete, recovery);
+    }
+
+    /** The same takeover with another outcome of its recovery. */
+    public TakeoverRecord withRecovery(Optional<RecoveryRecord> outcome) {
+        return new TakeoverRecord(
+                epoch, leader, previousLeader, reason, startedAt, listeningAt, phases, lost, lostCount, complete, outcome);
     }
 }

@@ -54,6 +54,7 @@ public final class Serving implements AutoCloseable {
     private static final Duration SYNCHRONOUS_RETRY = Duration.ofSeconds(30);
 
     private final Standby promoted;
+    private final long takeoverEpoch;
     private final SharedAddress address;
     private final JournalSeries journal;
     private final OwnCopy copy;
@@ -141,6 +142,7 @@ public final class Serving implements AutoCloseable {
         this.clientGate = new ClientGate(address::holdEverything, address::releaseEverything, retries);
         this.journal = new JournalSeries(journal, JOURNAL_PIECE_BYTES);
         this.lineage = promoted.lineage();
+        this.takeoverEpoch = lineage.epoch();
         this.copy = new OwnCopy(this.journal);
         this.changes = OwnChanges.start(directory(), ownMaster, copy, surroundings::advanced);
         this.reserve = new DiskReserve(
@@ -281,6 +283,11 @@ public final class Serving implements AutoCloseable {
         while (!over && isHoldingAnswers() && BootClock.nanos() < deadline) {
             over = closed.await(HELD_LOOK_MILLIS, TimeUnit.MILLISECONDS); // The queue does not signal that it is empty.
         }
+    }
+
+    /** The epoch in which this node took over. Unlike the epoch of {@link #lineage}, it never changes. */
+    public long takeoverEpoch() {
+        return takeoverEpoch;
     }
 
     /** The progress of the recovery after this node's takeover, or its result. */

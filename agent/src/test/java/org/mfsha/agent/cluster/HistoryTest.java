@@ -14,6 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.agent.peer.PeerMessage.RecoveryReport;
+import org.mfsha.agent.status.RecoveryRecord;
+import org.mfsha.agent.status.RecoveryStatus;
+import org.mfsha.agent.status.StatusExamples;
 import org.mfsha.agent.status.TakeoverRecord;
 import org.mfsha.agent.status.TakeoverRecord.Phase;
 
@@ -26,6 +30,7 @@ final class HistoryTest {
     @TempDir
     private Path directory;
 
+    private final RecoveryTracker tracker = new RecoveryTracker();
     private History history;
 
     @BeforeEach
@@ -129,7 +134,8 @@ final class HistoryTest {
                                 List.of(),
                                 List.of(),
                                 0,
-                                false),
+                                false,
+                                Optional.empty()),
                         record(5, PHASES, List.of()));
     }
 
@@ -147,7 +153,7 @@ final class HistoryTest {
                 .toList();
         String name = "x".repeat(32);
         var record = new TakeoverRecord(
-                1_000_000, name, Optional.of(name), "master-lost", AT, Optional.of(AT), many, List.of(), 0, false);
+                1_000_000, name, Optional.of(name), "master-lost", AT, Optional.of(AT), many, List.of(), 0, false, Optional.empty());
 
         assertThat(History.told(record)).hasSizeLessThanOrEqualTo(800);
     }
@@ -171,6 +177,76 @@ final class HistoryTest {
         assertThat(history.all()).isEmpty();
     }
 
+    @Test
+    void recordsARecoveryOnceWhenItCompletes() throws IOException {
+        RecoveryStatus result = StatusExamples.recovered(Optional.of("no nft_tproxy"));
+        history.add(record(5, PHASES, List.of()));
+        report(5, StatusExamples.registering(1_000));
+        assertThat(recovery(5)).isEmpty();
+
+        report(5, result);
+        report(5, result);
+        history.addTold(List.of(History.told(record(5, PHASES, List.of()))));
+        open();
+
+        assertThat(recovery(5)).contains(RecoveryRecord.of(result));
+        assertThat(Files.readAllLines(file())).hasSize(2);
+        assertThat(History.told(history.last().orElseThrow())).doesNotContain("recovery");
+    }
+
+    @Test
+    void recordsTheLatestReportWhenTheNextTakeoverInterruptsARecovery() {
+        history.add(record(5, PHASES, List.of()));
+        report(5, StatusExamples.registering(2_000));
+        report(5, StatusExamples.registering(1_500)); // Reordered by the network.
+        history.add(record(6, PHASES, List.of()));
+        tracker.recordIn(history);
+
+        assertThat(recovery(5).orElseThrow())
+                .returns(false, RecoveryRecord::completed)
+                .returns(2_000L, RecoveryRecord::durationMillis);
+        assertThat(tracker.of(5)).isEmpty();
+    }
+
+    @Test
+    void aLateReportDoesNotReplaceACompletedRecovery() {
+        history.add(record(5, PHASES, List.of()));
+        history.add(record(6, PHASES, List.of()));
+        report(5, StatusExamples.recovered(Optional.empty()));
+        report(5, StatusExamples.registering(1_000));
+
+        assertThat(recovery(5).orElseThrow().completed()).isTrue();
+    }
+
+    @Test
+    void recordsAReportThatArrivesBeforeItsTakeover() {
+        report(5, StatusExamples.recovered(Optional.empty()));
+        history.add(record(5, PHASES, List.of()));
+        tracker.recordIn(history);
+
+        assertThat(recovery(5)).isPresent();
+    }
+
+    @Test
+    void loadsAFileWithoutRecoveries() throws IOException {
+        Files.writeString(file(), """
+                {"epoch":5,"leader":"a","reason":"switchover","startedAt":"2026-01-01T00:00:00Z",\
+                "phases":[],"lost":[],"lostCount":0,"complete":true}
+                """);
+        open();
+
+        assertThat(recovery(5)).isEmpty();
+    }
+
+    private void report(long epoch, RecoveryStatus status) {
+        tracker.accept(new RecoveryReport(epoch, status));
+        tracker.recordIn(history);
+    }
+
+    private Optional<RecoveryRecord> recovery(long epoch) {
+        return history.of(epoch).orElseThrow().recovery();
+    }
+
     private Path file() {
         return directory.resolve("history.jsonl");
     }
@@ -186,6 +262,7 @@ final class HistoryTest {
                 phases,
                 lost,
                 lost.size(),
-                false);
+                false,
+                Optional.empty());
     }
 }

@@ -26,7 +26,7 @@ final class InboxTest {
     private final PeerBoard peers = new PeerBoard();
     private final KnownConnections connections = new KnownConnections();
     private final PauseBoard pauses = new PauseBoard(Optional::empty);
-    private final Inbox inbox = new Inbox(peers, pauses, connections, new Inbox.Company() {
+    private final Inbox inbox = new Inbox(peers, pauses, connections, new RecoveryTracker(), new Inbox.Company() {
         @Override
         public boolean contains(NodeId node) {
             return true;

@@ -159,7 +159,8 @@ final class ProblemsTest {
                 List.of(),
                 List.of("one", "two"),
                 2,
-                false);
+                false,
+                Optional.empty());
     }
 
     @Test

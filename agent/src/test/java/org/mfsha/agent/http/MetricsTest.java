@@ -3,8 +3,10 @@ package org.mfsha.agent.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Locale;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.mfsha.agent.status.StatusExamples;
 import org.mfsha.core.history.EpochRecord;
 
 final class MetricsTest {
@@ -74,5 +76,30 @@ final class MetricsTest {
                         "mfsha_verify_timestamp_seconds 1790000000\n",
                         "process_cpu_seconds_total 1.5\n",
                         "process_resident_memory_bytes 94371840\n");
+    }
+
+    @Test
+    void exportsTheProgressOfARecovery() {
+        assertThat(Metrics.text(Snapshots.recovering(StatusExamples.registering(9_500))))
+                .contains(
+                        "mfsha_recovery_active 1\n",
+                        "mfsha_recovery_duration_seconds 9.5\n",
+                        "mfsha_recovery_registration_remaining_seconds 14.2\n",
+                        "mfsha_recovery_registered_copies 8400000\n",
+                        "mfsha_recovery_expected_copies 20000000\n",
+                        "mfsha_recovery_proxied_clients 12\n",
+                        "mfsha_recovery_waiting_requests 5\n",
+                        "mfsha_recovery_delayed_requests_total 130\n",
+                        "mfsha_recovery_proxy_failed 0\n")
+                .doesNotContain("mfsha_recovery_registration_duration_seconds");
+    }
+
+    @Test
+    void exportsTheResultOfARecovery() {
+        assertThat(Metrics.text(Snapshots.recovering(StatusExamples.recovered(Optional.of("no nft_tproxy")))))
+                .contains(
+                        "mfsha_recovery_active 0\n",
+                        "mfsha_recovery_registration_duration_seconds 26\n",
+                        "mfsha_recovery_proxy_failed 1\n");
     }
 }

@@ -17,6 +17,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.status.StatusExamples;
 import tools.jackson.jr.ob.JSON;
 
 /** What is delivered for Prometheus and Grafana fits what the agent tells, by the judgement of Prometheus's own tool. */
@@ -59,6 +60,13 @@ final class PrometheusTest {
             Path text = Files.writeString(directory.resolve(node), Metrics.text(Snapshots.seenBy(node)));
             promtool(text, "check", "metrics");
         }
+    }
+
+    @Test
+    void recoveryMetricsFollowTheConventions() throws Exception {
+        String text = Metrics.text(Snapshots.recovering(StatusExamples.registering(9_000)));
+
+        promtool(Files.writeString(directory.resolve("metrics"), text), "check", "metrics");
     }
 
     @Test

@@ -7,6 +7,7 @@ import java.util.Optional;
 import org.mfsha.agent.security.Rejection;
 import org.mfsha.agent.status.ArchiveStatus;
 import org.mfsha.agent.status.NodeStatus;
+import org.mfsha.agent.status.RecoveryStatus;
 import org.mfsha.agent.status.StatusExamples;
 import org.mfsha.agent.status.TakeoverRecord;
 import org.mfsha.agent.status.Verification;
@@ -27,7 +28,8 @@ final class Snapshots {
             List.of(new TakeoverRecord.Phase("asking", 20_000), new TakeoverRecord.Phase("announce", 30_000)),
             List.of("removed \"/payroll/secret\""),
             7,
-            false);
+            false,
+            Optional.empty());
 
     private Snapshots() {}
 
@@ -72,6 +74,22 @@ final class Snapshots {
                 well.archive(),
                 well.verification(),
                 diskProblem,
+                well.usage());
+    }
+
+    /** The witness with a report of the leader's recovery. */
+    static Snapshot recovering(RecoveryStatus recovery) {
+        Snapshot well = seenBy("w1");
+        return new Snapshot(
+                well.atMillis(),
+                StatusExamples.recovering(well.status(), recovery),
+                well.silenceMillis(),
+                well.leaseMillis(),
+                well.takeovers(),
+                well.transport(),
+                well.archive(),
+                well.verification(),
+                well.diskProblem(),
                 well.usage());
     }
 

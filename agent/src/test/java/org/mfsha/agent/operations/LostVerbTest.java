@@ -127,7 +127,8 @@ final class LostVerbTest {
                 List.of(),
                 List.of(),
                 0,
-                false);
+                false,
+                Optional.empty());
     }
 
     private void lose(long epoch, LostChange... changes) throws IOException {

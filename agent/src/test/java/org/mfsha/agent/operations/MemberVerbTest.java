@@ -29,8 +29,6 @@ import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.NodeKind;
 import org.mfsha.agent.control.VerbException;
-import org.mfsha.agent.peer.PeerCodec;
-import org.mfsha.agent.peer.SpokenVersions;
 import org.mfsha.agent.security.KeyFile;
 import org.mfsha.agent.store.ElectionSettings;
 import org.mfsha.agent.transport.Await;
@@ -55,7 +53,6 @@ final class MemberVerbTest {
 
     private final PeerBoard peers = new PeerBoard();
     private final PeerBoard strangers = new PeerBoard();
-    private final SpokenVersions versions = new SpokenVersions();
     private Path file;
     private Config config;
     private Members members;
@@ -84,7 +81,7 @@ final class MemberVerbTest {
 
     private MemberVerb verb(Coordinator.View seen) {
         return new MemberVerb(
-                members, rules, peers, strangers, versions, new CoreClient(new EventQueue(), new ViewBoard(seen)));
+                members, rules, peers, strangers, new CoreClient(new EventQueue(), new ViewBoard(seen)));
     }
 
     private String text() {
@@ -142,14 +139,6 @@ final class MemberVerbTest {
         refuses(
                 Map.of("change", "add", "node", "m3", "address", "127.0.0.9", "witness", true),
                 "configured differently");
-    }
-
-    @Test
-    void noNodeGetsASecondAddressWhileAnAgentCouldNotReadIt() {
-        versions.heard(new NodeId("m1"), PeerCodec.VERSION, System.nanoTime());
-        versions.heard(new NodeId("m2"), PeerCodec.FORMER_VERSION, System.nanoTime());
-
-        refuses(add("m1", "127.0.0.2+fd00::1"), "m2 is not heard, or its mfsha is too old");
     }
 
     @Test

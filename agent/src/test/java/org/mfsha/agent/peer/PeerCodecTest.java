@@ -14,6 +14,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.agent.status.StatusExamples;
 import org.mfsha.agent.transport.DatagramTransport;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.Roster;
@@ -57,6 +58,22 @@ final class PeerCodecTest {
         assertThat(PeerCodec.encode(new PeerMessage.Decision(7, accept), PeerCodec.FORMER_VERSION))
                 .endsWith(1, 0, 1, 'a', 1, 10, 0, 0, 7);
         assertThat(inFormerVersion(accept)).isEqualTo(accept);
+    }
+
+    @Test
+    void theFormerVersionLacksOnlyRecoveryReports() {
+        for (PeerMessage message : new RandomPeerMessages(7).oneOfEach()) {
+            assertThat(PeerCodec.supports(PeerCodec.VERSION, message)).isTrue();
+            assertThat(PeerCodec.supports(PeerCodec.FORMER_VERSION, message))
+                    .isEqualTo(!(message instanceof PeerMessage.RecoveryReport));
+        }
+    }
+
+    @Test
+    void aRecoveryReportWithALongFailureFitsIntoADatagram() {
+        var report = new PeerMessage.RecoveryReport(1, StatusExamples.recovered(Optional.of("x".repeat(70_000))));
+
+        assertThat(PeerCodec.encode(report)).hasSizeLessThanOrEqualTo(DatagramTransport.MAX_PAYLOAD_BYTES);
     }
 
     private static Message inFormerVersion(Message message) throws IOException {
@@ -111,7 +128,7 @@ final class PeerCodecTest {
             message[1] = (byte) kind;
             byte[] decision = bytes.clone();
             decision[2 + Long.BYTES] = (byte) kind;
-            if (kind == 0 || kind > 4) {
+            if (kind == 0 || kind > 5) {
                 assertThatThrownBy(() -> PeerCodec.decode(message))
                         .isInstanceOf(IOException.class)
                         .hasMessageContaining("unknown kind");

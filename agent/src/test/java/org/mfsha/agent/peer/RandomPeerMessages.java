@@ -10,6 +10,7 @@ import java.util.Random;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.mfsha.agent.status.StatusExamples;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.Roster;
 import org.mfsha.core.Roster.Member;
@@ -42,6 +43,8 @@ final class RandomPeerMessages {
         all.add(heartbeat());
         all.add(connections());
         all.add(pauseNews());
+        all.add(new PeerMessage.RecoveryReport(anyLong(), StatusExamples.registering(anyLong())));
+        all.add(new PeerMessage.RecoveryReport(anyLong(), StatusExamples.recovered(maybe(() -> "no nft_tproxy"))));
         return all;
     }
 

@@ -45,6 +45,7 @@ public final class StatusExamples {
                 Optional.empty(),
                 problems,
                 Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
     }
 
@@ -53,5 +54,50 @@ public final class StatusExamples {
         Map<String, Object> changed = RecordJson.toMap(status);
         changed.put("pause", RecordJson.toMap(pause));
         return RecordJson.read(Status.class, changed);
+    }
+
+    /** The same status with the state of a recovery. */
+    public static Status recovering(Status status, RecoveryStatus recovery) {
+        Map<String, Object> changed = RecordJson.toMap(status);
+        changed.put("recovery", RecordJson.toMap(recovery));
+        return RecordJson.read(Status.class, changed);
+    }
+
+    /** A recovery in which 42% of the copies are registered. */
+    public static RecoveryStatus registering(long elapsedMillis) {
+        return new RecoveryStatus(
+                true,
+                RecoveryStatus.Phase.REGISTRATION,
+                elapsedMillis,
+                Optional.empty(),
+                3,
+                4,
+                8_400_000,
+                20_000_000,
+                Optional.of(14_200L),
+                12,
+                5,
+                130,
+                1,
+                Optional.empty());
+    }
+
+    /** A recovery that has completed after 31 s. */
+    public static RecoveryStatus recovered(Optional<String> proxyFailure) {
+        return new RecoveryStatus(
+                false,
+                RecoveryStatus.Phase.COMPLETE,
+                31_000,
+                Optional.of(26_000L),
+                4,
+                4,
+                19_999_999,
+                20_000_000,
+                Optional.empty(),
+                0,
+                0,
+                250,
+                2,
+                proxyFailure);
     }
 }

@@ -49,7 +49,8 @@ final class StatusTest {
             List.of(new TakeoverRecord.Phase("fence in time", 51_300), new TakeoverRecord.Phase("gate", 29_700)),
             List.of("CREATE /a/b"),
             1,
-            false);
+            false,
+            Optional.empty());
 
     private static Status status(Optional<String> leader) {
         return StatusExamples.of(
@@ -147,7 +148,8 @@ final class StatusTest {
                 List.of(),
                 List.of(),
                 0,
-                true);
+                true,
+                Optional.empty());
         assertThat(StatusText.render(complete)).contains("nothing that clients were told of is missing");
         assertThat(StatusText.render(complete.withLost(List.of("CREATE /a/b"), 1)))
                 .contains("1 changes that had no answer yet are lost:\n    CREATE /a/b");
@@ -181,5 +183,46 @@ final class StatusTest {
     void theTextSaysWhyThereIsNoLeader() {
         assertThat(StatusText.render(status(Optional.empty())))
                 .startsWith("Leader:   NONE since epoch 4: only 1 of 3 voters answers, 2 are needed\n");
+    }
+
+    @Test
+    void showsProgressOfAnActiveRecovery() {
+        Status status = StatusExamples.recovering(status(Optional.of("m1")), StatusExamples.registering(9_000));
+
+        assertThat(StatusText.render(status)).contains("""
+                Recovery: registering chunks, 8,400,000 of 20,000,000 copies (42%), about 15 s remaining
+                          chunkservers: 3 of 4, proxied clients: 12, delayed requests: 5 now, 130 in total
+                """);
+        assertThat(JSON.std.asString(RecordJson.toMap(status))).contains("\"recovery\":{\"active\":true,");
+        assertThat(again(status).recovery()).contains(StatusExamples.registering(9_000));
+    }
+
+    @Test
+    void showsACompletedRecoveryOnlyIfTheProxyFailed() {
+        Status plain = status(Optional.of("m1"));
+        Status succeeded = StatusExamples.recovering(plain, StatusExamples.recovered(Optional.empty()));
+        Status failed = StatusExamples.recovering(plain, StatusExamples.recovered(Optional.of("no nft_tproxy")));
+
+        assertThat(StatusText.render(succeeded)).isEqualTo(StatusText.render(plain));
+        assertThat(StatusText.render(failed)).contains("""
+                Recovery: completed in 31 s; registration took 26 s, 19,999,999 of 20,000,000 copies (99%)
+                          proxy failed: no nft_tproxy
+                """);
+    }
+
+    @Test
+    void historyShowsTheOutcomeOfTheRecovery() {
+        assertThat(history(StatusExamples.recovered(Optional.of("no nft_tproxy"))))
+                .contains("""
+                  recovery completed in 31 s; registration took 26 s, 19,999,999 of 20,000,000 copies (99%)
+                  delayed requests: 250, resolved creates: 2
+                  proxy failed: no nft_tproxy
+                """);
+        assertThat(history(StatusExamples.registering(9_000)))
+                .contains("recovery interrupted by the next takeover after 9000 ms; registration did not finish");
+    }
+
+    private static String history(RecoveryStatus last) {
+        return StatusText.render(TAKEOVER.withRecovery(Optional.of(RecoveryRecord.of(last))));
     }
 }

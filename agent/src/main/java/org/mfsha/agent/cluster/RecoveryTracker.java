@@ -1,0 +1,50 @@
+package org.mfsha.agent.cluster;
+
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentNavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.mfsha.agent.peer.PeerMessage.RecoveryReport;
+import org.mfsha.agent.status.RecoveryRecord;
+import org.mfsha.agent.status.RecoveryStatus;
+import org.mfsha.agent.status.TakeoverRecord;
+
+/**
+ * Keeps the latest recovery report of each leader until its outcome is in the history. Every node does this itself, so an interrupted
+ * recovery is recorded even if its leader's host is lost. Thread-safe.
+ */
+public final class RecoveryTracker {
+    private final ConcurrentNavigableMap<Long, RecoveryStatus> byEpoch = new ConcurrentSkipListMap<>();
+
+    /** Stores a report of this node or a peer, unless a later one has overtaken it. Does not block. */
+    public void accept(RecoveryReport report) {
+        byEpoch.merge(
+                report.epoch(),
+                report.status(),
+                (known, received) -> isOutdated(received, known) ? known : received);
+    }
+
+    private static boolean isOutdated(RecoveryStatus received, RecoveryStatus known) {
+        return received.active() && (!known.active() || received.elapsedMillis() < known.elapsedMillis());
+    }
+
+    /** The latest state of the recovery after the takeover of this epoch; empty if none was reported. */
+    public Optional<RecoveryStatus> of(long epoch) {
+        return Optional.ofNullable(byEpoch.get(epoch));
+    }
+
+    /** Adds the recoveries that have completed or were interrupted to their takeovers. May wait for the disk. */
+    public void recordIn(History history) {
+        long latest = history.last().map(TakeoverRecord::epoch).orElse(0L);
+        for (Map.Entry<Long, RecoveryStatus> entry : byEpoch.entrySet()) {
+            boolean superseded = entry.getKey() < latest;
+            if (superseded || !entry.getValue().active()) {
+                Optional<RecoveryRecord> outcome = Optional.of(RecoveryRecord.of(entry.getValue()));
+                history.of(entry.getKey()).ifPresent(takeover -> history.add(takeover.withRecovery(outcome)));
+            }
+            if (superseded) {
+                byEpoch.remove(entry.getKey());
+            }
+        }
+    }
+}
