@@ -13,7 +13,7 @@ import java.util.Optional;
  * @param addressHolder who holds the shared address, as far as this agent knows
  * @param pause what becomes of a pause, in a word, if there is one
  * @param synchronous the standbys that have every change that clients were told of
- * @param recovering whether the agent reports an active recovery after a takeover
+ * @param recovery the leader's recovery after its takeover
  */
 public record AgentStatus(
         String node,
@@ -26,7 +26,14 @@ public record AgentStatus(
         List<String> problems,
         Optional<String> pause,
         List<String> synchronous,
-        boolean recovering) {
+        Recovery recovery) {
+    /** The fields of the agent's {@code RecoveryStatus} that the lab uses; all 0 or false if it reports none. */
+    public record Recovery(boolean active, long proxiedClients, long delayedRequests, long delayedRequestsTotal) {}
+
+    /** Whether the agent reports an active recovery. */
+    public boolean recovering() {
+        return recovery.active();
+    }
 
     /**
      * One node as another one sees it.
@@ -60,6 +67,7 @@ public record AgentStatus(
 
     static AgentStatus from(Object json) {
         Fields fields = Fields.of(json);
+        Fields recovery = fields.object("recovery");
         return new AgentStatus(
                 fields.text("node").orElse(""),
                 fields.text("leader"),
@@ -71,7 +79,7 @@ public record AgentStatus(
                 fields.texts("problems"),
                 fields.object("pause").text("phase"),
                 fields.object("synchronous").texts("standbys"),
-                fields.object("recovery").flag("active"));
+                new Recovery(recovery.flag("active"), recovery.number("proxiedClients"), recovery.number("delayedRequests"), recovery.number("delayedRequestsTotal")));
     }
 
     private static Node nodeFrom(Fields fields) {

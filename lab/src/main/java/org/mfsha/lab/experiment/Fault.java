@@ -26,9 +26,6 @@ import org.mfsha.lab.system.Await;
 record Fault(String words, Act begin, Act end) {
     private static final int DOUBLINGS = 12;
 
-    /** After a takeover snapshots are held back for 80 s at most. */
-    private static final Duration SNAPSHOT_LIMIT = Duration.ofSeconds(90);
-
     /** A part of it. */
     interface Act {
         void on(Scene scene) throws IOException, InterruptedException, TimeoutException;
@@ -129,11 +126,6 @@ record Fault(String words, Act begin, Act end) {
         return new Fault(
                 "snapshots of up to two million files",
                 scene -> {
-                    Path log = scene.host(Role.LEADER).logDirectory().resolve("agent.log");
-                    Await.until("snapshots to be let in", SNAPSHOT_LIMIT, () -> {
-                        String said = Files.readString(log);
-                        return said.lastIndexOf("snapshots allowed") > said.lastIndexOf("elected for epoch");
-                    });
                     // Without a time in the trash: millions of files there would make every later start slow.
                     onMount(scene, "mkdir tree; mfssettrashtime 0 tree; for i in $(seq 1000); do : >tree/$i; done");
                     for (int i = 0; i < DOUBLINGS; i++) {

@@ -76,8 +76,7 @@ final class Judge {
         long dataMillis = Bounds.dataMillis(seen.strikes(), takeovers, repeatsMillis);
         outage("metadata", seen.metadata(), metadataMillis, violations);
         outage("data", seen.data(), dataMillis, violations);
-        // Of data's mount too: behind a question for a chunk that is held back they wait as well.
-        operation(seen.locks(), dataMillis, violations);
+        operation(seen.locks(), metadataMillis, violations);
         return violations;
     }
 

@@ -103,6 +103,15 @@ public final class Cluster implements AutoCloseable {
         return lab.awaitLeader(0, LIMIT);
     }
 
+    /** The leader's recovery after its takeover. */
+    public AgentStatus.Recovery recovery() throws IOException, InterruptedException {
+        try {
+            return leader().recovery();
+        } catch (TimeoutException e) {
+            throw new IOException("the cluster has no leader", e);
+        }
+    }
+
     public AgentStatus awaitLeaderAbove(long epoch) throws IOException, InterruptedException, TimeoutException {
         return lab.awaitLeader(epoch, LIMIT);
     }

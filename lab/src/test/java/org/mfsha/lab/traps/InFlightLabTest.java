@@ -1,5 +1,9 @@
 package org.mfsha.lab.traps;
 
+import org.mfsha.lab.failover.Cluster;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.Future;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -26,10 +30,9 @@ import org.mfsha.lab.system.Commands;
 class InFlightLabTest extends TwoMountsTests {
     private static final int UNITS_PER_BLOCK = 65_536 / WriteHistory.UNIT_BYTES;
 
-    private static final Duration SNAPSHOT_LIMIT = Duration.ofMinutes(2);
-
     private interface Meanwhile {
-        void happen() throws Exception;
+        /** Returns work that may have to wait for the end of the stream. */
+        Future<?> happen() throws Exception;
     }
 
     /** A stream of writes without an fsync before its end; in the middle the leader is lost, and then something else. */
@@ -59,13 +62,14 @@ class InFlightLabTest extends TwoMountsTests {
             TimeUnit.SECONDS.sleep(1);
             cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
             cluster.awaitLeaderAbove(epoch);
-            afterTheTakeover.happen();
+            Future<?> pending = afterTheTakeover.happen();
             TimeUnit.SECONDS.sleep(1);
             ending.set(true);
             stream.join();
             assertThat(errors).isEmpty();
             file.force(true);
             written.forEach(WriteHistory.Write::acknowledged);
+            pending.get(Cluster.LIMIT.toSeconds(), TimeUnit.SECONDS);
         }
         assertThat(history.violations(Files.readAllBytes(path))).isEmpty();
         assertThat(history.violations(Files.readAllBytes(second.resolve(name)))).isEmpty();
@@ -79,30 +83,32 @@ class InFlightLabTest extends TwoMountsTests {
     void itsDataIsThereThoughAnotherMountWroteMeanwhile() throws Exception {
         var history = new WriteHistory();
 
-        assertAllOfAStreamIsThere("written", history, () -> write(second.resolve("written"), history));
+        assertAllOfAStreamIsThere("written", history, () -> {
+ write(second.resolve("written"), history);
+ return CompletableFuture.completedFuture(true);
+ });
     }
 
-    /** Guards {@code SnapshotHold}. */
-    @Tag("long")
+    /** After the snapshot a second writer would get a copy of the chunk, and the rest of the stream would be lost. */
     @Test
-    void itsDataIsThereThoughTheFileWasSnapshotAndAnotherMountWroteMeanwhile(@TempDir Path directory) throws Exception {
+    void snapshotDelaysOnlyTheNextWriterOfTheChunkAndLosesNoData() throws Exception {
         var history = new WriteHistory();
 
         assertAllOfAStreamIsThere("snapped", history, () -> {
-            makeSnapshot("snapped", "copy", directory.resolve("snapshot"));
-            write(second.resolve("snapped"), history);
+            String script = "cd \"$0\" && mfsmakesnapshot snapped copy";
+            assertThat(cluster.on("client2", "sh", "-c", script, second.toString())).isEqualTo(new Commands.Result(0, ""));
+            var waiting = new FutureTask<>(() -> {
+                write(second.resolve("snapped"), history);
+                return true;
+            });
+            Thread.ofPlatform().daemon().name("second-writer").start(waiting);
+            Await.until("a delayed request", Cluster.LIMIT, () -> cluster.recovery().delayedRequests() > 0);
+            for (Path mount : List.of(first, second)) {
+                assertThat(Files.writeString(Files.createTempFile(mount, "other", ""), "data")).hasContent("data");
+            }
+            assertThat(waiting).isNotDone();
+            return waiting;
         });
-    }
-
-    /** The tool gives up after 20 s (mfstools_master.c, 3.0.117), and cannot be killed while its mount waits. */
-    private void makeSnapshot(String name, String copy, Path log) throws Exception {
-        String script =
-                "cd '" + second + "'; until mfsmakesnapshot " + name + " " + copy + "; do sleep 1; done; echo made";
-        Commands.start(cluster.lab().host("client2").namespace().inside(List.of("sh", "-c", script)), log);
-        Await.until(
-                "a snapshot",
-                SNAPSHOT_LIMIT,
-                () -> Files.exists(log) && Files.readString(log).contains("made"));
     }
 
     private static void write(Path path, WriteHistory history) throws IOException {

@@ -88,7 +88,7 @@ class LockedChunkLabTest extends TwoMountsTests {
         return lines;
     }
 
-    /** Guards {@code TakeoverLines}: {@code UNLOCK} for a chunk that one session writes. */
+    /** The proxy lets the only session that has the file open take its lock over. */
     @Test
     void aWriteWhoseAnswerDiesWithTheLeaderGoesOnSoon() throws Exception {
         Files.writeString(first.resolve("alone"), "first");
@@ -97,7 +97,7 @@ class LockedChunkLabTest extends TwoMountsTests {
         }
     }
 
-    /** Guards {@code TakeoverLines}: the shortened lock of a chunk that several sessions may be writing. */
+    /** The proxy fences a possible owner that stays silent. */
     @Test
     void soItDoesWhenAnotherMountHasTheFileOpen() throws Exception {
         Files.writeString(first.resolve("together"), "first");

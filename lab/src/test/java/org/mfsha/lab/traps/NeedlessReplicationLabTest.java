@@ -52,7 +52,7 @@ class NeedlessReplicationLabTest extends SharedClusterTests {
                 StandardOpenOption.APPEND);
     }
 
-    /** Guards {@code MasterLauncher}'s REPLICATIONS_DELAY_INIT and {@code Serving.allowReplication}. */
+    /** Guards {@code MasterLauncher}'s REPLICATIONS_DELAY_INIT and {@code RegistrationMonitor}. */
     @Test
     void nothingIsCopiedWhileAChunkserverMayStillReturnAndWhatIsMissingIsCopiedAfterThat() throws Exception {
         Path mount = cluster.lab().mount("client1");

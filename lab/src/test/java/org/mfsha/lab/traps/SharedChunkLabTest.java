@@ -1,5 +1,8 @@
 package org.mfsha.lab.traps;
 
+import org.mfsha.moosefs.wire.MasterProbe;
+import java.util.concurrent.TimeUnit;
+import java.net.InetSocketAddress;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -53,34 +56,19 @@ class SharedChunkLabTest extends TwoMountsTests {
         abstract void happen(Cluster cluster, String leader) throws IOException, InterruptedException;
     }
 
-    /** After a takeover they are held back for up to 80 s. */
-    private static final Duration SNAPSHOT_LIMIT = Duration.ofSeconds(100);
-
-    /**
-     * Asks the master of a new file system until no chunkserver tells it of chunks any more, and a whole second longer:
-     * before, one of MooseFS 4 forgets who waits for a chunk, see {@code ChunkProgress}.
-     */
-    private static final String AWAIT_CHUNKSERVERS = """
-            import socket, struct, time
-            def gaining():
-                with socket.create_connection(('%s', 9421), 5) as master:
-                    master.sendall(struct.pack('>LL', 516, 0))
-                    return master.recv(9, socket.MSG_WAITALL)[8] & 2
-            while gaining():
-                time.sleep(0.05)
-            time.sleep(1.1 - time.time() %% 1)
-            """.formatted(Cluster.SHARED_ADDRESS);
-
-    @Override
-    protected Cluster startCluster() throws Exception {
-        return Cluster.start(Cluster.spec(), _ -> {});
-    }
-
+    /** The chunkservers of a new file system register after the first recovery has ended, so no proxy covers that. */
     @BeforeAll
     void awaitChunkservers() throws Exception {
-        Path script = Files.writeString(directory.resolve("await-chunkservers"), AWAIT_CHUNKSERVERS);
-        assertThat(cluster.on("client1", "timeout", "60", "/usr/bin/python3", script.toString()))
-                .isEqualTo(new Commands.Result(0, ""));
+        Await.until("the master to see no chunkserver registering", Cluster.LIMIT, () -> !isRegistering());
+        // MooseFS 4 wakes the waiters of a chunk only from the next whole second on.
+        TimeUnit.MILLISECONDS.sleep(1_100);
+    }
+
+    private boolean isRegistering() throws IOException, InterruptedException {
+        var master = new InetSocketAddress(Cluster.SHARED_ADDRESS, cluster.lab().spec().ports().clients());
+        try (MasterProbe probe = cluster.lab().host("client1").namespace().call(() -> MasterProbe.connect(master, Cluster.LIMIT))) {
+            return probe.chunkProgress().registering();
+        }
     }
 
     private void lose(Fault fault) throws Exception {
@@ -148,17 +136,17 @@ class SharedChunkLabTest extends TwoMountsTests {
             long snapshots = Commands.start(
                     cluster.lab().host("client2").namespace().inside(List.of("sh", "-c", snapshotsOf(name))), log);
             try {
-                Await.until("a snapshot", SNAPSHOT_LIMIT, () -> taken(log).size() >= 2);
+                Await.until("a snapshot", Cluster.LIMIT, () -> taken(log).size() >= 2);
 
                 lose(Fault.SWITCHOVER);
 
                 int sofar = taken(log).size();
                 Await.until(
                         "a snapshot of the new master",
-                        SNAPSHOT_LIMIT,
+                        Cluster.LIMIT,
                         () -> taken(log).size() > sofar);
             } finally {
-                Commands.run("kill", Long.toString(snapshots)); // Else that mount waits for one after each takeover.
+                Commands.run("kill", Long.toString(snapshots));
             }
             writers.awaitProgress();
             writers.finish();

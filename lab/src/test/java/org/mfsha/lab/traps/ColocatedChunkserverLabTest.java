@@ -1,0 +1,71 @@
+package org.mfsha.lab.traps;
+
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.SYNC;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.mfsha.lab.Host;
+import org.mfsha.lab.failover.Cluster;
+import org.mfsha.lab.system.Await;
+import org.mfsha.lab.system.Commands;
+
+/** The usual small cluster: one of three chunkservers runs on the leader's host and is lost with it. */
+@Tag("long")
+@Tag("moosefs")
+class ColocatedChunkserverLabTest extends TwoMountsTests {
+    private static final int FILES = 12;
+
+    /** Any wait for the lost chunkserver would exceed the test's timeout. */
+    @Override
+    protected Cluster startCluster() throws Exception {
+        return Cluster.start(Cluster.spec(), prepared -> {
+            prepared.setOnCandidates("CHUNKSERVER_WAIT_MILLIS", "60000");
+            prepared.setOnCandidates("REPLICATIONS_DELAY_SECONDS", "600");
+        });
+    }
+
+    @Test
+    @Timeout(55)
+    void readsAndWritesDoNotWaitForTheLostHostsChunkserver() throws Exception {
+        Path disk = startChunkserver(cluster.lab().host(leader));
+        int written = 0;
+        while (written < FILES || Commands.run("find", disk.toString(), "-name", "*.mfs").isBlank()) {
+            Files.writeString(first.resolve("file" + written++), "old");
+        }
+
+        cluster.lab().powerOff(leader);
+        cluster.awaitLeaderAbove(epoch);
+
+        for (int i = 0; i < written; i++) {
+            Files.writeString(second.resolve("file" + i), " new", APPEND, SYNC);
+            assertThat(first.resolve("file" + i)).hasContent("old new");
+        }
+        Await.until("the end of the recovery", Cluster.LIMIT, () -> !cluster.recovery().active());
+        assertThat(new Replicas(cluster.lab()).unusual(2)).isEmpty();
+    }
+
+    private Path startChunkserver(Host host) throws Exception {
+        Path disk = Files.createDirectories(host.var("hdd"));
+        Path configuration = Files.write(
+                host.etc("mfschunkserver.cfg"),
+                List.of(
+                        "DATA_PATH = " + Files.createDirectories(host.var("chunkserver")),
+                        "HDD_CONF_FILENAME = " + Files.writeString(host.etc("mfshdd.cfg"), disk + "\n"),
+                        "HDD_LEAVE_SPACE_DEFAULT = 16MiB",
+                        "WORKING_USER = root",
+                        "WORKING_GROUP = root",
+                        "MASTER_HOST = " + Cluster.SHARED_ADDRESS,
+                        "MASTER_RECONNECTION_DELAY = 1"));
+        String program = host.moosefs().program("mfschunkserver").toString();
+        Commands.start(
+                host.namespace().inside(List.of(program, "-f", "-c", configuration.toString())),
+                host.logDirectory().resolve("mfschunkserver.log"));
+        return disk;
+    }
+}

@@ -1,0 +1,317 @@
+package org.mfsha.lab.traps;
+
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.lab.Host;
+import org.mfsha.lab.ProcessSelector;
+import org.mfsha.lab.control.AgentStatus;
+import org.mfsha.lab.failover.Cluster;
+import org.mfsha.lab.system.Await;
+import org.mfsha.lab.system.Commands;
+import org.mfsha.lab.system.Mounts;
+
+/**
+ * The recovery proxy with real daemons. Frozen chunkservers prolong the recovery for as long as a test needs. The exports admit only
+ * the clients' own addresses, so every test also depends on the proxy preserving them.
+ */
+@Tag("moosefs")
+class RecoveryLabTest extends TwoMountsTests {
+    /** Below the 10 s for which a mount sleeps after a reply without copies (readdata.c). */
+    private static final int TIMEOUT_SECONDS = 9;
+
+    private static final ProcessSelector CHUNKSERVER = new ProcessSelector.Named("mfschunkserver");
+    private static final List<String> SERVERS = List.of("cs1", "cs2");
+    private static final String CONTENT = "content";
+
+    private final List<Path> extraMounts = new ArrayList<>();
+
+    @Override
+    protected Cluster startCluster() throws Exception {
+        return Cluster.start(Cluster.spec(), prepared -> {
+            prepared.setOnCandidates("CHUNKSERVER_WAIT_MILLIS", "60000");
+            for (String candidate : prepared.candidates()) {
+                Files.write(
+                        prepared.lab().host(candidate).etc("mfsexports.cfg"),
+                        List.of(
+                                "10.77.0.71-10.77.0.72 / rw,alldirs,maproot=0:0",
+                                "10.77.0.11-10.77.0.12 / rw,alldirs,maproot=0:0,password=secret"));
+            }
+        });
+    }
+
+    @AfterEach
+    void repair() throws Exception {
+        thaw();
+        for (Path mount : extraMounts) {
+            Mounts.detach(mount);
+        }
+        extraMounts.clear();
+        cluster.on("client1", "nft", "delete", "table", "ip", "fault");
+    }
+
+    @Test
+    void delaysOnlyRequestsThatNeedChunkserversAndThenHandsEveryClientOver() throws Exception {
+        Path shared = Files.createDirectory(first.resolve("shared"));
+        Files.setPosixFilePermissions(shared, PosixFilePermissions.fromString("rwxrwxrwx"));
+        List<Path> cold = writeFiles("cold", 6);
+        Path lock = Files.createFile(shared.resolve("lock"));
+        try (FileChannel holder = FileChannel.open(lock, WRITE)) {
+            var held = holder.lock();
+            Future<Commands.Result> waiter = shell(
+                    "client2",
+                    second,
+                    "python3 -c 'import fcntl; fcntl.lockf(open(\"shared/lock\", \"w\"), fcntl.LOCK_EX)'");
+            freeze();
+            cluster.lab().powerOff(leader);
+            cluster.awaitLeaderAbove(epoch);
+
+            List<Future<String>> reads = cold.stream().map(file -> start(() -> Files.readString(file))).toList();
+            Future<Long> space = start(() -> Files.getFileStore(first).getUsableSpace());
+            Future<Commands.Result> repair = shell("client1", first, "mfsfilerepair cold0/file");
+            Future<Commands.Result> unprivileged = shell(
+                    "client1", shared, "setpriv --reuid 65534 --regid 65534 --clear-groups sh -c 'echo new >new && sync new'");
+            awaitDelayedRequests(cold.size() + 3);
+            Path local = mount(standby, "-o", "mfspassword=secret");
+            Files.move(Files.createDirectory(second.resolve("made")), second.resolve("moved"));
+            assertThat(local.resolve("moved")).isDirectory();
+            assertThat(cluster.recovery().proxiedClients()).isEqualTo(3);
+
+            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+            thaw();
+
+            for (Future<String> read : reads) {
+                assertThat(read.get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)).isEqualTo(CONTENT);
+            }
+            assertThat(result(space)).isPositive();
+            assertThat(result(unprivileged)).isEqualTo(new Commands.Result(0, ""));
+            awaitRecovery();
+            assertThat(result(repair).output()).containsPattern("not changed:\\s+1");
+            assertThat(new Replicas(cluster.lab()).unusual(2)).isEmpty();
+            assertThat(local.resolve("shared/new")).hasContent("new");
+            assertThat(cluster.on(standby, "sh", "-c", "nft list tables; ip rule").output()).doesNotContain("proxy", "ipproto");
+            assertThat(waiter).isNotDone();
+            held.release();
+            assertThat(result(waiter)).isEqualTo(new Commands.Result(0, ""));
+        }
+    }
+
+    @Test
+    void keepsAnAppendThatWasStillBufferedAtTheTakeover() throws Exception {
+        assertKeepsBufferedAppend("log", () -> {
+            cluster.lab().switchover(Optional.empty());
+            return cluster.awaitLeaderAbove(epoch);
+        });
+    }
+
+    @Tag("long")
+    @Test
+    void keepsABufferedAppendAndADelayedReadThroughASecondTakeover() throws Exception {
+        Path cold = writeFiles("twice", 1).getFirst();
+        List<Future<String>> read = new ArrayList<>();
+
+        assertKeepsBufferedAppend("twice.log", () -> {
+            cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
+            long interim = cluster.awaitLeaderAbove(epoch).epoch();
+            read.add(start(() -> Files.readString(cold)));
+            awaitDelayedRequests(1);
+            cluster.awaitHot(leader);
+            cluster.lab().powerOff(standby);
+            return cluster.awaitLeaderAbove(interim);
+        });
+
+        assertThat(result(read.getFirst())).isEqualTo(CONTENT);
+    }
+
+    private void assertKeepsBufferedAppend(String name, Callable<AgentStatus> takeover) throws Exception {
+        try (FileChannel one = FileChannel.open(first.resolve(name), CREATE, APPEND);
+                FileChannel other = FileChannel.open(second.resolve(name), APPEND)) {
+            append(one, "0\n").force(true);
+            freeze();
+            append(one, "1\n");
+
+            takeover.call();
+            long delayed = cluster.recovery().delayedRequestsTotal();
+            Future<FileChannel> later = start(() -> append(other, "2\n"));
+            Await.until(
+                    "the second append to be delayed or done",
+                    Cluster.LIMIT,
+                    () -> later.isDone() || cluster.recovery().delayedRequestsTotal() > delayed);
+            thaw();
+
+            later.get(Cluster.LIMIT.toSeconds(), TimeUnit.SECONDS).force(true);
+            one.force(true);
+        }
+        assertThat(second.resolve(name)).hasContent("0\n1\n2\n");
+    }
+
+    @Test
+    void completesACreateWhoseReplyWasLostAndKeepsTheErrorOfAnotherClient() throws Exception {
+        awaitRecovery();
+        String dropCreateReplies = "add table ip fault; add chain ip fault in { type filter hook input priority -500; };"
+                + " add rule ip fault in tcp sport 9421 @ih,0,32 483 drop";
+        assertThat(cluster.on("client1", "nft", dropCreateReplies).exit()).isZero();
+        Future<Commands.Result> creator = shell("client1", first, "set -C; echo mine >exclusive");
+        Await.until("the file", Cluster.LIMIT, () -> Files.exists(second.resolve("exclusive")));
+        long version = cluster.leader().node(leader).orElseThrow().positionVersion();
+        cluster.awaitStatus(standby, "that it has the entry", status -> status.node(standby).orElseThrow().positionVersion() >= version);
+
+        cluster.lab().powerOff(leader);
+        assertThat(creator).isNotDone();
+        cluster.on("client1", "nft", "delete", "table", "ip", "fault");
+        cluster.awaitLeaderAbove(epoch);
+
+        assertThat(result(shell("client2", second, "set -C; echo theirs >exclusive")).exit()).isNotZero();
+        assertThat(result(creator)).isEqualTo(new Commands.Result(0, ""));
+        assertThat(first.resolve("exclusive")).hasContent("mine");
+    }
+
+    @Tag("long")
+    @Test
+    void reportsALostChunkWithMooseFsOwnErrorAfterRegistration() throws Exception {
+        Path strict = mount("client2", "-o", "mfserroronlostchunk");
+        List<Path> before = chunkFiles();
+        writeFiles("lost", 1);
+        List<Path> lost = chunkFiles().stream().filter(file -> !before.contains(file)).toList();
+        for (String server : SERVERS) {
+            cluster.lab().powerOff(server);
+        }
+        for (Path file : lost) {
+            Files.delete(file);
+        }
+        cluster.lab().switchover(Optional.empty());
+        cluster.awaitLeaderAbove(epoch);
+        Future<Commands.Result> read = shell("client2", strict, "cat lost0/file");
+        awaitDelayedRequests(1);
+
+        for (String server : SERVERS) {
+            cluster.lab().powerOn(server);
+        }
+
+        assertThat(read.get(Cluster.LIMIT.toSeconds(), TimeUnit.SECONDS).output()).contains("No such device or address");
+    }
+
+    /** The first fault makes nft reject the proxy's table; the second blocks its upstream connections. */
+    @Tag("long")
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "add table ip mfsha-proxy-10.77.0.100; add chain ip mfsha-proxy-10.77.0.100 intercept",
+                "add table ip fault; add chain ip fault in { type filter hook input priority 0; };"
+                        + " add rule ip fault in tcp dport 9421 tcp sport 512-1023 drop"
+            })
+    void takesOverAndReportsTheCauseWhenTheProxyDoesNotWork(String fault) throws Exception {
+        assertThat(cluster.on(standby, "nft", fault).exit()).isZero();
+
+        cluster.lab().switchover(Optional.empty());
+
+        cluster.awaitProblem(standby, "recovery proxy did not work");
+        Path made = Files.createTempDirectory(first, "direct");
+        assertThat(second.resolve(made.getFileName())).isDirectory();
+        awaitRecovery();
+    }
+
+    private List<Path> chunkFiles() throws IOException {
+        List<Path> files = new ArrayList<>();
+        for (String server : SERVERS) {
+            try (Stream<Path> all = Files.walk(cluster.lab().host(server).var("hdd"))) {
+                all.filter(file -> file.toString().endsWith(".mfs")).forEach(files::add);
+            }
+        }
+        return files;
+    }
+
+    private void freeze() throws Exception {
+        for (String server : SERVERS) {
+            cluster.lab().freeze(server, CHUNKSERVER);
+        }
+    }
+
+    private void thaw() throws Exception {
+        for (String server : SERVERS) {
+            cluster.lab().thaw(server, CHUNKSERVER);
+        }
+    }
+
+    private void awaitDelayedRequests(int count) throws Exception {
+        Await.until(count + " delayed requests", Cluster.LIMIT, () -> cluster.recovery().delayedRequests() >= count);
+    }
+
+    private void awaitRecovery() throws Exception {
+        Await.until("the end of the recovery", Cluster.LIMIT, () -> !cluster.recovery().active());
+    }
+
+    /** Writes through the first mount and returns the paths on the second, which has nothing cached. */
+    private List<Path> writeFiles(String name, int count) throws IOException {
+        List<Path> files = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            Path file = Files.createDirectory(first.resolve(name + i)).resolve("file");
+            Files.writeString(file, CONTENT);
+            files.add(second.resolve(first.relativize(file)));
+        }
+        return files;
+    }
+
+    private Path mount(String name, String... options) throws Exception {
+        Host host = cluster.lab().host(name);
+        Path path = Files.createTempDirectory(host.directory(), "mnt");
+        List<String> command = new ArrayList<>(
+                List.of(host.moosefs().program("mfsmount").toString(), path.toString(), "-f", "-H", Cluster.SHARED_ADDRESS));
+        command.addAll(List.of(options));
+        Commands.start(host.namespace().inside(command), host.logDirectory().resolve("extra-mount.log"));
+        Await.until("a mount on " + name, Cluster.LIMIT, () -> Mounts.isMountPoint(path));
+        extraMounts.add(path);
+        return path;
+    }
+
+    /** Runs in the background: {@link Cluster#on} would block every other command of the lab until it ends. */
+    private Future<Commands.Result> shell(String host, Path workingDirectory, String script) throws IOException {
+        Path log = Files.createTempFile(directory, "shell", ".log");
+        Path status = Path.of(log + ".status");
+        String wrapped = "(cd \"$0\" && " + script + "); echo $? >\"$1.new\"; mv \"$1.new\" \"$1\"";
+        Commands.start(
+                cluster.lab().host(host).namespace().inside(List.of("sh", "-c", wrapped, workingDirectory.toString(), status.toString())),
+                log);
+        return start(() -> {
+            Await.until("the end of " + script, Cluster.LIMIT.multipliedBy(2), () -> Files.exists(status));
+            return new Commands.Result(Integer.parseInt(Files.readString(status).strip()), Files.readString(log).strip());
+        });
+    }
+
+    private static FileChannel append(FileChannel file, String line) throws IOException {
+        file.write(ByteBuffer.wrap(line.getBytes(StandardCharsets.US_ASCII)));
+        return file;
+    }
+
+    private static <T> Future<T> start(Callable<T> work) {
+        FutureTask<T> task = new FutureTask<>(work);
+        Thread.ofPlatform().daemon().name("application").start(task);
+        return task;
+    }
+
+    private static <T> T result(Future<T> future) throws Exception {
+        return future.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    }
+}
