@@ -19,9 +19,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.config.AddressConfig;
 import org.mfsha.agent.peer.ClientConnection;
+import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.ArpSocket;
 import org.mfsha.linux.net.Firewall;
 import org.mfsha.linux.net.HeldAnswers;
+import org.mfsha.linux.net.HostedNetworks;
 import org.mfsha.linux.net.InterfaceAddresses;
 import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.linux.net.TcpTickle;
@@ -34,11 +36,19 @@ import org.mfsha.moosefs.config.MasterPorts;
  * <p>An announcement is a gratuitous ARP, so that packets find the new host, and for every connection the old leader had
  * one bogus ACK ("tickle"): the client answers it, the answer meets a kernel that knows no such connection, and the
  * reset makes the client reconnect at once instead of after a TCP timer.
+ *
+ * <p>The next leader cannot reach clients in this host's {@link HostedNetworks}, so this node tickles them itself when it releases the
+ * address, and its firewall resets them.
  */
 public final class SharedAddress implements AutoCloseable {
     private static final Logger LOG = System.getLogger(SharedAddress.class.getName());
     /** Pauses before the repetitions of an announcement: a switch may be slow to learn, a packet may be lost. */
     private static final long[] REPEAT_MILLIS = {30, 70, 150, 250, 500, 1_000, 2_000};
+
+    private static final long RELEASE_POLL_MILLIS = 10;
+
+    /** After this time mfsmount has closed a silent connection itself (mastercomm.c, 4.57.5). */
+    private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(10);
 
     /** RFC 863; nobody listens there, and if so, one ACK out of nowhere does nothing. */
     private static final int DISCARD_PORT = 9;
@@ -52,6 +62,9 @@ public final class SharedAddress implements AutoCloseable {
 
     /** Whom this node has told since it serves. */
     private volatile List<ClientConnection> told = List.of();
+
+    /** The connections from hosted networks that the firewall resets once the address has left this host. */
+    private volatile List<ClientConnection> hosted = List.of();
 
     private volatile Established latest = new Established("", List.of());
 
@@ -157,10 +170,58 @@ public final class SharedAddress implements AutoCloseable {
         Thread.ofVirtual().name("announce").start(() -> repeat(connections, calledOff));
     }
 
-    /** No more announcements: this node is about to stop serving. */
+    /** Stops the announcements, and resets the hosted connections in the background: this node is about to stop serving. */
     public void hush() {
         told = List.of();
-        current.get().countDown();
+        var calledOff = new CountDownLatch(1);
+        current.getAndSet(calledOff).countDown();
+        List<ClientConnection> connections = hosted;
+        if (!connections.isEmpty()) {
+            Thread.ofVirtual().name("reset-hosted").start(() -> resetHosted(connections, calledOff));
+        }
+    }
+
+    /**
+     * Waits for the guard to remove the address first. A client answers at most one tickle in 500 ms (net.ipv4.tcp_invalid_ratelimit),
+     * so an early one would delay its reset.
+     */
+    private void resetHosted(List<ClientConnection> connections, CountDownLatch calledOff) {
+        try {
+            long deadline = BootClock.nanos() + RELEASE_TIMEOUT.toNanos();
+            while (isHere() && BootClock.nanos() < deadline) {
+                if (calledOff.await(RELEASE_POLL_MILLIS, TimeUnit.MILLISECONDS)) {
+                    return;
+                }
+            }
+            tickle(connections);
+            for (long pause : REPEAT_MILLIS) {
+                if (calledOff.await(pause, TimeUnit.MILLISECONDS)) {
+                    return;
+                }
+                tickle(connections);
+            }
+            removeHostedRules(calledOff);
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "Failed to reset the connections of containers on this host", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private synchronized void removeHostedRules(CountDownLatch calledOff) throws IOException {
+        if (calledOff.getCount() > 0) {
+            setHosted(List.of());
+            firewall.apply(rules);
+        }
+    }
+
+    private void setHosted(List<ClientConnection> connections) {
+        hosted = connections;
+        firewall.resetAfterRelease(peers(connections));
+    }
+
+    private static Set<InetSocketAddress> peers(List<ClientConnection> connections) {
+        return connections.stream().map(ClientConnection::client).collect(Collectors.toSet());
     }
 
     private boolean isHere() throws IOException {
@@ -186,6 +247,10 @@ public final class SharedAddress implements AutoCloseable {
         if (!config.isRouted()) {
             announceToNeighbours(connections);
         }
+        tickle(connections);
+    }
+
+    private void tickle(List<ClientConnection> connections) {
         for (ClientConnection connection : connections) {
             try {
                 TcpTickle.send(at(connection.port()), connection.client());
@@ -255,8 +320,21 @@ public final class SharedAddress implements AutoCloseable {
 
     /** These are connected to the master here: if it dies, they must not hear of it from this host's kernel. */
     public synchronized void keepQuietTo(List<ClientConnection> connections) throws IOException {
-        firewall.keepQuietTo(connections.stream().map(ClientConnection::client).collect(Collectors.toSet()));
-        firewall.apply(rules);
+        firewall.keepQuietTo(peers(connections));
+        HostedNetworks networks = HostedNetworks.read(config.interfaceName());
+        setHosted(connections.stream()
+                .filter(connection ->
+                        networks.of(connection.client().getAddress()).isPresent())
+                .toList());
+        try {
+            firewall.apply(rules);
+        } catch (IOException e) {
+            if (!hosted.isEmpty()) { // A kernel without reject or fib must still get all other rules.
+                setHosted(List.of());
+                applyAgain(e);
+            }
+            throw e;
+        }
     }
 
     /** Looks whether what should be held back still is: {@code nft flush ruleset} takes it away with everything else. */
@@ -390,8 +468,11 @@ public final class SharedAddress implements AutoCloseable {
     }
 
     @Override
-    public void close() throws IOException {
-        hush();
+    public synchronized void close() throws IOException {
+        current.get().countDown();
+        if (!hosted.isEmpty()) {
+            tickle(hosted); // The last chance: the rule that resets them is about to be deleted.
+        }
         firewall.close();
     }
 }

@@ -118,6 +118,7 @@ public final class HostChecks {
         look("DATA_PATH", () -> DataPathCheck.of(config.local().dataPath()));
         look("clock", () -> ClockCheck.in(ROOT));
         look("memory", this::memory);
+        config.address().ifPresent(this::checkContainerMounts);
         if (situation.agentRuns() && !situation.leads()) {
             lookAtStandby();
         }
@@ -130,6 +131,14 @@ public final class HostChecks {
                     "metadata",
                     () -> InheritanceCheck.of(
                             config.master(), first, oldMaster().isPresent()));
+        }
+    }
+
+    private void checkContainerMounts(AddressConfig shared) {
+        try {
+            ContainerExportsCheck.of(config, shared).ifPresent(checks::add);
+        } catch (IOException e) {
+            checks.add(new Unseen("mounts in containers", String.valueOf(e.getMessage())));
         }
     }
 

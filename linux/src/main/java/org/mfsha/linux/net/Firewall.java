@@ -60,6 +60,8 @@ public final class Firewall implements AutoCloseable {
 
     private final Ports ports;
     private String connected = "";
+    private String hosted = "";
+    private boolean mayHaveHostedRules;
     private OptionalInt answers = OptionalInt.empty();
     private boolean dropsUnqueuedAnswers;
     private boolean kernelKnowsOfThat = true;
@@ -95,7 +97,20 @@ public final class Firewall implements AutoCloseable {
 
     /** Names the peers that are connected to this host's master now. Takes effect with the next state. */
     public void keepQuietTo(Set<InetSocketAddress> peers) {
-        connected = peers.stream()
+        connected = elements(peers);
+    }
+
+    /**
+     * Names the connected peers in {@link HostedNetworks}. Once the virtual IP has left this host, their packets to it are answered with
+     * a TCP reset. The next leader cannot do that: it cannot reach their addresses. Takes effect with the next state. Without such
+     * peers no rule is added; with them, CONFIG_NFT_REJECT_INET and CONFIG_NFT_FIB_INET are needed.
+     */
+    public void resetAfterRelease(Set<InetSocketAddress> peers) {
+        hosted = elements(peers);
+    }
+
+    private static String elements(Set<InetSocketAddress> peers) {
+        return peers.stream()
                 .map(peer -> peer.getAddress().getHostAddress() + " . " + peer.getPort())
                 .collect(Collectors.joining(", "));
     }
@@ -154,9 +169,11 @@ public final class Firewall implements AutoCloseable {
         if (answers.isPresent() && !isThere()) {
             makeQueue(answers.getAsInt());
         }
+        mayHaveHostedRules |= !hosted.isEmpty();
         Nft.apply(table(
                 rules)); // Refused as a whole if the table is flushed just now: what should wait has no chain then.
         kernelKnowsOfThat = true;
+        mayHaveHostedRules = !hosted.isEmpty();
     }
 
     /** Deletes the table. */
@@ -190,6 +207,7 @@ public final class Firewall implements AutoCloseable {
         if (!connected.isEmpty()) {
             text.append("add element " + name + " connected { " + connected + " }\n");
         }
+        appendHostedRules(text);
         if (rules.contains(Rule.HOLD_ALL_INCOMING)) {
             String limit = " timeout " + LONGEST_HOLD.toSeconds() + "s";
             text.append("add element " + name + " shut { " + ports.chunkservers + limit + ", " + ports.clients + limit
@@ -218,6 +236,36 @@ public final class Firewall implements AutoCloseable {
             out(text, "rst == rst ip daddr . tcp dport @connected");
         }
         return text.toString();
+    }
+
+    /**
+     * The forward hook would not work: the kernel drops a packet before that hook as long as a socket of the old master matches it
+     * (net/ipv4/ip_forward.c). Resets that the kernel sends while the address is still local remain subject to the other rules.
+     */
+    private void appendHostedRules(StringBuilder text) {
+        if (!mayHaveHostedRules) {
+            return;
+        }
+        text.append("""
+                add set %1$s hosted { type ipv4_addr . inet_service; size 65535; }
+                add chain %1$s released { type filter hook prerouting priority 0; policy accept; }
+                flush chain %1$s released
+                flush set %1$s hosted
+                """.formatted(name));
+        if (hosted.isEmpty()) {
+            text.append("""
+                    delete chain %1$s released
+                    delete set %1$s hosted
+                    """.formatted(name));
+            return;
+        }
+        String master = "{ " + ports.metaloggers + ", " + ports.chunkservers + ", " + ports.clients + " }";
+        text.append("""
+                add element %1$s hosted { %2$s }
+                add rule %1$s released ip daddr %3$s tcp dport %4$s ip saddr . tcp sport @hosted \
+                fib daddr type != local reject with tcp reset
+                add rule %1$s out ip saddr %3$s tcp flags & rst == rst ip daddr . tcp dport @hosted fib saddr type != local accept
+                """.formatted(name, hosted, shared, master));
     }
 
     private void letOrdersPass(StringBuilder text, int type, int length) {

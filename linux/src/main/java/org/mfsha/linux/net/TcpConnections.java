@@ -54,13 +54,25 @@ public final class TcpConnections {
 
     /** The established connections of a local address and some of its ports (proc_net(5), tcp). */
     public static List<Connection> established(Inet4Address local, Set<Integer> ports) throws IOException {
+        return established(
+                Path.of("/proc/thread-self"),
+                connection -> connection.local().getAddress().equals(local)
+                        && ports.contains(connection.local().getPort()));
+    }
+
+    /**
+     * The established connections in the network namespace of a process that match a filter.
+     *
+     * @param process its directory in /proc
+     */
+    public static List<Connection> established(Path process, Predicate<Connection> filter) throws IOException {
         List<Connection> found = new ArrayList<>();
-        for (String line : Files.readAllLines(Path.of("/proc/thread-self/net/tcp"))) {
+        for (String line : Files.readAllLines(process.resolve("net/tcp"))) {
             String[] fields = SPACES.split(line.strip(), 5);
             if (fields.length == 5 && fields[3].equals(ESTABLISHED)) {
-                InetSocketAddress here = parse(fields[1]);
-                if (here.getAddress().equals(local) && ports.contains(here.getPort())) {
-                    found.add(new Connection(here, parse(fields[2])));
+                var connection = new Connection(parse(fields[1]), parse(fields[2]));
+                if (filter.test(connection)) {
+                    found.add(connection);
                 }
             }
         }

@@ -23,7 +23,7 @@ public final class TcpTickle {
 
     private TcpTickle() {}
 
-    /** Sends one from an IPv4 address of this host to a peer. Needs CAP_NET_RAW. Thread-safe. */
+    /** Sends one to a peer, from an IPv4 address that this host need not have. Needs CAP_NET_RAW. Thread-safe. */
     public static void send(InetSocketAddress from, InetSocketAddress to) throws IOException {
         byte[] peer = ByteBuffer.allocate(16)
                 .put(nativeFamily())

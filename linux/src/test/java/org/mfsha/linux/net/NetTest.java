@@ -576,6 +576,93 @@ class NetTest {
         assertThat(InterfaceAddresses.nonlocalBindAllowed()).isFalse();
     }
 
+    @Test
+    void hostedNetworksExcludeTheClientsInterfaceAndUplinks() throws Exception {
+        InetAddress peer = client.getLocalAddress();
+        assertThat(onServer(() -> HostedNetworks.read("e0")).subnets()).isEmpty();
+        HostedNetworks hosted = onServer(() -> HostedNetworks.read("lo"));
+        assertThat(hosted.of(peer).orElseThrow()).hasToString("10.0.0.0/24");
+        assertThat(hosted.of(InetAddress.getByName("10.0.1.2"))).isEmpty();
+
+        network.ip(network.server(), "route", "add", "10.9.0.0/16", "via", "10.0.0.254");
+        network.ip(network.server(), "route", "add", "blackhole", "10.8.0.0/16");
+        assertThat(onServer(() -> HostedNetworks.read("lo")).subnets()).isEmpty();
+    }
+
+    @Test
+    void resetsAHostedConnectionOnlyAfterTheAddressHasLeft() throws Exception {
+        forwardTheSharedAddress(Set.of(peer()), EnumSet.of(Firewall.Rule.QUIET_DEATH));
+        onServer(() -> TcpConnections.destroy(new InetSocketAddress(shared, PORT), peer()));
+        clientSends(430);
+        client.setSoTimeout(300);
+        assertThat(clientReads()).isEqualTo("nothing");
+
+        network.ip(network.server(), "addr", "del", Network.SHARED + "/24", "dev", "e0");
+
+        client.setSoTimeout(10_000); // The next retransmission is rejected.
+        assertThat(clientReads()).isEqualTo("reset");
+    }
+
+    @Test
+    void aTickleResetsAnIdleHostedConnectionDuringASwitchover() throws Exception {
+        forwardTheSharedAddress(Set.of(peer()), EnumSet.allOf(Firewall.Rule.class));
+
+        releaseAddressAndTickle();
+
+        assertThat(clientReads()).isEqualTo("reset");
+    }
+
+    @Test
+    void doesNotResetOtherForwardedConnections() throws Exception {
+        forwardTheSharedAddress(Set.of(new InetSocketAddress("172.17.0.2", 40_000)), Set.of());
+
+        releaseAddressAndTickle();
+
+        client.setSoTimeout(300);
+        assertThat(clientReads()).isEqualTo("nothing");
+    }
+
+    @Test
+    void addsNoChainWithoutHostedConnections() throws Exception {
+        forwardTheSharedAddress(Set.of(), Set.of());
+        String without = ruleset();
+        assertThat(without).doesNotContain("prerouting");
+
+        applyHosted(Set.of(peer()), Set.of());
+        assertThat(ruleset()).contains("hook prerouting").doesNotContain(" ct ");
+        applyHosted(Set.of(), Set.of());
+
+        assertThat(ruleset()).isEqualTo(without);
+    }
+
+    /** Makes the server the client's router, with another interface through which the shared address is reached once it has left. */
+    private void forwardTheSharedAddress(Set<InetSocketAddress> hosted, Set<Firewall.Rule> rules) throws Exception {
+        network.ip(network.client(), "route", "add", Network.SHARED, "via", "10.0.0.1");
+        network.ip(network.server(), "link", "add", "e1", "up", "type", "veth", "peer", "name", "e2");
+        network.ip(network.server(), "link", "set", "e2", "up");
+        network.ip(network.server(), "route", "add", Network.SHARED, "dev", "e1");
+        onServer(() -> Files.writeString(Path.of("/proc/sys/net/ipv4/ip_forward"), "1"));
+        firewall = onServer(() -> Firewall.open(shared, PORTS));
+        firewall.keepQuietTo(Set.of(peer()));
+        applyHosted(hosted, rules);
+    }
+
+    private void applyHosted(Set<InetSocketAddress> hosted, Set<Firewall.Rule> rules) throws Exception {
+        onServer(() -> {
+            firewall.resetAfterRelease(hosted);
+            firewall.apply(rules);
+            return true;
+        });
+    }
+
+    private void releaseAddressAndTickle() throws Exception {
+        network.ip(network.server(), "addr", "del", Network.SHARED + "/24", "dev", "e0");
+        onServer(() -> {
+            TcpTickle.send(new InetSocketAddress(shared, PORT), peer());
+            return true;
+        });
+    }
+
     /** The server's side goes without a word, as when its host dies. */
     private void vanish() throws Exception {
         for (String chain : List.of(
