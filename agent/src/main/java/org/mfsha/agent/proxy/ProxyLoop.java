@@ -238,7 +238,7 @@ final class ProxyLoop {
     }
 
     private void startHandover(Selector selector) throws IOException {
-        acceptAll(selector, Long.MAX_VALUE); // The firewall would hide the reset of a connection left in the backlog.
+        acceptAll(selector, Long.MAX_VALUE); // Closing the listener resets what is left in its backlog.
         interceptor.listener().close();
         // A registered channel is closed by the next selection. Until then a reconnecting client would reach the proxy
         // again.

@@ -56,7 +56,7 @@ final class ProxyLoopTest implements Interceptor {
         listener.configureBlocking(false);
         master = new ServerSocket(0, 100, InetAddress.getLoopbackAddress());
         master.setSoTimeout(TIMEOUT_MILLIS);
-        var inherited = new InheritedState(List.of(), Set.of(), _ -> Set.of(), Map.of());
+        var inherited = new InheritedState(List.of(), List.of(), Set.of(), (_, _) -> false, Map.of());
         loop = new ProxyLoop(this, new RecoveryPolicy(inherited, true, Duration.ZERO, BootClock.nanos()), () -> registration);
         running = inBackground(loop::run);
     }

@@ -1,5 +1,6 @@
 package org.mfsha.lab.traps;
 
+import java.nio.file.StandardOpenOption;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
@@ -186,6 +187,31 @@ class RecoveryLabTest extends TwoMountsTests {
         assertThat(result(shell("client2", second, "set -C; echo theirs >exclusive")).exit()).isNotZero();
         assertThat(result(creator)).isEqualTo(new Commands.Result(0, ""));
         assertThat(first.resolve("exclusive")).hasContent("mine");
+    }
+
+    @Tag("long")
+    @Test
+    void invalidatesThePageCacheOfAMountThatReconnectsAfterAnotherOneHasWritten() throws Exception {
+        Files.writeString(second.resolve("cached"), "old");
+        try (FileChannel reader = FileChannel.open(first.resolve("cached"))) {
+            assertThat(firstByte(reader)).isEqualTo('o');
+            String blockConnections = "add table ip fault; add chain ip fault out { type filter hook output priority 0; };"
+                    + " add rule ip fault out tcp dport 9421 tcp flags syn drop";
+            assertThat(cluster.on("client1", "nft", blockConnections).exit()).isZero();
+            cluster.lab().switchover(Optional.empty());
+            cluster.awaitLeaderAbove(epoch);
+
+            Files.writeString(second.resolve("cached"), "new", WRITE, StandardOpenOption.SYNC);
+            cluster.on("client1", "nft", "delete", "table", "ip", "fault");
+
+            Await.until("the new content", Cluster.LIMIT, () -> firstByte(reader) == 'n');
+        }
+    }
+
+    private static char firstByte(FileChannel file) throws IOException {
+        ByteBuffer buffer = ByteBuffer.allocate(1);
+        file.read(buffer, 0);
+        return (char) buffer.get(0);
     }
 
     @Tag("long")

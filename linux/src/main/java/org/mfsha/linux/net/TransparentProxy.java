@@ -76,6 +76,8 @@ public final class TransparentProxy implements AutoCloseable {
         var proxy = new TransparentProxy(server, ServerSocketChannel.open(StandardProtocolFamily.INET));
         try {
             setOption(proxy.listener, SOL_IP, IP_TRANSPARENT, 1);
+            // A connection that is reset in the backlog would otherwise wait for its timeout.
+            setOption(proxy.listener, SOL_SOCKET, SO_MARK, VISIBLE_CLOSE_MARK);
             // Accepted sockets inherit the option; without it they would keep the server from binding its port.
             proxy.listener.setOption(StandardSocketOptions.SO_REUSEADDR, true);
             proxy.listener.bind(new InetSocketAddress(Inet4Address.ofLiteral("127.0.0.1"), 0), BACKLOG);
@@ -133,6 +135,7 @@ public final class TransparentProxy implements AutoCloseable {
         }
         try {
             setOption(channel, SOL_IP, IP_TRANSPARENT, 0);
+            setOption(channel, SOL_SOCKET, SO_MARK, 0);
             channel.setOption(StandardSocketOptions.TCP_NODELAY, true).configureBlocking(false);
             return Optional.of(channel);
         } catch (IOException e) {

@@ -1,5 +1,6 @@
 package org.mfsha.linux.net;
 
+import java.net.SocketException;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -102,6 +103,10 @@ final class TransparentProxyTest {
 
         assertThat(visible.getInputStream().read()).isEqualTo(-1);
         assertReceivesNothing(hidden);
+
+        Socket inBacklog = connect(network.client());
+        proxy.listener().close();
+        assertThatThrownBy(() -> inBacklog.getInputStream().read()).isInstanceOf(SocketException.class);
     }
 
     @Test

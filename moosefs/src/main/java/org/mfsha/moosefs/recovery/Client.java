@@ -76,7 +76,7 @@ public final class Client {
     private Optional<Packet> registration = Optional.empty();
     private boolean registered;
     private boolean awaitsReply;
-    private boolean knowsOpenFlags;
+    private boolean supportedVersion;
     private long session;
     private int requestBytes;
     private int interruptsInFlight;
@@ -111,9 +111,9 @@ public final class Client {
         return phase == Phase.HANDED_OVER;
     }
 
-    /** Whether the reply to CREATE has the layout of {@link Messages#createdFrom}. */
-    boolean knowsOpenFlags() {
-        return knowsOpenFlags;
+    /** Whether the client understands the messages that the proxy builds: 3.0.113, or 4.22 and later. */
+    boolean isSupportedVersion() {
+        return supportedVersion;
     }
 
     /** Notes a message from a connection without a session. */
@@ -140,18 +140,21 @@ public final class Client {
         int code = request.payload().length >= 73 ? Messages.u8(request, REGISTER_CODE_OFFSET) : 0;
         if (code == RECONNECT && length > 0 && length != 4 && Messages.u8(reply, length - 1) == Messages.OK) {
             session = Messages.u32(request, REGISTER_CODE_OFFSET + 1);
-            var version = MooseVersion.ofWire((int) Messages.u32(request, REGISTER_CODE_OFFSET + 5));
-            knowsOpenFlags =
-                    version.compareTo(version.major() == 3 ? new MooseVersion(3, 0, 113) : new MooseVersion(4, 22, 0))
-                            >= 0;
+            supportedVersion = isSupported(Messages.u32(request, REGISTER_CODE_OFFSET + 5));
             registered = true;
             return true;
         }
         if ((code == NEW_SESSION || code == NEW_META_SESSION) && length >= 9) {
             session = Messages.u32(reply, 4); // master version:32 session:32 ...
+            supportedVersion = isSupported(Messages.u32(request, REGISTER_CODE_OFFSET + 1));
             registered = true;
         }
         return false;
+    }
+
+    private static boolean isSupported(long wireVersion) {
+        var version = MooseVersion.ofWire((int) wireVersion);
+        return version.compareTo(version.major() == 3 ? new MooseVersion(3, 0, 113) : new MooseVersion(4, 22, 0)) >= 0;
     }
 
     Optional<Request> request(int id) {

@@ -261,6 +261,14 @@ final class Messages {
         return new Packet(CHUNK_HAS_CHANGED, payload);
     }
 
+    /**
+     * A notification that invalidates a whole chunk. Its version is 0, which chunkservers accept for any (hddspacemgr.c, hdd_read);
+     * it is used only if the mount has cached the chunk's location again since it reconnected.
+     */
+    static Packet invalidation(Slot slot, long chunkId) {
+        return new Packet(CHUNK_HAS_CHANGED, ByteBuffer.allocate(33).putInt(0).putInt((int) slot.inode()).putInt((int) slot.index()).putLong(chunkId).array());
+    }
+
     static int u8(Packet packet, int offset) {
         return Byte.toUnsignedInt(packet.payload()[offset]);
     }

@@ -27,7 +27,7 @@ import org.mfsha.moosefs.wire.ProtocolException;
  */
 public final class RecoveryPolicy {
     /**
-     * How long the end of a write waits for the other sessions that have the file open. The master sends cache invalidations only
+     * How long a truncation waits for the other sessions that have the file open. The master announces the new length only
      * to connected clients, and a client whose first reconnection failed retries after 2 s.
      */
     static final long INVALIDATION_TIMEOUT = Duration.ofMillis(2_500).toNanos();
@@ -42,6 +42,7 @@ public final class RecoveryPolicy {
     private final long startedAt;
     private final Sessions sessions;
     private final InheritedLocks inheritedLocks;
+    private final MissedInvalidations missedInvalidations;
     private final ChunkLocks locks = new ChunkLocks();
     private final BufferedWrites bufferedWrites = new BufferedWrites();
     private final Set<Client> clients = new LinkedHashSet<>();
@@ -63,6 +64,7 @@ public final class RecoveryPolicy {
     public RecoveryPolicy(InheritedState inherited, boolean complete, Duration outage, long now) {
         this.inherited = inherited;
         this.startedAt = now;
+        this.missedInvalidations = new MissedInvalidations(inherited);
         this.sessions = new Sessions(outage, now);
         this.inheritedLocks = new InheritedLocks(inherited, complete, now);
     }
@@ -144,10 +146,7 @@ public final class RecoveryPolicy {
         int id = Messages.id(reply);
         Optional<Request> request = client.request(id).filter(found -> found.inFlight);
         if (!client.isRegistered()) {
-            if (client.unregisteredReply(reply)) {
-                sessions.reconnected(client.session(), now);
-            }
-            client.endpoint.toClient(reply);
+            onUnregisteredReply(client, reply, now);
         } else if (id == Client.INTERRUPT_ID) {
             client.interruptAnswered();
         } else if (id == Client.UNLOCK_ID) {
@@ -228,6 +227,18 @@ public final class RecoveryPolicy {
         return resolvedCreates.size();
     }
 
+    private void onUnregisteredReply(Client client, Packet reply, long now) {
+        boolean reconnected = client.unregisteredReply(reply);
+        client.endpoint.toClient(reply);
+        // A mount whose address or exports have changed registers anew and keeps its session (mastercomm.c, sessionlost).
+        if (reconnected || (client.isRegistered() && inherited.sessions().contains(client.session()))) {
+            sessions.reconnected(client.session(), now);
+            if (client.isSupportedVersion()) {
+                missedInvalidations.of(client.session()).forEach(client.endpoint::toClient);
+            }
+        }
+    }
+
     private Request track(Client client, Packet packet, int type, long now) throws ProtocolException {
         var request = new Request(client, packet, type, now);
         // A mount with the option mfstimeout gives up a request and reuses its id.
@@ -246,7 +257,7 @@ public final class RecoveryPolicy {
             long chunkId = Messages.endedChunk(request.packet);
             request.slot = inheritedLocks.slotOf(chunkId).or(() -> locks.slotOf(chunkId));
             if (now - startedAt < ChunkLocks.LOCK_TIMEOUT
-                    && inherited.openers(Messages.inode(request.packet)).contains(request.session())) {
+                    && inherited.isOpen(request.session(), Messages.inode(request.packet))) {
                 request.catchingUp = true;
                 inheritedLocks.ending(chunkId, true);
                 bufferedWrites.requested(request.session(), earlierWrite(request), true);
@@ -279,7 +290,7 @@ public final class RecoveryPolicy {
         boolean ready = switch (request.type) {
             // A new chunk gets copies only on the chunkservers that are connected, and the reply is a success.
             case Messages.WRITE_CHUNK -> registration.writable();
-            case Messages.WRITE_CHUNK_END -> reachesAllCaches(request, now);
+            
             case Messages.TRUNCATE ->
                 Messages.reservesAppend(request.packet) ? hasFinalLength(request, now) : reachesAllCaches(request, now);
             case Messages.SNAPSHOT, Messages.APPEND_SLICE -> inheritedLocks.admitsSnapshot();
@@ -385,6 +396,7 @@ public final class RecoveryPolicy {
             if (granted != 0) {
                 locks.granted(slot, request.session(), granted, now);
                 bufferedWrites.granted(request.session(), slot, now);
+                missedInvalidations.written(request.session(), slot, granted);
             } else if (request.type == Messages.WRITE_CHUNK && Messages.isRetriedByClient(reply)) {
                 bufferedWrites.refused(request.session(), slot, now);
             } else if (request.type == Messages.WRITE_CHUNK) {
@@ -420,7 +432,7 @@ public final class RecoveryPolicy {
      */
     private boolean startsVerifyingCreate(Request create, Packet reply) {
         if (Messages.status(reply) != Messages.EEXIST
-                || !create.client.knowsOpenFlags()
+                || !create.client.isSupportedVersion()
                 || !sessions.isResending(create.session(), create.arrivedAt)) {
             return false;
         }

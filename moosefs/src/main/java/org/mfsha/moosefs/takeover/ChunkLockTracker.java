@@ -1,5 +1,7 @@
 package org.mfsha.moosefs.takeover;
 
+import org.mfsha.moosefs.takeover.InheritedState.RecentWrite;
+import java.util.stream.Stream;
 import java.io.IOException;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -33,7 +35,13 @@ final class ChunkLockTracker implements Tracker {
 
     private static final long CHUNK_BYTES = 1L << 26; // MFSCHUNKSIZE, MFSCommunication.h
 
+    /** A client that has received nothing for 10 s gives its connection up (mastercomm.c), so it cannot miss older messages. */
+    private static final long RECENT_SECONDS = 12;
+
+    private static final int MAX_RECENT_WRITES = 4_096;
+
     private final Map<Long, ChunkLock> locks = new LinkedHashMap<>(); // oldest first
+    private final LinkedHashMap<RecentWrite, Long> endedAtSeconds = new LinkedHashMap<>(); // oldest first
     private final OpenInodes openInodes = new OpenInodes();
     private boolean opensAreKnown = true;
 
@@ -71,7 +79,8 @@ final class ChunkLockTracker implements Tracker {
         switch (line.operation()) {
             case "WRITE" -> lock(line, ChunkLock.Cause.WRITE);
             case "TRUNC" -> lock(line, ChunkLock.Cause.TRUNCATE);
-            case "UNLOCK", "CHUNKDEL" -> locks.remove(line.number(0));
+            case "UNLOCK" -> ended(locks.remove(line.number(0)), line.timestampSeconds());
+            case "CHUNKDEL" -> locks.remove(line.number(0));
             case "ROLLBACK" -> locks.remove(line.number(3));
             case "SNAPSHOT", "APPEND" -> locks.replaceAll((_, lock) -> shared(lock));
             case "LENGTH" -> cut(line.number(0), line.number(1));
@@ -97,6 +106,28 @@ final class ChunkLockTracker implements Tracker {
         return locks.values().stream()
                 .filter(lock -> lock.lockedToSeconds() >= nowSeconds)
                 .toList();
+    }
+
+    /** The chunks whose writes ended shortly before the given time or have not ended, oldest first. */
+    List<RecentWrite> recentWrites(long lastEntrySeconds) {
+        Stream<RecentWrite> ended = endedAtSeconds.entrySet().stream()
+                .filter(write -> write.getValue() >= lastEntrySeconds - RECENT_SECONDS)
+                .map(Map.Entry::getKey);
+        Stream<RecentWrite> open = locks.values().stream().filter(lock -> lock.inode() != 0).map(ChunkLockTracker::recentWrite);
+        return Stream.concat(ended, open).toList();
+    }
+
+    private void ended(ChunkLock lock, long seconds) {
+        if (lock != null && lock.inode() != 0) {
+            endedAtSeconds.putLast(recentWrite(lock), seconds);
+            if (endedAtSeconds.size() > MAX_RECENT_WRITES) {
+                endedAtSeconds.pollFirstEntry();
+            }
+        }
+    }
+
+    private static RecentWrite recentWrite(ChunkLock lock) {
+        return new RecentWrite(lock.chunkId(), lock.inode(), lock.index());
     }
 
     /** The open files; complete only if {@link #knowsAllOpenFiles}. */

@@ -1,5 +1,6 @@
 package org.mfsha.moosefs.takeover;
 
+import java.util.stream.Collectors;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -40,27 +41,36 @@ public final class InheritedState {
      */
     public record Creation(long session, String name) {}
 
+    /** A chunk that was being written shortly before the takeover, so that other clients' caches of it may be out of date. */
+    public record RecentWrite(long chunkId, long inode, long index) {}
+
+    /** Tests whether a session may have a file open. Its results must not change. */
+    public interface OpenFiles {
+        /** Takes constant time. */
+        boolean isOpen(long session, long inode);
+    }
+
     private final List<OpenWrite> writes;
+    private final List<RecentWrite> recentWrites;
     private final Set<Long> sessions;
-    private final LongFunction<Set<Long>> openers;
+    private final OpenFiles openFiles;
     private final Map<Creation, Long> creations;
 
     /**
      * Copies the collections.
      *
      * @param writes oldest first
+     * @param recentWrites oldest first, including the unfinished ones
      * @param sessions the sessions that may have files open
-     * @param openers maps an inode to the sessions that may have it open; its results must not change
      * @param creations the inodes of the most recent creations
      */
     public InheritedState(
-            List<OpenWrite> writes,
-            Set<Long> sessions,
-            LongFunction<Set<Long>> openers,
+            List<OpenWrite> writes, List<RecentWrite> recentWrites, Set<Long> sessions, OpenFiles openFiles,
             Map<Creation, Long> creations) {
         this.writes = List.copyOf(writes);
         this.sessions = Set.copyOf(sessions);
-        this.openers = openers;
+        this.recentWrites = List.copyOf(recentWrites);
+        this.openFiles = openFiles;
         this.creations = Map.copyOf(creations);
     }
 
@@ -76,7 +86,17 @@ public final class InheritedState {
 
     /** The sessions that may have this file open. A mount reports a file as open for some minutes after closing it. */
     public Set<Long> openers(long inode) {
-        return openers.apply(inode);
+        return sessions.stream().filter(session -> isOpen(session, inode)).collect(Collectors.toSet());
+    }
+
+    /** Whether the session is one of the file's {@link #openers}. */
+    public boolean isOpen(long session, long inode) {
+        return sessions.contains(session) && openFiles.isOpen(session, inode);
+    }
+
+    /** The chunks that were written in the last seconds or are still being written, oldest first. */
+    public List<RecentWrite> recentWrites() {
+        return recentWrites;
     }
 
     /** The inode of the last file with this name, in any directory, that the session created shortly before the takeover. */

@@ -67,14 +67,12 @@ final class OpenInodes {
     }
 
     int sessionsHolding(long inode) {
-        return holders(inode).size();
+        return (int) sessions.stream().filter(session -> isOpen(session, inode)).count();
     }
 
-    /** The sessions that have the inode open. */
-    Set<Long> holders(long inode) {
-        return sessions.stream()
-                .filter(session -> pairs[slot(pair(session, inode))] != 0)
-                .collect(Collectors.toSet());
+    /** Whether the session, which must be one of {@link #sessions}, has the inode open. */
+    boolean isOpen(long session, long inode) {
+        return pairs[slot(pair(session, inode))] != 0;
     }
 
     /** The existing sessions that have opened a file at some time. */

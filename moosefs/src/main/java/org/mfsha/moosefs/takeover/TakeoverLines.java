@@ -180,11 +180,12 @@ public final class TakeoverLines {
 
     private InheritedState inherited(List<OpenWrite> writes) {
         OpenInodes open = locks.openInodes();
+        List<InheritedState.RecentWrite> recent = locks.recentWrites(lastSeconds);
         if (locks.knowsAllOpenFiles()) {
-            return new InheritedState(writes, open.sessions(), open::holders, creations.inodes());
+            return new InheritedState(writes, recent, open.sessions(), open::isOpen, creations.inodes());
         }
         Set<Long> all = Stream.concat(sessions.existing().stream(), open.sessions().stream())
                 .collect(Collectors.toUnmodifiableSet());
-        return new InheritedState(writes, all, _ -> all, creations.inodes());
+        return new InheritedState(writes, recent, all, (_, _) -> true, creations.inodes());
     }
 }

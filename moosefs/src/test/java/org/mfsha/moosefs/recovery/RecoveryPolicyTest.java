@@ -1,5 +1,8 @@
 package org.mfsha.moosefs.recovery;
 
+import org.mfsha.moosefs.takeover.InheritedState.RecentWrite;
+import org.mfsha.moosefs.takeover.InheritedState;
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.mfsha.moosefs.recovery.Scenario.CONNECTED;
@@ -368,17 +371,50 @@ final class RecoveryPolicyTest {
             assertThat(writes).isBetween(7 + BufferedWrites.MAX_FOLLOW_UPS, 30);
         }
 
+    }
+
+    @Nested
+    final class Caches {
         @Test
-        void delaysEndOfAWriteUntilTheOtherOpenersCanReceiveTheInvalidation() {
-            var scenario = new Scenario(OPEN_IN_BOTH, openWrite(CHUNK, FILE, false));
+        void invalidatesRecentlyWrittenChunksOfOpenFilesAfterTheRegistrationReply() {
+            var recent = List.of(new RecentWrite(CHUNK, FILE, 0), new RecentWrite(71, 6, 0));
+            var scenario = new Scenario(
+                    new InheritedState(List.of(), recent, Set.of(1L), (_, inode) -> inode == FILE, Map.of()), true, Duration.ZERO);
+            Mount mount = scenario.new Mount();
+            mount.passes(Wire.reconnect(1, Wire.VERSION_4_59_2));
+
+            mount.masterSends(Wire.reconnected(0));
+
+            mount.clientReceived(Wire.reconnected(0), changed(FILE, 0, 0, 0));
+        }
+
+        @Test
+        void invalidatesWhatWasWrittenWhileASessionWasAway() {
+            var scenario = new Scenario(OPEN_IN_BOTH);
             Mount writer = scenario.reconnect(1);
-            writer.isDelayed(end(1, FILE, CHUNK));
+            writer.passes(write(1, FILE));
+            writer.gets(located(WRITE, 1, CHUNK, 2));
+            writer.passes(end(1, FILE, CHUNK));
+            writer.gets(status(END, 1, 0));
+            Mount late = scenario.new Mount();
+            late.passes(Wire.reconnect(2, Wire.VERSION_4_59_2));
+
+            late.masterSends(Wire.reconnected(0));
+
+            late.clientReceived(Wire.reconnected(0), changed(FILE, 0, 0, 0));
+        }
+
+        @Test
+        void delaysTruncationUntilTheOtherOpenersCanReceiveTheNewLength() {
+            var scenario = new Scenario(OPEN_IN_BOTH);
+            Mount mount = scenario.reconnect(1);
+            mount.isDelayed(truncate(1, FILE, 0, 0));
             scenario.advance(2_000);
 
             scenario.reconnect(2);
             scenario.advance(0);
 
-            writer.masterReceived(end(1, FILE, CHUNK));
+            mount.masterReceived(truncate(1, FILE, 0, 0));
         }
     }
 

@@ -111,6 +111,8 @@ final class Wire {
     }
 
     private static Packet packet(int type, ByteBuffer payload) {
-        return new Packet(type, Arrays.copyOf(payload.array(), payload.position()));
+        byte[] bytes = new byte[payload.flip().remaining()];
+        payload.get(bytes);
+        return new Packet(type, bytes);
     }
 }

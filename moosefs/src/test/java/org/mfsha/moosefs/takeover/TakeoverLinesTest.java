@@ -76,6 +76,15 @@ class TakeoverLinesTest {
     }
 
     @Test
+    void listsChunksWhoseWritesEndedRecentlyOrNotAtAll() throws Exception {
+        TakeoverLines follower = follow(
+                Map.of(), "950|WRITE(5,0,1,1):71", "950|WRITE(5,1,1,1):72", "951|WRITE(6,0,1,1):73", "980|UNLOCK(71)", "995|UNLOCK(72)");
+
+        assertThat(proxied(follower).inherited().recentWrites())
+                .containsExactly(new InheritedState.RecentWrite(72, 5, 1), new InheritedState.RecentWrite(73, 6, 0));
+    }
+
+    @Test
     void attributesCreationOnlyToTheSessionThatAcquiresItInTheNextEntry() throws Exception {
         InheritedState inherited = proxied(follow(
                         Map.of(),

@@ -1,0 +1,54 @@
+package org.mfsha.moosefs.recovery;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.mfsha.moosefs.recovery.Messages.Slot;
+import org.mfsha.moosefs.takeover.InheritedState;
+import org.mfsha.moosefs.wire.Packet;
+
+/**
+ * Replaces the cache invalidations that a client missed while it was disconnected.
+ *
+ * <p>When a write ends, the master notifies the other sessions that have the file open, but only those that are connected
+ * (matoclserv.c, matoclserv_fuse_chunk_has_changed). A mount keeps its page cache across a reconnection, so it would go on reading
+ * old data, even under a file lock. Each reconnecting session therefore gets an invalidation for every chunk of its open files
+ * that was written around the takeover.
+ */
+final class MissedInvalidations {
+    private static final int CAPACITY = 16_384;
+
+    private final InheritedState inherited;
+    private final LinkedHashMap<Slot, Long> chunks = new LinkedHashMap<>();
+
+    MissedInvalidations(InheritedState inherited) {
+        this.inherited = inherited;
+        inherited.recentWrites().forEach(write -> chunks.put(new Slot(write.inode(), write.index()), write.chunkId()));
+    }
+
+    /** Notes a write that was granted through the proxy. */
+    void written(long session, Slot slot, long chunkId) {
+        if (chunks.containsKey(slot) || hasOtherOpener(session, slot)) {
+            chunks.putLast(slot, chunkId);
+            if (chunks.size() > CAPACITY) {
+                chunks.pollFirstEntry();
+            }
+        }
+    }
+
+    /** The invalidations for a session that has just reconnected. */
+    List<Packet> of(long session) {
+        return chunks.entrySet().stream()
+                .filter(chunk -> inherited.isOpen(session, chunk.getKey().inode()))
+                .map(MissedInvalidations::invalidation)
+                .toList();
+    }
+
+    private boolean hasOtherOpener(long session, Slot slot) {
+        return inherited.openers(slot.inode()).stream().anyMatch(opener -> opener != session);
+    }
+
+    private static Packet invalidation(Map.Entry<Slot, Long> chunk) {
+        return Messages.invalidation(chunk.getKey(), chunk.getValue());
+    }
+}
