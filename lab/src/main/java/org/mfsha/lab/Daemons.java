@@ -103,15 +103,14 @@ final class Daemons {
         mount(host, host.mountPoint());
     }
 
-    /** Starts an mfsmount on the host and returns its process id when the directory is mounted. */
-    long mount(Host host, Path directory) throws IOException, InterruptedException {
+    /** Starts an mfsmount on the host and waits until the directory is mounted. */
+    void mount(Host host, Path directory) throws IOException, InterruptedException {
         List<String> command =
                 new ArrayList<>(List.of(host.moosefs().program("mfsmount").toString(), directory.toString()));
         command.addAll(List.of("-f", "-H", LabNetwork.SHARED_ADDRESS, "-P"));
         command.add(Integer.toString(spec.ports().clients()));
         long pid = host.start("mfsmount", command.toArray(String[]::new));
         awaitUp(host, pid, "mfsmount", _ -> Mounts.isMountPoint(directory));
-        return pid;
     }
 
     private void awaitUp(Host host, long pid, String program, Up up) throws IOException, InterruptedException {

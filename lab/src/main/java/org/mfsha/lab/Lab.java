@@ -262,34 +262,26 @@ public final class Lab implements AutoCloseable {
     public TemporaryMount mountTemporarily(String client) throws IOException, InterruptedException {
         Host host = host(client);
         Path directory = Files.createTempDirectory(host.directory(), "mnt");
-        return new TemporaryMount(directory, daemons.mount(host, directory));
+        daemons.mount(host, directory);
+        return new TemporaryMount(directory);
     }
 
     /**
      * An additional mount, see {@link #mountTemporarily}.
      *
      * @param path its mount point
-     * @param pid the process id of its mfsmount
      */
-    public record TemporaryMount(Path path, long pid) implements AutoCloseable {
-        private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(30);
-
-        /** Unmounts it and waits until mfsmount has closed its session and exited. */
+    public record TemporaryMount(Path path) implements AutoCloseable {
+        /** Unmounts it. Does not wait for its mfsmount, which takes two more seconds to exit (4.59.2). */
         @Override
         public void close() throws IOException {
             try {
                 Mounts.detach(path);
-                Await.until(
-                        "exit of mfsmount for " + path,
-                        EXIT_TIMEOUT,
-                        () -> HostProcess.look(pid).isEmpty());
-                Files.delete(path);
-            } catch (TimeoutException timeout) {
-                throw new LabException(timeout.getMessage(), timeout);
             } catch (InterruptedException interrupted) {
                 Thread.currentThread().interrupt();
                 throw new LabException("interrupted while unmounting " + path, interrupted);
             }
+            Files.delete(path);
         }
     }
 

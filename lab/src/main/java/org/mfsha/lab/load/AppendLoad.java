@@ -18,11 +18,13 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.mfsha.lab.Host;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabException;
 import org.mfsha.lab.load.AppendedFile.Line;
 import org.mfsha.lab.load.Operation.Kind;
 import org.mfsha.lab.system.Await;
+import org.mfsha.lab.system.Commands;
 
 /**
  * Appends lines to files opened with {@code O_APPEND}, and checks them through a new mount. For each {@link Style} there is one
@@ -33,6 +35,7 @@ import org.mfsha.lab.system.Await;
  */
 final class AppendLoad extends Load {
     private static final Duration INTERVAL = Duration.ofMillis(20);
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(1);
 
     /** Longer than a chunk lock that a reset connection leaves behind (LOCKTIMEOUT, 120 s, chunks.c, 4.59.2). */
     private static final Duration CHECK_TIMEOUT = Duration.ofMinutes(3);
@@ -67,6 +70,7 @@ final class AppendLoad extends Load {
         this.lab = lab;
         List<Attempt> mounts = List.of(attempt(), new Attempt(lab.mount("client2"), ledger()));
         Files.createDirectory(attempt().at(directory));
+        awaitTwoCopies(attempt().at(directory + "/probe"));
         for (Style style : Style.values()) {
             String name = directory + "/" + style.name().toLowerCase(Locale.ROOT);
             logs.add(new Log(name + "-single", style, List.of(style.fsyncs ? mounts.getFirst() : mounts.getLast())));
@@ -76,6 +80,26 @@ final class AppendLoad extends Load {
             for (Writer writer : log.writers) {
                 work(log.name + "-" + writer.number, INTERVAL.plus(rest), writer::turn, writer::finish);
             }
+        }
+    }
+
+    /**
+     * Waits until new chunks get both copies, which takes a second after the chunkservers have connected. When mfsmaster unlocks
+     * a chunk that lacks a copy, it does not resume the requests that wait for it ({@code chunk_unlock} in chunks.c, 4.59.2), and
+     * the second writer of a shared file stalls for 30 s without any fault.
+     */
+    private void awaitTwoCopies(Path probe) throws IOException, InterruptedException {
+        Host client = lab.host("client1");
+        List<String> info = List.of(client.moosefs().program("mfsfileinfo").toString(), probe.toString());
+        try {
+            Await.until("two copies of a new chunk (the append load needs two chunkservers)", START_TIMEOUT, () -> {
+                Files.writeString(probe, "probe");
+                boolean both = Commands.run(client.namespace().inside(info)).contains("copy 2:");
+                Files.delete(probe);
+                return both;
+            });
+        } catch (TimeoutException timeout) {
+            throw new LabException(timeout.getMessage(), timeout);
         }
     }
 

@@ -56,7 +56,7 @@ abstract class ElectorLabTests {
 
     @BeforeAll
     void makeCluster() throws Exception {
-        cluster = Cluster.prepare(Cluster.spec().withHosts(3, 0, 1, 2));
+        cluster = Cluster.prepare(Cluster.spec().withHosts(3, 0, 2, 2));
         for (String name : cluster.candidates()) {
             cluster.set(name, "ELECTION", "external");
             cluster.lab().start(name);
@@ -68,6 +68,7 @@ abstract class ElectorLabTests {
         startElector("m1");
         awaitServing("m1");
         cluster.lab().start("cs1");
+        cluster.lab().start("cs2");
         applications = new Applications(cluster);
     }
 

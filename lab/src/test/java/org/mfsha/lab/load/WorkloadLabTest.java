@@ -99,6 +99,24 @@ class WorkloadLabTest {
         }
     }
 
+    @Test
+    void findsAllAppendedLinesWithoutFaultsAndReportsThoseTruncatedLater() throws Exception {
+        try (Workload workload = Workload.appendsOnly(lab, "x")) {
+            workload.awaitAppends(30, LIMIT);
+
+            assertThat(workload.verify()).isEmpty();
+            AppendCounts counts = workload.takeAppendCounts();
+            assertThat(counts.acknowledged()).isGreaterThanOrEqualTo(12 * 30);
+            assertThat(counts.holes()).isZero();
+
+            Files.write(dataMount.resolve("appends-x/reopen_fsync-single.0"), new byte[0]);
+
+            assertThat(workload.verify())
+                    .hasSizeGreaterThanOrEqualTo(30)
+                    .allSatisfy(lost -> assertThat(lost.toString()).contains("reopen_fsync-single.0"));
+        }
+    }
+
     private Path anyDataFile() throws Exception {
         try (Stream<Path> files = Files.list(metadataMount.resolve("data-x"))) {
             return files.filter(file -> file.getFileName().toString().equals("s3"))
