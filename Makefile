@@ -66,9 +66,9 @@ sizes: build ## Measure what 2, 5 and 10 million files take, and predict 100 mil
 demo-runs: build ## Repeat the demo and print medians and worst figures (RUNS=10, root)
 	@$(JAVA_ENV) $(LAB) org.mfsha.lab.experiment.Demo --runs $(or $(RUNS),10) --output build/demo-runs
 
-losses: build ## Count what is lost in many faults under full load (KILLS=200 HOSTS=200, an hour, root)
+losses: build ## Count what is lost in many faults under full load (KILLS=200 HOSTS=200 SWITCHOVERS=0, an hour, root)
 	@$(JAVA_ENV) $(LAB) org.mfsha.lab.experiment.Losses --kills $(or $(KILLS),200) --agents $(or $(AGENTS),0) \
-	    --hosts $(or $(HOSTS),200) $(LOSSES_ARGS)
+	    --hosts $(or $(HOSTS),200) --switchovers $(or $(SWITCHOVERS),0) $(LOSSES_ARGS)
 
 search: build ## Visit every way three nodes can go, much farther than the tests do (some minutes)
 	@mkdir -p build

@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -14,8 +15,10 @@ import java.util.stream.IntStream;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabException;
 import org.mfsha.lab.LabSpec;
+import org.mfsha.lab.MooseFs;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.control.Takeover;
+import org.mfsha.lab.load.AppendCounts;
 import org.mfsha.lab.load.Figures;
 import org.mfsha.lab.load.Missing;
 import org.mfsha.lab.load.Moment;
@@ -45,6 +48,9 @@ public final class Losses extends Experiment {
     private static final int WARM_OPERATIONS = 200;
     private static final int PROOF_OPERATIONS = 50;
 
+    /** Each writer appends this many lines before a fault and again after the takeover. */
+    private static final int LINES_PER_WRITER = 5;
+
     /** The applications' own directories must have left the host: without them nothing else could be judged. */
     private static final Duration WARM_AGE = Duration.ofSeconds(1);
 
@@ -64,6 +70,15 @@ public final class Losses extends Experiment {
     private int hosts;
 
     @Option(
+            names = "--switchovers",
+            defaultValue = "0",
+            description = "planned switchovers (default: ${DEFAULT-VALUE})")
+    private int switchovers;
+
+    @Option(names = "--appends-only", description = "run only the O_APPEND writers: less load and shorter rounds")
+    private boolean appendsOnly;
+
+    @Option(
             names = "--per-cluster",
             defaultValue = "20",
             description = "faults before a new cluster is made (default: ${DEFAULT-VALUE})")
@@ -79,8 +94,10 @@ public final class Losses extends Experiment {
     @Option(names = "--synchronous", description = "clients wait for the standby: nothing at all may be missing")
     private boolean synchronous;
 
+    private final Map<String, Object> settings = new LinkedHashMap<>();
     private final List<Result> results = new ArrayList<>();
     private final List<String> broken = new ArrayList<>();
+    private AppendCounts lines = AppendCounts.NONE;
 
     /** Runs the measurement and ends the process. */
     public static void main(String[] arguments) {
@@ -89,7 +106,22 @@ public final class Losses extends Experiment {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        List<Kind> plan = plan(Map.of(Kind.MASTER_KILLED, kills, Kind.AGENT_KILLED, agents, Kind.HOST_LOST, hosts));
+        List<Kind> plan = plan(Map.of(
+                Kind.MASTER_KILLED,
+                kills,
+                Kind.AGENT_KILLED,
+                agents,
+                Kind.HOST_LOST,
+                hosts,
+                Kind.SWITCHOVER,
+                switchovers));
+        settings.put("processors", Runtime.getRuntime().availableProcessors());
+        settings.put("moosefs", MooseFs.chosen().version().toString());
+        settings.put("synchronous", synchronous);
+        settings.put("load", appendsOnly ? "appends-only" : "standard");
+        settings.put("candidates", candidates);
+        settings.put("planned", plan.size());
+        TakeoverLog log = new TakeoverLog(output().resolve("takeovers.jsonl"), settings);
         long begun = System.nanoTime();
         int failures = 0;
         for (int cluster = 1; results.size() < plan.size() && failures < BROKEN_CLUSTERS_AT_MOST; cluster++) {
@@ -101,28 +133,43 @@ public final class Losses extends Experiment {
             Optional<String> failure = withCluster(spec, this::configure, logs, lab -> {
                 List<Workload> workloads = new ArrayList<>();
                 while (results.size() < end) {
-                    results.add(one(lab, results.size() + 1, plan.get(results.size()), workloads));
+                    Kind kind = plan.get(results.size());
+                    results.add(one(lab, results.size() + 1, kind, workloads));
+                    log.takeover(results.size(), kind, results.getLast());
+                    write(output().resolve("summary.json"), summary().toJson());
                     double each = (System.nanoTime() - begun) / 1e9 / results.size();
                     String left = duration(each * (plan.size() - results.size()));
                     tell(results.size() + "/" + plan.size() + ", " + left + " left", results.getLast());
                 }
                 Scene.calm(lab, LIMIT); // The last host has to come back, too.
-                // A loss that shows late is found too.
-                for (Workload workload : workloads) {
-                    for (Missing late :
-                            workload.verifyAllBut(Duration.ofSeconds(1)).missing()) {
-                        broken.add("missing later: " + late);
-                    }
-                }
+                recheck(workloads, log);
             });
             if (failure.isPresent()) {
                 broken.add("after fault " + results.size() + ": " + failure.get());
+                log.append("failure", Map.of("after", results.size(), "reason", failure.get()));
                 failures++;
             }
             write(output().resolve("summary.json"), summary().toJson());
         }
         say("%n%s", summary().table());
+        say("Appended lines: %s. Raw data: %s", lines.toJson(), output().resolve("takeovers.jsonl"));
         return conclude(summary());
+    }
+
+    /** Verifies the files of all rounds of a cluster again, because a later takeover may have damaged them. */
+    private void recheck(List<Workload> workloads, TakeoverLog log) throws IOException, InterruptedException {
+        AppendCounts late = AppendCounts.NONE;
+        int before = broken.size();
+        for (Workload workload : workloads) {
+            for (Missing missing : workload.verifyAllBut(Duration.ofSeconds(1)).missing()) {
+                broken.add("missing later: " + missing);
+            }
+            late = late.plus(workload.takeAppendCounts());
+        }
+        lines = lines.plus(late);
+        Map<String, Object> fields = new LinkedHashMap<>(late.toJson());
+        fields.put("missing", broken.size() - before);
+        log.append("recheck", fields);
     }
 
     private void configure(Lab lab) throws IOException {
@@ -132,8 +179,7 @@ public final class Losses extends Experiment {
     }
 
     private Summary summary() {
-        return new Summary(
-                Map.of("processors", Runtime.getRuntime().availableProcessors()), results, List.copyOf(broken));
+        return new Summary(settings, results, List.copyOf(broken));
     }
 
     /** As many of each kind as asked for, evenly mixed. */
@@ -150,11 +196,19 @@ public final class Losses extends Experiment {
     /** Waits until all is well, lets the fault happen, and compares what is there with what was promised. */
     private Result one(Lab lab, int number, Kind kind, List<Workload> workloads)
             throws IOException, InterruptedException, TimeoutException {
-        Scene.ready(lab, LIMIT); // Nobody works meanwhile, so a lost host is back sooner.
-        try (Workload workload = Workload.standard(lab, "fault" + number, number, Duration.ZERO)) {
+        long roundNanos = System.nanoTime();
+        if (!appendsOnly) {
+            Scene.ready(lab, LIMIT); // A lost host returns sooner without the full load.
+        }
+        String name = "fault" + number;
+        try (Workload workload =
+                appendsOnly ? Workload.appendsOnly(lab, name) : Workload.standard(lab, name, number, Duration.ZERO)) {
             workloads.add(workload);
             long begunNanos = System.nanoTime();
-            workload.awaitWarm(begunNanos, WARM_OPERATIONS, WARM_AGE, LIMIT);
+            if (!appendsOnly || (kind == Kind.HOST_LOST && !synchronous)) {
+                workload.awaitWarm(begunNanos, WARM_OPERATIONS, WARM_AGE, LIMIT);
+            }
+            workload.awaitAppends(LINES_PER_WRITER, LIMIT);
             if (synchronous) {
                 lab.awaitSynchronous(LIMIT);
             }
@@ -168,9 +222,15 @@ public final class Losses extends Experiment {
             fault.begin().on(scene);
             long struckNanos = kind == Kind.HOST_LOST ? cutNanos : System.nanoTime();
             AgentStatus after = lab.awaitLeader(scene.epoch(), LIMIT);
+            if (appendsOnly) {
+                fault.end().on(scene); // There is enough CPU time to rebuild the standby during the recovery.
+            }
             workload.awaitProgress(System.nanoTime(), PROOF_OPERATIONS, LIMIT);
+            workload.awaitAppends(LINES_PER_WRITER, LIMIT);
             long end = System.nanoTime();
-            fault.end().on(scene);
+            if (!appendsOnly) {
+                fault.end().on(scene);
+            }
             Verified found = workload.verifyAllBut(HANGING);
             Figures before = workload.metadataFigures(begunNanos, struckNanos)
                     .and(workload.dataFigures(begunNanos, struckNanos));
@@ -185,7 +245,11 @@ public final class Losses extends Experiment {
                     workload.metadataFigures(begin.nanos(), end),
                     workload.dataFigures(begin.nanos(), end));
             workload.forgetBefore(System.nanoTime());
+            AppendCounts counts = workload.takeAppendCounts();
+            lines = lines.plus(counts);
             return result.with("acknowledged", before.acknowledged())
+                    .with(counts)
+                    .with("round_ms", (System.nanoTime() - roundNanos) / 1_000_000)
                     .with("takeover_ms", takeover.listeningAtEpochMillis() - begin.epochMillis());
         }
     }
@@ -201,6 +265,20 @@ public final class Losses extends Experiment {
             Figures data) {
         boolean mayLose = kind == Kind.HOST_LOST && !synchronous;
         String step = kind.label() + (synchronous ? "-synchronous" : "");
-        return Result.of(step, kind.label() + " " + words, struckNanos, found, metadata, data, _ -> mayLose);
+        return Result.of(
+                        step,
+                        kind.label() + " " + words,
+                        struckNanos,
+                        found,
+                        metadata,
+                        data,
+                        lost -> mayLose && (!lost.isAppendedLine() || overlapsHostLoss(lost, struckNanos)))
+                .with("worst_operation", metadata.and(data).worst())
+                .with("errors_by_errno", TakeoverLog.byErrno(metadata.and(data).errors()));
+    }
+
+    private static boolean overlapsHostLoss(Missing lost, long struckNanos) {
+        return struckNanos - lost.acknowledgedNanos() <= Bounds.UNSENT_NANOS + Bounds.ANSWER_NANOS
+                && lost.writtenNanos() - struckNanos <= Bounds.ANSWER_NANOS;
     }
 }

@@ -14,6 +14,11 @@ public record Missing(Operation operation, long writtenNanos, long acknowledgedN
         this(operation, acknowledgedNanos, acknowledgedNanos, finding);
     }
 
+    /** Returns whether this is a finding in a file written with {@code O_APPEND}; other writes have a known content. */
+    public boolean isAppendedLine() {
+        return operation.kind() == Operation.Kind.APPEND && operation.content().isEmpty();
+    }
+
     @Override
     public String toString() {
         return operation + ": " + finding;

@@ -2,14 +2,20 @@ package org.mfsha.lab.experiment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.lab.load.AppendCounts;
 import org.mfsha.lab.load.Figures;
 import org.mfsha.lab.load.Missing;
 import org.mfsha.lab.load.Operation;
 import org.mfsha.lab.load.Verified;
+import tools.jackson.jr.ob.JSON;
 
 /** What results mean. */
 class LossesTest {
@@ -64,6 +70,33 @@ class LossesTest {
     }
 
     @Test
+    void permitsLossOfAppendedLineOnlyAroundAHostLoss() {
+        assertThat(result(Kind.HOST_LOST, line(-5, 2000)).violations()).isEmpty();
+        assertThat(result(Kind.HOST_LOST, line(1000, 2000)).violations()).hasSize(1);
+        assertThat(result(Kind.HOST_LOST, line(-2000, -1000)).violations()).hasSize(1);
+        assertThat(result(Kind.SWITCHOVER, line(-5, 2000)).violations()).hasSize(1);
+    }
+
+    @Test
+    void writesEachTakeoverImmediatelyWithErrorsByErrno(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("takeovers.jsonl"), "an earlier run\n");
+        List<String> errors = List.of("APPEND f: java.io.IOException: Input/output error", "READ f: unusual");
+        Result result =
+                result(Kind.SWITCHOVER, errors, List.of(), List.of()).with(new AppendCounts(70, 3, 2, 0, 0, 0, 1));
+
+        new TakeoverLog(file, Map.of("planned", 300)).takeover(1, Kind.SWITCHOVER, result);
+
+        List<String> records = Files.readAllLines(file);
+        assertThat(records).hasSize(2);
+        assertThat(JSON.std.mapFrom(records.getLast()))
+                .containsEntry("kind", "switchover")
+                .containsEntry("lines_acknowledged", 70)
+                .containsEntry("lines_lost", 3)
+                .containsEntry("errors_by_errno", Map.of("EIO", 2, "other", 2))
+                .containsKey("worst_operation_ms");
+    }
+
+    @Test
     void aPlanMixesTheKindsEvenly() {
         assertThat(Losses.plan(Map.of(Kind.MASTER_KILLED, 4, Kind.AGENT_KILLED, 0, Kind.HOST_LOST, 2)))
                 .containsExactly(
@@ -73,6 +106,14 @@ class LossesTest {
                         Kind.MASTER_KILLED,
                         Kind.HOST_LOST,
                         Kind.MASTER_KILLED);
+    }
+
+    private static Missing line(long writtenMillis, long acknowledgedMillis) {
+        return new Missing(
+                Operation.on(Operation.Kind.APPEND, "d/log"),
+                STRUCK + TimeUnit.MILLISECONDS.toNanos(writtenMillis),
+                STRUCK + TimeUnit.MILLISECONDS.toNanos(acknowledgedMillis),
+                "is lost");
     }
 
     private static Missing missing(Operation operation, long millisBefore) {

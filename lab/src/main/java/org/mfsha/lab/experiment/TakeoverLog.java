@@ -1,0 +1,82 @@
+package org.mfsha.lab.experiment;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import tools.jackson.jr.ob.JSON;
+
+/**
+ * Writes the raw data of {@code make losses} as JSON Lines. Each record is appended when it is known, so the file of an
+ * interrupted run is valid. Not thread-safe.
+ */
+final class TakeoverLog {
+    /** Java reports an errno as a type of exception or as the text of strerror(3). */
+    private static final Map<String, String> ERRNO_BY_TEXT = Map.ofEntries(
+            Map.entry("NoSuchFileException", "ENOENT"),
+            Map.entry("No such file or directory", "ENOENT"),
+            Map.entry("FileAlreadyExistsException", "EEXIST"),
+            Map.entry("DirectoryNotEmptyException", "ENOTEMPTY"),
+            Map.entry("AccessDeniedException", "EACCES"),
+            Map.entry("Operation not permitted", "EPERM"),
+            Map.entry("Input/output error", "EIO"),
+            Map.entry("No such device or address", "ENXIO"),
+            Map.entry("No space left on device", "ENOSPC"),
+            Map.entry("Bad file descriptor", "EBADF"),
+            Map.entry("Stale file handle", "ESTALE"),
+            Map.entry("Invalid argument", "EINVAL"),
+            Map.entry("Resource temporarily unavailable", "EAGAIN"),
+            Map.entry("Transport endpoint is not connected", "ENOTCONN"));
+
+    private final Path file;
+
+    /** Replaces the file with one that contains only the settings of the run. */
+    TakeoverLog(Path file, Map<String, Object> settings) throws IOException {
+        this.file = file;
+        Files.createDirectories(file.toAbsolutePath().getParent());
+        Files.deleteIfExists(file);
+        append("settings", settings);
+    }
+
+    /** Appends the figures of a takeover. Lists are reduced to their lengths; {@code summary.json} has their elements. */
+    void takeover(int number, Kind kind, Result result) throws IOException {
+        Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("number", number);
+        fields.put("kind", kind.label());
+        result.figures().forEach((name, value) -> {
+            if (!(value instanceof Collection<?> list)) {
+                fields.put(name, value);
+            } else if (!name.endsWith("_ms")) {
+                fields.put(name, list.size());
+            }
+        });
+        fields.put("violations", result.violations().size());
+        append("takeover", fields);
+    }
+
+    /** Appends a record of this type. */
+    void append(String type, Map<String, ?> fields) throws IOException {
+        Map<String, Object> json = new LinkedHashMap<>(Map.of("record", type));
+        json.putAll(fields);
+        Files.writeString(file, JSON.std.asString(json) + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+    }
+
+    /** Counts error messages by the name of their errno; unrecognized ones are counted as {@code other}. */
+    static Map<String, Long> byErrno(List<String> errors) {
+        return errors.stream().collect(Collectors.groupingBy(TakeoverLog::errno, TreeMap::new, Collectors.counting()));
+    }
+
+    private static String errno(String error) {
+        return ERRNO_BY_TEXT.entrySet().stream()
+                .filter(entry -> error.contains(entry.getKey()))
+                .map(Map.Entry::getValue)
+                .findFirst()
+                .orElse("other");
+    }
+}
