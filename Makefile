@@ -22,7 +22,7 @@ LAB        = bin/moosefs $(MOOSEFS) "$$JAVA_HOME/bin/java" --enable-native-acces
 # The simulation's seeds in `make test` follow from what is committed of the core: the same commit, the same result.
 FIRST_SEED = $$(( 0x$$(git rev-parse HEAD:core 2>/dev/null | cut -c 1-12 | grep . || echo 0) ))
 
-.PHONY: help build deb packages demo demo-arm64 test test-all bench bench-publish demo-runs losses sizes search chaos simulate clean setup guard FORCE
+.PHONY: help build deb packages demo demo-arm64 test test-all bench bench-publish demo-runs losses apps sizes search chaos simulate clean setup guard FORCE
 
 help: ## Say what can be made here
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -69,6 +69,11 @@ demo-runs: build ## Repeat the demo and print medians and worst figures (RUNS=10
 losses: build ## Count what is lost in many faults under full load (KILLS=200 HOSTS=200 SWITCHOVERS=0, an hour, root)
 	@$(JAVA_ENV) $(LAB) org.mfsha.lab.experiment.Losses --kills $(or $(KILLS),200) --agents $(or $(AGENTS),0) \
 	    --hosts $(or $(HOSTS),200) --switchovers $(or $(SWITCHOVERS),0) $(LOSSES_ARGS)
+
+apps: build ## Run PostgreSQL, SQLite, git, fio and rsync through takeovers (TAKEOVERS=12 SYNCHRONOUS=on APPS=git,fio, root)
+	@bin/setup --apps
+	@$(JAVA_ENV) $(LAB) org.mfsha.lab.experiment.Apps --takeovers $(or $(TAKEOVERS),12) \
+	    --synchronous $(or $(SYNCHRONOUS),on) $(if $(APPS),--only $(APPS)) $(APPS_ARGS)
 
 search: build ## Visit every way three nodes can go, much farther than the tests do (some minutes)
 	@mkdir -p build

@@ -7,6 +7,8 @@
  * org.mfsha.lab.experiment.Losses} (the same few faults, hundreds of times), {@link org.mfsha.lab.experiment.Chaos}
  * (everything that can be broken, drawn from a seed) and, in a package of its own, {@code bench} (mfsha beside other tools).
  *
+ * <p>{@link org.mfsha.lab.experiment.Apps} runs real applications ({@code Application}) instead of the lab's workload.
+ *
  * <p>What happens is a {@code Fault}; {@code Kind} is the table of all that chaos draws a {@code Schedule} from, with what
  * each may cost. {@code ChaosRun} goes through it: it waits for calm ({@code Scene}), lets a round of faults happen, waits
  * for calm again and collects what the applications, the wire and the agents saw ({@code Observer}, {@code Observation}).
