@@ -21,8 +21,10 @@ public record Installation(long files, int chunkservers) {
     /** Copies of each chunk: the default goal of a new MooseFS file system. */
     public static final int COPIES = 2;
 
+    /** The length of every generated file. */
+    public static final int FILE_BYTES = 1000;
+
     static final int FILES_PER_DIRECTORY = 1000;
-    static final int FILE_BYTES = 1000;
 
     private static final int MIN_SAMPLES = 5000;
 

@@ -10,6 +10,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
@@ -33,6 +38,7 @@ public final class Lab implements AutoCloseable {
 
     private static final Duration FIRST_LEADER_LIMIT = Duration.ofMinutes(1);
     private static final Duration LEADER_LIMIT = Duration.ofSeconds(20);
+    private static final int CONCURRENT_STARTS = 8;
 
     private final LabSpec spec;
     private final List<Host> hosts;
@@ -218,16 +224,34 @@ public final class Lab implements AutoCloseable {
         if (!spec.bare()) {
             awaitFirstLeader();
         }
-        for (Host host : hosts) {
-            if (!host.hasAgent()) {
-                start(host.name());
-            }
-        }
+        startHostsWithoutAgents();
         if (spec.files() > 0) {
             try {
-                Recovery.awaitRegistration(this, spec.scaled(FIRST_LEADER_LIMIT));
+                Recovery.awaitSteadyState(this, spec.scaled(FIRST_LEADER_LIMIT));
             } catch (TimeoutException timeout) {
                 throw new LabException(timeout.getMessage(), timeout);
+            }
+        }
+    }
+
+    /** Starts chunkservers, metaloggers and clients, in this order; in a lab with generated files, several at a time. */
+    public void startHostsWithoutAgents() throws IOException, InterruptedException {
+        List<Callable<Host>> starts = hosts.stream()
+                .filter(host -> !host.hasAgent())
+                .<Callable<Host>>map(host -> () -> {
+                    daemons.start(host);
+                    return host;
+                })
+                .toList();
+        try (ExecutorService pool = Executors.newFixedThreadPool(spec.files() > 0 ? CONCURRENT_STARTS : 1)) {
+            try {
+                for (Future<Host> started : starts.stream().map(pool::submit).toList()) {
+                    started.get(); // Each start has its own timeout.
+                }
+            } catch (ExecutionException failed) {
+                throw new LabException(String.valueOf(failed.getCause().getMessage()), failed);
+            } finally {
+                pool.shutdownNow();
             }
         }
     }

@@ -26,6 +26,7 @@ public final class Recovery {
     private static final Duration NO_PROGRESS = Duration.ofSeconds(3);
 
     private final Lab lab;
+    private final boolean untilSteady;
     private final List<Progress> progress = new ArrayList<>();
     private String lastError = "none";
 
@@ -37,8 +38,9 @@ public final class Recovery {
      */
     public record Progress(long nanos, long unregisteredCopies) {}
 
-    private Recovery(Lab lab) {
+    private Recovery(Lab lab, boolean untilSteady) {
         this.lab = lab;
+        this.untilSteady = untilSteady;
     }
 
     /**
@@ -49,7 +51,21 @@ public final class Recovery {
      */
     public static List<Progress> awaitRegistration(Lab lab, Duration timeout)
             throws IOException, InterruptedException, TimeoutException {
-        Recovery recovery = new Recovery(lab);
+        return await(new Recovery(lab, false), timeout);
+    }
+
+    /**
+     * Waits like {@link #awaitRegistration}, and then until the master considers registration finished, a few seconds later.
+     * Without this wait, a chunk written just after the chunkservers' first start sometimes got only one copy (observed with
+     * 3.0.117 and 4.57.5).
+     */
+    public static void awaitSteadyState(Lab lab, Duration timeout)
+            throws IOException, InterruptedException, TimeoutException {
+        await(new Recovery(lab, true), timeout);
+    }
+
+    private static List<Progress> await(Recovery recovery, Duration timeout)
+            throws IOException, InterruptedException, TimeoutException {
         try {
             Await.until("chunk registration", timeout, recovery::poll);
         } catch (TimeoutException late) {
@@ -92,7 +108,7 @@ public final class Recovery {
         if (progress.isEmpty() || unregistered < progress.getLast().unregisteredCopies()) {
             progress.add(new Progress(now, unregistered));
         }
-        return unregistered == 0
+        return (unregistered == 0 && !(untilSteady && chunks.registering()))
                 || (!chunks.registering()
                         && now - progress.getLast().nanos() > NO_PROGRESS.toNanos()
                         && chunks.registeredCopies() >= lab.spec().files() / 2

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @RequiresLab
+@Tag("long")
 @Tag("moosefs")
 @Timeout(120)
 class InstallationLabTest {
