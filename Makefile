@@ -52,7 +52,7 @@ test-all: TESTS = --all
 test-all: PACKAGES = $(MAKE) --no-print-directory packages ||
 test-all: test ## The same with the long tests: upgrades, migrations, every command of the guide (half an hour)
 
-bench: build ## Measure mfsha beside ucarp and keepalived, an hour (RUNS=5, BENCH_ARGS=--quick, root)
+bench: build ## Measure mfsha beside ucarp and keepalived, several hours (RUNS=5, BENCH_ARGS=--help, root)
 	@bin/setup --bench
 	@$(JAVA_ENV) $(LAB) org.mfsha.lab.bench.Bench --runs $(or $(RUNS),5) $(BENCH_ARGS)
 

@@ -39,9 +39,21 @@ final class About {
         return told("cut -d ' ' -f 1-3 /proc/loadavg");
     }
 
+    /** Returns the machine's memory. */
+    static long totalMebibytes() throws IOException {
+        return meminfoMebibytes("MemTotal:");
+    }
+
     /** Memory that programs could still get. */
     static long availableMebibytes() throws IOException {
-        String line = Files.readAllLines(Path.of("/proc/meminfo")).get(2); // MemAvailable, in KiB
+        return meminfoMebibytes("MemAvailable:");
+    }
+
+    private static long meminfoMebibytes(String field) throws IOException {
+        String line = Files.readAllLines(Path.of("/proc/meminfo")).stream()
+                .filter(each -> each.startsWith(field))
+                .findFirst()
+                .orElseThrow(() -> new IOException("/proc/meminfo has no " + field));
         return Long.parseLong(line.replaceAll("\\D", "")) / 1024;
     }
 }

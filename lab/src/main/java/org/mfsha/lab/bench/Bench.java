@@ -21,6 +21,7 @@ import org.mfsha.lab.Recovery;
 import org.mfsha.lab.bench.Plan.Case;
 import org.mfsha.lab.bench.Plan.Tool;
 import org.mfsha.lab.bench.Plan.Trial;
+import org.mfsha.lab.bench.RecoveryPlan.Size;
 import org.mfsha.lab.control.Fields;
 import org.mfsha.lab.experiment.Experiment;
 import org.mfsha.lab.system.Commands;
@@ -36,9 +37,6 @@ import picocli.CommandLine.TypeConversionException;
         description = "Measures mfsha beside the tools that administrators use without it. Needs root and a quiet"
                 + " machine. Goes on where it was broken off.")
 public final class Bench extends Experiment {
-    /** With ten million inodes two mfsmasters take 2 GiB each; loading them and everything else wants room too. */
-    private static final long HUGE_NEEDS_MIB = 6 << 10;
-
     private static final int BROKEN_IN_A_ROW_AT_MOST = 4;
     private static final Duration START_LIMIT = Duration.ofMinutes(4);
 
@@ -62,8 +60,34 @@ public final class Bench extends Experiment {
     @Option(names = "--cases", split = ",", description = "only these: host-loss, master-killed, master-hung, handover")
     private List<Case> cases = List.of();
 
-    @Option(names = "--inodes", split = ",", description = "only these sizes")
+    @Option(
+            names = "--inodes",
+            split = ",",
+            description = "only these numbers of files, for the trials under full load")
     private List<Long> inodes = List.of();
+
+    @Option(
+            names = "--sizes",
+            split = ",",
+            paramLabel = "FILES[/CHUNKSERVERS[/MOUNTS]]",
+            description =
+                    "clusters of the recovery benchmark (default: 20000, 10000000, 10000000/50, 10000000/4/100 and the"
+                            + " largest that fits into memory)")
+    private List<Size> sizes = List.of();
+
+    @Option(
+            names = "--only-recovery",
+            description = "run only the recovery benchmark (cold files in large installations)")
+    private boolean onlyRecovery;
+
+    @Option(names = "--no-recovery", description = "skip the recovery benchmark")
+    private boolean noRecovery;
+
+    @Option(
+            names = "--label",
+            paramLabel = "NAME",
+            description = "store the recovery benchmark as a separate data set, recovery-NAME.json")
+    private Optional<String> label = Optional.empty();
 
     @Option(names = "--no-costs", description = "leave the price of being there out")
     private boolean noCosts;
@@ -89,6 +113,7 @@ public final class Bench extends Experiment {
     public static void main(String[] arguments) {
         CommandLine command = new CommandLine(new Bench())
                 .registerConverter(Tool.class, id -> named(Tool.class, id))
+                .registerConverter(Size.class, Size::parse)
                 .registerConverter(Case.class, id -> named(Case.class, id));
         run(command, arguments);
     }
@@ -107,13 +132,68 @@ public final class Bench extends Experiment {
             return tell(publish.orElse(output()));
         }
         Commands.prepare();
-        Plan plan = plan();
-        Results results = pass(plan, earlier(plan));
-        if (!plan.left(results).isEmpty()) {
-            results = pass(plan, results); // What broke is made once more.
+        boolean complete = true;
+        if (!noRecovery && !onlyCosts) {
+            complete = measureRecovery();
+        }
+        if (!onlyRecovery) {
+            Plan plan = plan();
+            complete &= measure(
+                    plan.trials(),
+                    earlier(plan),
+                    file(),
+                    trial -> trial.fault() == Case.COSTS ? costs(trial) : List.of(fault(trial)));
         }
         tell(output());
-        return plan.left(results).isEmpty() ? 0 : 1;
+        return complete ? 0 : 1;
+    }
+
+    /** Produces the result entries of a trial. */
+    private interface Measurement {
+        List<Map<String, Object>> of(Trial trial) throws IOException, InterruptedException, TimeoutException;
+    }
+
+    /** Runs the trials that have no result, and repeats broken ones once. Returns whether all have a result. */
+    private boolean measure(List<Trial> trials, Results earlier, Path file, Measurement measurement)
+            throws IOException, InterruptedException {
+        Results results = pass(trials, pass(trials, earlier, file, measurement), file, measurement);
+        return results.remaining(trials).isEmpty();
+    }
+
+    /** Adds the selected trials to the data set, unless it was measured on another machine or build. */
+    private boolean measureRecovery() throws IOException, InterruptedException {
+        if (label.filter(name -> !name.matches("[a-z0-9-]+")).isPresent()) {
+            throw new IOException("--label takes lower-case letters, digits and hyphens, not " + label.get());
+        }
+        Path file = output().resolve("recovery" + label.map(name -> "-" + name).orElse("") + ".json");
+        Map<String, String> about = About.machine(root);
+        Optional<Results> before = Results.read(file);
+        if (before.isPresent() && (fresh || !before.get().about().equals(about))) {
+            moveAside(file);
+            before = Optional.empty();
+        }
+        List<Size> selected = quick && sizes.isEmpty() ? List.of(RecoveryPlan.SMALL) : sizes;
+        List<Trial> trials =
+                new RecoveryPlan(quick ? 1 : runs, tools, cases, selected, About.totalMebibytes()).trials();
+        Results earlier = before.orElse(Results.begin(about));
+        say(
+                "Recovery benchmark: %d of %d trials remain for %s.",
+                earlier.remaining(trials).size(), trials.size(), file);
+        Path logs = output().resolve("logs").resolve(label.orElse("recovery"));
+        try (var series = new RecoverySeries(this::cluster, logs)) {
+            return measure(trials, earlier, file, trial -> {
+                Map<String, Object> result = series.run(trial);
+                say(
+                        "      %s; slowest ms %s; registered after %s ms; errors %s; %s unfinished; written chunks by copies %s",
+                        result.get("outcome"),
+                        result.get("slowest_ms"),
+                        result.getOrDefault("registered_ms", "?"),
+                        result.get("errors"),
+                        result.get("unfinished"),
+                        result.getOrDefault("written_chunks_by_copies", "?"));
+                return List.of(result);
+            });
+        }
     }
 
     /** Has table, charts and document made. */
@@ -144,10 +224,11 @@ public final class Bench extends Experiment {
 
     private boolean hasRoomForHuge() throws IOException {
         long free = About.availableMebibytes();
-        if (free < HUGE_NEEDS_MIB) {
-            say("Ten million inodes are left out: they need %d MiB of memory, %d are available.", HUGE_NEEDS_MIB, free);
+        long needed = RecoveryPlan.PRODUCTION.mebibytes();
+        if (free < needed) {
+            say("Ten million inodes are left out: they need %d MiB of memory, %d are available.", needed, free);
         }
-        return free >= HUGE_NEEDS_MIB;
+        return free >= needed;
     }
 
     private Path file() {
@@ -170,14 +251,18 @@ public final class Bench extends Experiment {
             return new Results(kept, before.get().faults(), List.of());
         }
         boolean comparable = before.get().about().entrySet().containsAll(about.entrySet());
-        if (comparable && !fresh && !plan.left(before.get()).isEmpty()) {
+        if (comparable && !fresh && !before.get().remaining(plan.trials()).isEmpty()) {
             say("Going on with %s.", file());
             return new Results(settings, before.get().faults(), before.get().costs());
         }
-        Path aside = output().resolve("results-" + now().replace(':', '-') + ".json");
-        Files.move(file(), aside);
-        say("Beginning anew; earlier results are in %s.", aside);
+        moveAside(file());
         return Results.begin(settings);
+    }
+
+    private void moveAside(Path file) throws IOException {
+        Path aside = file.resolveSibling(now().replace(':', '-') + "-" + file.getFileName());
+        Files.move(file, aside);
+        say("Starting a new data set; the earlier results are in %s.", aside);
     }
 
     private static String now() {
@@ -185,15 +270,18 @@ public final class Bench extends Experiment {
     }
 
     /** Makes every trial that earlier results lack. Too many that break in a row end it. */
-    private Results pass(Plan plan, Results earlier) throws IOException, InterruptedException {
+    private Results pass(List<Trial> trials, Results earlier, Path file, Measurement measurement)
+            throws IOException, InterruptedException {
         Results results = earlier;
         int brokenInARow = 0;
-        for (Trial trial : plan.left(earlier)) {
-            say("[%d left, %s]  %s", plan.left(results).size(), duration(plan.secondsLeft(results)), trial);
+        for (Trial trial : earlier.remaining(trials)) {
+            say(
+                    "[%d left, %s]  %s",
+                    results.remaining(trials).size(), duration(results.remainingSeconds(trials)), trial);
             long begun = System.nanoTime();
             List<Map<String, Object>> entries;
             try {
-                entries = trial.fault() == Case.COSTS ? costs(trial) : List.of(fault(trial));
+                entries = measurement.of(trial);
                 brokenInARow = 0;
             } catch (IOException | TimeoutException failure) {
                 say("      BROKEN: %s", failure.getMessage());
@@ -207,7 +295,7 @@ public final class Bench extends Experiment {
                 entry.put("at", now());
             }
             results = results.with(trial, entries);
-            write(file(), results.toJson());
+            write(file, results.toJson());
             if (brokenInARow == BROKEN_IN_A_ROW_AT_MOST) {
                 throw new IOException(
                         brokenInARow + " trials in a row broke; their logs are in " + output().resolve("logs"));
@@ -217,12 +305,12 @@ public final class Bench extends Experiment {
     }
 
     private Map<String, Object> fault(Trial trial) throws IOException, InterruptedException, TimeoutException {
-        Contender contender = contender(trial);
+        Contender contender = Contender.prepare(trial.tool(), cluster(trial));
         // Long enough for the slowest tool that does take over; the same for all tools.
         Duration limit = Duration.ofSeconds(trial.inodes() > Plan.SMALL ? 60 : 40);
         try (var _ = guard(contender.lab(), trial.toString())) {
             contender.start(START_LIMIT);
-            Recovery.awaitRegistration(contender.lab(), START_LIMIT);
+            Recovery.awaitSteadyState(contender.lab(), START_LIMIT);
             contender.awaitCalm(START_LIMIT);
             Map<String, Object> result = new FaultTrial(contender, trial, limit).run();
             Fields told = new Fields(result);
@@ -236,20 +324,10 @@ public final class Bench extends Experiment {
         }
     }
 
-    /** A new tool is a {@link Contender}, a line here, a constant in {@link Tool}, and its colour and set-up in bin/bench-report. */
-    private Contender contender(Trial trial) throws IOException, InterruptedException {
-        LabSpec withWitness = cluster(trial);
-        LabSpec withoutWitness = withWitness.withHosts(2, 0, 2, 2);
-        return switch (trial.tool()) {
-            case HOW_TO -> ScriptedContender.howTo(Lab.prepare(withoutWitness.asBare()));
-            case KEEPALIVED -> ScriptedContender.keepalived(Lab.prepare(withoutWitness.asBare()));
-            case MFSHA_UCARP -> new Mfsha(withoutWitness, true);
-            case MFSHA -> new Mfsha(withWitness, false);
-        };
-    }
-
     private LabSpec cluster(Trial trial) {
-        return nextCluster().withFiles(trial.inodes());
+        return nextCluster()
+                .withHosts(2, 1, trial.chunkservers(), trial.mounts())
+                .withFiles(trial.inodes());
     }
 
     private LabGuard guard(Lab lab, String name) {

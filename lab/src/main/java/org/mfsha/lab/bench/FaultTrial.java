@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.HostKind;
-import org.mfsha.lab.Lab;
 import org.mfsha.lab.ProcessSelector;
+import org.mfsha.lab.Recovery;
 import org.mfsha.lab.bench.Plan.Trial;
 import org.mfsha.lab.experiment.Footprint;
 import org.mfsha.lab.load.Figures;
@@ -45,9 +45,6 @@ record FaultTrial(Contender contender, Trial trial, Duration limit) {
      */
     private static final Duration NOTICE_LIMIT = Duration.ofSeconds(20);
 
-    /** Looking takes processor time from whoever takes over, so it is done seldom. */
-    private static final long LOOK_MILLIS = 100;
-
     /** After a takeover the applications go on this long, so that late effects are seen too. */
     private static final long AFTERMATH_MILLIS = 3000;
 
@@ -65,26 +62,12 @@ record FaultTrial(Contender contender, Trial trial, Duration limit) {
             Map<String, Long> memory = Footprint.of(contender.lab()).residentKib();
             String leader = contender.leader().orElseThrow(() -> new IOException("nobody leads before the fault"));
             Moment event = Moment.now();
-            strike(leader);
+            contender.inject(trial.fault(), leader);
             Course course = watch(contender.lab().besides(leader), workload);
             Map<String, Object> result = result(workload, loadBegun, event, course);
             result.put("resident_kib", memory);
             letGo();
             return result;
-        }
-    }
-
-    private void strike(String leader) throws IOException, InterruptedException, TimeoutException {
-        switch (trial.fault()) {
-            case HOST_LOSS -> contender.lab().powerOff(leader);
-            case MASTER_KILLED ->
-                Lab.requireMet(
-                        contender.lab().kill(leader, ProcessSelector.MFSMASTER), ProcessSelector.MFSMASTER, leader);
-            case MASTER_HUNG ->
-                Lab.requireMet(
-                        contender.lab().freeze(leader, ProcessSelector.MFSMASTER), ProcessSelector.MFSMASTER, leader);
-            case HANDOVER -> contender.handOver(leader);
-            case COSTS -> throw new IllegalArgumentException("no fault");
         }
     }
 
@@ -101,26 +84,23 @@ record FaultTrial(Contender contender, Trial trial, Duration limit) {
         boolean noticed = false;
         Optional<String> successor = Optional.empty();
         try {
-            lookUntil(NOTICE_LIMIT, () -> contender.lab().hasSharedAddress(other));
+            Await.until("the virtual IP on " + other, NOTICE_LIMIT, () -> {
+                TimeUnit.MILLISECONDS.sleep(Contender.POLL_INTERVAL_MILLIS);
+                return contender.lab().hasSharedAddress(other);
+            });
             noticed = true;
             long deadline = System.nanoTime() + limit.toNanos();
-            lookUntil(limit, () -> contender.leader().filter(other::equals).isPresent());
+            contender.awaitServing(other, limit);
             successor = Optional.of(other);
             Duration left = Duration.ofNanos(Math.max(0, deadline - System.nanoTime()));
             workload.awaitProgress(System.nanoTime(), PROGRESS_OPERATIONS, left);
+            Recovery.awaitRegistration(contender.lab(), limit);
+            Recovery.awaitAgent(contender.lab(), limit);
             TimeUnit.MILLISECONDS.sleep(AFTERMATH_MILLIS);
         } catch (TimeoutException _) {
             // Time is up, which is a result: whoever stands still then is told below.
         }
         return new Course(noticed, successor, System.nanoTime());
-    }
-
-    private static void lookUntil(Duration limit, Await.Condition condition)
-            throws IOException, InterruptedException, TimeoutException {
-        Await.until("takeover", limit, () -> {
-            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
-            return condition.holds();
-        });
     }
 
     /** Ends the mounts: an application that waits for a master nobody replaces would not end by itself. */

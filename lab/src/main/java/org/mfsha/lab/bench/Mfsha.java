@@ -93,11 +93,7 @@ final class Mfsha implements Contender {
         }
         elect(limit);
         lab.awaitLeader(0, limit);
-        for (Host host : lab.hosts()) {
-            if (!host.hasAgent()) {
-                lab.start(host.name());
-            }
-        }
+        lab.startHostsWithoutAgents();
     }
 
     @Override

@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import org.mfsha.lab.Installation;
 
 /**
  * What is measured.
@@ -24,9 +25,6 @@ record Plan(int runs, List<Tool> tools, List<Case> cases, List<Long> sizes, bool
 
     static final long LARGE = 2_000_000;
     static final long HUGE = 10_000_000;
-
-    /** How long a trial takes, by experience. */
-    private static final double SECONDS = 25;
 
     /** What is compared. */
     enum Tool {
@@ -66,12 +64,18 @@ record Plan(int runs, List<Tool> tools, List<Case> cases, List<Long> sizes, bool
      * One measurement.
      *
      * @param run which repetition, counted from 1
+     * @param inodes the number of generated files
      */
-    record Trial(int run, Tool tool, Case fault, long inodes) {
+    record Trial(int run, Tool tool, Case fault, long inodes, int chunkservers, int mounts) {
+        /** Creates a trial with two chunkservers and two mounts. */
+        Trial(int run, Tool tool, Case fault, long inodes) {
+            this(run, tool, fault, inodes, 2, 2);
+        }
+
         /** Its name in logs and for people. */
         @Override
         public String toString() {
-            return id(fault) + "-" + inodes + "-" + id(tool) + "-" + run;
+            return id(fault) + "-" + inodes + "-" + chunkservers + "cs-" + mounts + "mnt-" + id(tool) + "-" + run;
         }
     }
 
@@ -125,18 +129,6 @@ record Plan(int runs, List<Tool> tools, List<Case> cases, List<Long> sizes, bool
         return trials;
     }
 
-    /** What is still to be measured. */
-    List<Trial> left(Results results) {
-        return trials().stream().filter(trial -> !results.has(trial)).toList();
-    }
-
-    /** How long that will take: as long as the same took before, if it is known. */
-    double secondsLeft(Results results) {
-        return left(results).stream()
-                .mapToDouble(trial -> results.seconds(trial).orElse(SECONDS))
-                .sum();
-    }
-
     /** In words, for the settings in the results. */
     Map<String, String> about() {
         Map<String, String> about = new LinkedHashMap<>();
@@ -144,6 +136,7 @@ record Plan(int runs, List<Tool> tools, List<Case> cases, List<Long> sizes, bool
         about.put("tools", String.join(" ", tools.stream().map(Plan::id).toList()));
         about.put("cases", String.join(" ", cases.stream().map(Plan::id).toList()));
         about.put("inodes", String.join(" ", sizes.stream().map(String::valueOf).toList()) + (huge ? " " + HUGE : ""));
+        about.put("registered chunk copies per file", Integer.toString(Installation.COPIES));
         return about;
     }
 }

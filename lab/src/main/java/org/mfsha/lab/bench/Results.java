@@ -15,7 +15,7 @@ import org.mfsha.lab.control.Fields;
 import tools.jackson.jr.ob.JSON;
 
 /**
- * {@code results.json}: everything that was measured so far. {@code bin/bench-report} tells people what it says. Immutable.
+ * {@code results.json} or {@code recovery.json}: all measurements so far, rendered by {@code bin/bench-report}. Immutable.
  *
  * @param about machine, versions and settings, in words by name
  * @param faults what came of faults, oldest first
@@ -24,6 +24,9 @@ import tools.jackson.jr.ob.JSON;
 record Results(Map<String, String> about, List<Fields> faults, List<Fields> costs) {
     /** The outcome of a trial that could not be made to its end; it says nothing about the tool, and is made again. */
     static final String BROKEN = "BROKEN";
+
+    private static final double TYPICAL_SECONDS = 20;
+    private static final double SECONDS_PER_FILE = 5e-6;
 
     /** Nothing measured yet. */
     static Results begin(Map<String, String> about) {
@@ -42,6 +45,8 @@ record Results(Map<String, String> about, List<Fields> faults, List<Fields> cost
                 named.put("tool", Plan.id(trial.tool()));
                 named.put("case", Plan.id(trial.fault()));
                 named.put("inodes", trial.inodes());
+                named.put("chunkservers", trial.chunkservers());
+                named.put("mounts", trial.mounts());
             }
             named.putAll(entry);
             all.add(new Fields(named));
@@ -57,7 +62,9 @@ record Results(Map<String, String> about, List<Fields> faults, List<Fields> cost
     private static boolean isLike(Trial trial, Fields entry) {
         String kind = Plan.id(trial.tool()) + Plan.id(trial.fault()) + trial.inodes();
         return trial.fault() == Case.COSTS
-                || kind.equals(entry.map().get("tool") + "" + entry.map().get("case") + entry.number("inodes"));
+                || (kind.equals(entry.map().get("tool") + "" + entry.map().get("case") + entry.number("inodes"))
+                        && entry.number("chunkservers") == trial.chunkservers()
+                        && entry.number("mounts") == trial.mounts());
     }
 
     /** What is known of such trials that came to their end. */
@@ -76,6 +83,18 @@ record Results(Map<String, String> about, List<Fields> faults, List<Fields> cost
     /** How long the same took in another run. */
     Optional<Double> seconds(Trial trial) {
         return like(trial).findFirst().flatMap(entry -> entry.decimal("seconds"));
+    }
+
+    /** Returns the trials that have no result yet. */
+    List<Trial> remaining(List<Trial> trials) {
+        return trials.stream().filter(trial -> !has(trial)).toList();
+    }
+
+    /** Estimates how long the remaining trials will take, from earlier runs where possible. */
+    double remainingSeconds(List<Trial> trials) {
+        return remaining(trials).stream()
+                .mapToDouble(trial -> seconds(trial).orElse(TYPICAL_SECONDS + trial.inodes() * SECONDS_PER_FILE))
+                .sum();
     }
 
     /** Reads a file; empty if there is none. */

@@ -135,11 +135,7 @@ final class ScriptedContender implements Contender {
         for (Host machine : machines) {
             start(machine, "mfsmetalogger");
         }
-        for (Host host : lab.hosts()) {
-            if (!machines.contains(host)) {
-                lab.start(host.name());
-            }
-        }
+        lab.startHostsWithoutAgents();
         for (Host other : machines.subList(1, machines.size())) {
             awaitBase(other, limit);
             startElector(other);

@@ -7,6 +7,10 @@
  * applications of {@code lab.load} on a cluster at full speed and lets one fault happen. {@code CostTrial} measures what
  * mfsha costs while nothing happens. {@code bin/bench-report} makes table, charts and document from the results alone.
  *
+ * <p>The recovery benchmark measures takeovers in large installations and writes {@code recovery.json}. {@code RecoveryPlan}
+ * selects its trials, {@code RecoverySeries} provides and reuses clusters, and {@code RecoveryTrial} injects one fault under an
+ * open-loop load on cold files and observes until all chunks are registered.
+ *
  * <p>{@code Contender} is all that a measurement knows of a tool, which is set up as its administrator would. {@code Mfsha} is
  * two candidates and a witness, or two candidates whose leader the real ucarp chooses, through the hooks in {@code
  * packaging/ucarp}. {@code ScriptedContender} is the classic system, whose scripts are resources beside these classes. With

@@ -40,7 +40,7 @@ class PlanTest {
     void whatIsMeasuredIsNotMeasuredAgain() {
         Results results =
                 Samples.costs(Samples.fault(Samples.NONE, Tool.HOW_TO, Case.HOST_LOSS, 9500, 9500), 1, 2000, 2000, 3);
-        assertThat(PLAN.left(results))
+        assertThat(results.remaining(PLAN.trials()))
                 .hasSize(PLAN.trials().size() - 2)
                 .doesNotContain(
                         new Trial(1, Tool.HOW_TO, Case.HOST_LOSS, Plan.SMALL),
@@ -58,8 +58,8 @@ class PlanTest {
     void theTimeLeftIsWhatTheSameTookBefore() {
         Plan plan = new Plan(3, List.of(Tool.HOW_TO), List.of(Case.HOST_LOSS), List.of(Plan.SMALL), false, false);
         Results first = Samples.fault(Samples.NONE, Tool.HOW_TO, Case.HOST_LOSS, 9500, 9500);
-        assertThat(plan.secondsLeft(first)).isEqualTo(51.0);
-        assertThat(plan.secondsLeft(Samples.NONE)).isPositive();
+        assertThat(first.remainingSeconds(plan.trials())).isEqualTo(51.0);
+        assertThat(Samples.NONE.remainingSeconds(plan.trials())).isPositive();
     }
 
     private static List<Integer> runsOf(Tool tool, Case fault) {

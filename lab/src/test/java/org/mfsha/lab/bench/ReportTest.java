@@ -241,6 +241,49 @@ class ReportTest {
     }
 
     @Test
+    void recoveryDataSetsAreRenderedSideBySideWithoutOtherResults() throws Exception {
+        Results small = recovery(Samples.NONE, 1, 20_000, 1000, Map.of("2", 40));
+        Results after = recovery(recovery(small, 1, 10_000_000, 1200, Map.of("2", 40)), 2, 10_000_000, 1400, Map.of());
+        Experiment.write(build.resolve("bench/recovery.json"), after.toJson());
+        Experiment.write(
+                docs.resolve("benchmarks/recovery-before.json"),
+                recovery(small, 1, 10_000_000, 1000, Map.of("1", 3, "2", 37)).toJson());
+        assertThat(report("--no-charts"))
+                .contains("| current | 10 million | 4 | 2 | host lost | mfsha | 2 | 1.3 / 1.4 | 1.3 | 1.30 | reached |")
+                .contains("| before | 10 million | 4 | 2 | host lost | mfsha | 1 | 1.0 | 1.0 | 1.00 | MISSED |")
+                .contains("| 2 EEXIST | 0 | 0 of 40 |", "| 1 EEXIST | 0 | 3 of 40 |")
+                .contains("| 20.0 / 20.0 | 1.00 | 340 |");
+        assertThat(docs.resolve("benchmarks/recovery.json")).exists();
+    }
+
+    private static Results recovery(Results before, int run, long files, long millis, Map<String, Integer> copies) {
+        return before.with(
+                new Trial(run, Tool.MFSHA, Case.HOST_LOSS, files, 4, 2),
+                List.of(Map.of(
+                        "outcome",
+                        RecoveryTrial.RECOVERED,
+                        "slowest_ms",
+                        Map.of("read", millis),
+                        "errors",
+                        Map.of("EEXIST", 1),
+                        "written_chunks_by_copies",
+                        copies,
+                        "listening_ms",
+                        500,
+                        "registered_ms",
+                        20_500)));
+    }
+
+    @Test
+    void errorsIncludeRetriedRequests() throws Exception {
+        Files.createDirectories(build.resolve("demo-runs"));
+        Files.writeString(
+                build.resolve("demo-runs/summary.json"),
+                "{\"steps\": {\"host-loss\": {\"runs\": 10, \"io_errors\": 1, \"repeated\": 2}}}");
+        assertThat(report(several())).contains("| host-loss | 10 | 3 |");
+    }
+
+    @Test
     void trialsThatBrokeAreCounted() throws Exception {
         Trial trial = new Trial(1, Tool.MFSHA, Case.HOST_LOSS, Plan.SMALL);
         Map<String, Object> broken = Map.of("outcome", Results.BROKEN, "note", "why", "seconds", 1);

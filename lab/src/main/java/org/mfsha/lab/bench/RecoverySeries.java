@@ -1,0 +1,119 @@
+package org.mfsha.lab.bench;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import org.mfsha.lab.Lab;
+import org.mfsha.lab.LabGuard;
+import org.mfsha.lab.LabSpec;
+import org.mfsha.lab.Recovery;
+import org.mfsha.lab.bench.Plan.Tool;
+import org.mfsha.lab.bench.Plan.Trial;
+import org.mfsha.lab.load.ColdFiles;
+import org.mfsha.lab.system.Commands;
+
+/**
+ * Runs {@link RecoveryTrial}s one after another. Consecutive trials of mfsha at one size share a cluster, as long as it recovers
+ * and has enough untouched files. The other tools get a new cluster for each trial, because their failed master does not rejoin
+ * without an operator. Not thread-safe.
+ */
+final class RecoverySeries implements AutoCloseable {
+    private static final Duration READY_TIMEOUT = Duration.ofMinutes(2);
+
+    /** The default of all MooseFS daemons and the agent. At a lower priority, the load would measure its own wait for a CPU. */
+    private static final int DAEMON_NICE_LEVEL = -19;
+
+    private final Function<Trial, LabSpec> specs;
+    private final Path logs;
+    private Optional<Cluster> current = Optional.empty();
+
+    /** A running cluster and the trial for which it was created. */
+    private record Cluster(Trial first, Contender contender, LabGuard guard, ColdFiles files) {
+        boolean suits(Trial trial) {
+            return first.tool() == trial.tool()
+                    && first.inodes() == trial.inodes()
+                    && first.chunkservers() == trial.chunkservers()
+                    && first.mounts() == trial.mounts();
+        }
+    }
+
+    /**
+     * @param specs provides an unused lab of a trial's size
+     * @param logs receives the logs of each cluster, under the name of its first trial
+     */
+    RecoverySeries(Function<Trial, LabSpec> specs, Path logs) {
+        this.specs = specs;
+        this.logs = logs;
+    }
+
+    /** Runs a trial and returns its entry for {@code recovery.json}. */
+    Map<String, Object> run(Trial trial) throws IOException, InterruptedException, TimeoutException {
+        boolean reusable = false;
+        try {
+            Cluster cluster = ready(trial);
+            Contender contender = cluster.contender();
+            String leader = contender.leader().orElseThrow(() -> new IOException("no leader before the fault"));
+            int before = cluster.files().remaining();
+            Map<String, Object> result;
+            renice(DAEMON_NICE_LEVEL);
+            try {
+                result = new RecoveryTrial(contender, trial, cluster.files(), leader).run();
+            } finally {
+                renice(0);
+            }
+            int used = before - cluster.files().remaining();
+            reusable = trial.tool() == Tool.MFSHA
+                    && result.get("outcome").equals(RecoveryTrial.RECOVERED)
+                    && cluster.files().remaining() > 2 * used;
+            if (reusable) {
+                contender.lab().powerOn(leader);
+            }
+            return result;
+        } finally {
+            if (!reusable) {
+                close();
+            }
+        }
+    }
+
+    /** Sets the nice level of all threads of this process. It is not an error if a thread exits meanwhile. */
+    private static void renice(int level) throws IOException, InterruptedException {
+        long pid = ProcessHandle.current().pid();
+        Commands.attempt(List.of("sh", "-c", "renice " + level + " -p $(ls /proc/" + pid + "/task)"));
+    }
+
+    private Cluster ready(Trial trial) throws IOException, InterruptedException, TimeoutException {
+        if (current.filter(cluster -> cluster.suits(trial)).isEmpty()) {
+            close();
+            Contender contender = Contender.prepare(trial.tool(), specs.apply(trial));
+            LabSpec spec = contender.lab().spec();
+            LabGuard guard = LabGuard.over(contender.lab(), logs.resolve(trial.toString()));
+            current = Optional.of(new Cluster(trial, contender, guard, new ColdFiles(spec.installation())));
+            contender.start(spec.scaled(READY_TIMEOUT));
+        }
+        Cluster cluster = current.orElseThrow();
+        Lab lab = cluster.contender().lab();
+        Duration timeout = lab.spec().scaled(READY_TIMEOUT);
+        cluster.contender().awaitCalm(timeout);
+        Recovery.awaitSteadyState(lab, timeout);
+        Recovery.awaitAgent(lab, timeout);
+        // All hosts share one disk. Writeback of the metadata that was just copied must not overlap the trial.
+        Commands.run("sync", "-f", lab.spec().directory().toString());
+        return cluster;
+    }
+
+    /** Saves the logs of the current cluster and removes it. The series can be used again afterwards. */
+    @Override
+    public void close() throws IOException {
+        Optional<Cluster> closing = current;
+        current = Optional.empty();
+        if (closing.isPresent()) {
+            closing.get().guard().close();
+        }
+    }
+}

@@ -1,0 +1,115 @@
+package org.mfsha.lab.bench;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.mfsha.lab.HostKind;
+import org.mfsha.lab.Lab;
+import org.mfsha.lab.Recovery;
+import org.mfsha.lab.bench.Plan.Trial;
+import org.mfsha.lab.load.ColdFiles;
+import org.mfsha.lab.load.ColdLoad;
+import org.mfsha.lab.load.ColdReport;
+import org.mfsha.lab.load.Moment;
+
+/**
+ * Injects one fault under a {@link ColdLoad} and observes the cluster until recovery has ended.
+ *
+ * @param contender has a leader and a standby, and all chunks are registered
+ * @param leader the host that fails
+ */
+record RecoveryTrial(Contender contender, Trial trial, ColdFiles files, String leader) {
+    /** The outcome of a trial in which recovery ended and every operation returned. */
+    static final String RECOVERED = "RECOVERED";
+
+    private static final long WARM_UP_MILLIS = 1500;
+
+    /** The load continues this long after recovery, to include the clients' move to direct connections. */
+    private static final long AFTERMATH_MILLIS = 3000;
+
+    private static final Duration STAGE_TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration OPERATION_TIMEOUT = Duration.ofMinutes(1);
+    private static final int SECOND_MILLIS = 1000;
+
+    /**
+     * Returns the offset of a run's fault within the wall-clock second. Chunkservers reconnect on whole seconds (masterconn.c,
+     * 4.59.2), so the result depends on it. Five consecutive runs are 200 ms apart, and ten are 100 ms apart.
+     */
+    static int phaseMillis(int run) {
+        return ((run - 1) * 400 + (run - 1) / 5 * 100) % SECOND_MILLIS;
+    }
+
+    /** Runs the trial and returns its entry for {@code recovery.json}. Times are milliseconds since the fault, or durations. */
+    Map<String, Object> run() throws IOException, InterruptedException, TimeoutException {
+        Lab lab = contender.lab();
+        String successor = lab.besides(leader);
+        Map<String, Object> result = new LinkedHashMap<>(Map.of("outcome", RECOVERED));
+        Moment fault;
+        ColdReport all;
+        try (ColdLoad load = ColdLoad.start(lab, files)) {
+            TimeUnit.MILLISECONDS.sleep(WARM_UP_MILLIS);
+            TimeUnit.MILLISECONDS.sleep(
+                    Math.floorMod(phaseMillis(trial.run()) - System.currentTimeMillis(), SECOND_MILLIS));
+            fault = Moment.now();
+            result.put("phase_ms", fault.epochMillis() % SECOND_MILLIS);
+            contender.inject(trial.fault(), leader);
+            try {
+                observe(successor, fault, result);
+            } catch (TimeoutException timeout) {
+                result.put("outcome", "TIMED_OUT");
+                result.put("note", timeout.getMessage());
+            }
+            result.put("observed_ms", millisSince(fault, System.nanoTime()));
+            all = load.stop(OPERATION_TIMEOUT);
+        }
+        ColdReport affected = all.since(fault.nanos());
+        if (affected.unfinished() > 0) {
+            result.put("outcome", "TIMED_OUT");
+        }
+        result.put("operations", affected.operations().size());
+        result.put("slowest_before_fault_ms", all.before(fault.nanos()).slowestMillis());
+        result.put("slowest_ms", affected.slowestMillisByKind());
+        result.put("slowest_by_second_ms", affected.slowestMillisBySecond(fault.nanos()));
+        result.put("errors", all.errors());
+        result.put("unfinished", affected.unfinished());
+        result.put("available_memory_mib", About.availableMebibytes());
+        if (result.get("outcome").equals(RECOVERED)) {
+            Map<String, Long> copies = new LinkedHashMap<>();
+            affected.writtenChunksByCopies(lab.hosts(HostKind.CLIENT).getFirst())
+                    .forEach((count, chunks) -> copies.put(count.toString(), chunks));
+            result.put("written_chunks_by_copies", copies);
+            contender
+                    .takeover(fault, successor)
+                    .ifPresent(trace -> result.put("listening_ms", Math.round(trace.listeningMillis())));
+        }
+        return result;
+    }
+
+    private void observe(String successor, Moment fault, Map<String, Object> result)
+            throws IOException, InterruptedException, TimeoutException {
+        Lab lab = contender.lab();
+        Duration timeout = lab.spec().scaled(STAGE_TIMEOUT);
+        contender.awaitServing(successor, timeout);
+        List<Recovery.Progress> progress = Recovery.awaitRegistration(lab, timeout);
+        result.put("registered_ms", millisSince(fault, progress.getLast().nanos()));
+        // One pair of time and unregistered copies per second is enough to see the rate.
+        Map<Long, List<Long>> bySecond = new TreeMap<>();
+        for (Recovery.Progress step : progress) {
+            long millis = millisSince(fault, step.nanos());
+            bySecond.put(millis / SECOND_MILLIS, List.of(millis, step.unregisteredCopies()));
+        }
+        result.put("unregistered_copies_at_ms", List.copyOf(bySecond.values()));
+        Recovery.awaitAgent(lab, timeout);
+        result.put("recovered_ms", millisSince(fault, System.nanoTime()));
+        TimeUnit.MILLISECONDS.sleep(AFTERMATH_MILLIS);
+    }
+
+    private static long millisSince(Moment fault, long nanos) {
+        return TimeUnit.NANOSECONDS.toMillis(nanos - fault.nanos());
+    }
+}
