@@ -9,10 +9,18 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.mfsha.lab.Installation;
 import org.mfsha.lab.Lab;
+import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.ProcessSelector;
+import org.mfsha.lab.Recovery;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.experiment.Scene.Role;
+import org.mfsha.lab.experiment.Violation.Rule;
+import org.mfsha.lab.load.ColdFiles;
+import org.mfsha.lab.load.ColdLoad;
+import org.mfsha.lab.load.ColdOperation;
+import org.mfsha.lab.load.ColdReport;
 import org.mfsha.lab.load.Moment;
 import org.mfsha.lab.load.Verified;
 import org.mfsha.lab.load.Workload;
@@ -35,6 +43,7 @@ public final class Demo extends Experiment {
 
     private static final long SECOND_MILLIS = 1000;
     private static final int LISTED = 10;
+    private static final int CHUNKSERVERS = 4;
 
     /** How a {@link Footprint} calls it, behind its host. */
     private static final String AGENT = " agent";
@@ -67,6 +76,12 @@ public final class Demo extends Experiment {
     @Option(names = "--runs", defaultValue = "1", description = "how often (default: ${DEFAULT-VALUE})")
     private int runs;
 
+    @Option(
+            names = "--files",
+            defaultValue = "1000000",
+            description = "size of the file system (default: ${DEFAULT-VALUE})")
+    private long files;
+
     private final List<Result> results = new ArrayList<>();
 
     /** Runs the demonstration and ends the process. */
@@ -81,9 +96,13 @@ public final class Demo extends Experiment {
             if (runs > 1) {
                 say("%n#### run %d of %d", run, runs);
             }
-            say("Making a cluster: two hosts that can be the master, a witness, two chunkservers, two clients.");
+            say("Creating a cluster: two master candidates, a witness, four chunkservers and two clients.");
+            say(
+                    "It has %,d files. Every new master must wait for %,d chunk copies to be registered.",
+                    files, files * Installation.COPIES);
             int number = run;
-            withCluster(nextCluster(), _ -> {}, output().resolve("logs"), lab -> run(lab, number))
+            LabSpec spec = nextCluster().withHosts(2, 1, CHUNKSERVERS, 2).withFiles(files);
+            withCluster(spec, _ -> {}, output().resolve("logs"), lab -> run(lab, number))
                     .ifPresent(broken::add);
         }
         Summary summary = new Summary(Map.of(), results, broken);
@@ -99,12 +118,23 @@ public final class Demo extends Experiment {
         say("one creates, renames and removes files, one writes, fsyncs and reads data.");
         try (Workload workload = Workload.standard(lab, "run" + number, number, Duration.ZERO)) {
             workload.awaitProgress(System.nanoTime(), WARM_OPERATIONS, LIMIT);
+            say("A third one reads, overwrites and creates files that no cache has seen, at a fixed rate.");
+            ColdFiles cold = new ColdFiles(lab.spec().installation());
             for (Step step : STEPS) {
-                results.add(run(step, lab, workload, SECOND_MILLIS * number / runs));
+                results.add(run(step, lab, workload, cold, SECOND_MILLIS * number / runs));
             }
         }
-        String row = "%-14s %12s %15s %12s %13s %9s %8s";
-        say("%n" + row, "step", "takeover ms", "metadata ms", "data ms", "slowest ms", "errors", "missing");
+        String row = "%-14s %12s %12s %9s %11s %14s %7s %8s";
+        say(
+                "%n" + row,
+                "step",
+                "takeover ms",
+                "metadata ms",
+                "data ms",
+                "slowest ms",
+                "cold file ms",
+                "errors",
+                "missing");
         for (Result result : results.subList(results.size() - STEPS.size(), results.size())) {
             say(
                     row,
@@ -113,7 +143,8 @@ public final class Demo extends Experiment {
                     result.number("metadata_stall_ms"),
                     result.number("data_stall_ms"),
                     result.number("worst_operation_ms"),
-                    result.number("io_errors"),
+                    result.number("slowest_cold_operation_ms"),
+                    result.number("errors"),
                     result.number("missing"));
         }
         if (results.getLast().figures().get("agents") instanceof Map<?, ?> agents) {
@@ -127,7 +158,7 @@ public final class Demo extends Experiment {
      * @param partOfSecondMillis when in a second of the wall clock it happens: chunkservers come back on whole seconds
      *     (masterconn.c), so what clients feel depends on that
      */
-    private Result run(Step step, Lab lab, Workload workload, long partOfSecondMillis)
+    private Result run(Step step, Lab lab, Workload workload, ColdFiles files, long partOfSecondMillis)
             throws IOException, InterruptedException, TimeoutException {
         Scene scene = Scene.of(lab, lab.awaitLeader(0, LIMIT));
         if (step.changesLeader()) {
@@ -135,15 +166,24 @@ public final class Demo extends Experiment {
         }
         say("%n== %s%n   %s", step.name(), scene.named(step.story()));
         Footprint usage = Footprint.of(lab);
-        TimeUnit.MILLISECONDS.sleep(Math.floorMod(partOfSecondMillis - System.currentTimeMillis(), SECOND_MILLIS));
-        Moment fault = Moment.now();
-        step.act().on(scene);
-        AgentStatus after = lab.awaitLeader(step.changesLeader() ? scene.epoch() : 0, LIMIT);
-        if (!step.changesLeader()) {
-            lab.awaitHot(scene.standby(), LIMIT);
+        Moment fault;
+        AgentStatus after;
+        long registered;
+        ColdReport cold;
+        try (ColdLoad load = ColdLoad.start(lab, files)) {
+            TimeUnit.MILLISECONDS.sleep(Math.floorMod(partOfSecondMillis - System.currentTimeMillis(), SECOND_MILLIS));
+            fault = Moment.now();
+            step.act().on(scene);
+            after = lab.awaitLeader(step.changesLeader() ? scene.epoch() : 0, LIMIT);
+            if (!step.changesLeader()) {
+                lab.awaitHot(scene.standby(), LIMIT);
+            }
+            registered = Recovery.awaitRegistration(lab, LIMIT).getLast().nanos();
+            Recovery.awaitAgent(lab, LIMIT);
+            workload.awaitProgress(System.nanoTime(), PROGRESS_OPERATIONS, LIMIT);
+            TimeUnit.MILLISECONDS.sleep(AFTERMATH_MILLIS);
+            cold = load.stop(LIMIT);
         }
-        workload.awaitProgress(System.nanoTime(), PROGRESS_OPERATIONS, LIMIT);
-        TimeUnit.MILLISECONDS.sleep(AFTERMATH_MILLIS);
         long end = System.nanoTime();
         Map<String, String> agents = agents(usage, Footprint.of(lab));
         Verified found = workload.verifyAllBut(LIMIT);
@@ -159,15 +199,41 @@ public final class Demo extends Experiment {
                         lost -> hostLost && fault.nanos() - lost.acknowledgedNanos() < Bounds.UNSENT_NANOS)
                 .with("moosefs", lab.host(after.node()).moosefs().version().toString())
                 .with("agents", agents);
+        add(result, cold, cold.since(fault.nanos()).writtenChunksByCopies(scene.host(Role.CLIENT)));
         lab.takeoverSince(scene.epoch()).ifPresent(takeover -> {
             result.with("takeover_ms", takeover.listeningAtEpochMillis() - fault.epochMillis())
-                    .with("phases_micros", takeover.phaseMicros());
+                    .with("phases_micros", takeover.phaseMicros())
+                    .with("registered_ms", TimeUnit.NANOSECONDS.toMillis(registered - fault.nanos()));
             say(
                     "   %s serves as the master %d ms after the event (epoch %d).",
                     after.node(), result.number("takeover_ms"), after.epoch());
+            say("   All chunks are registered %d ms after the event.", result.number("registered_ms"));
         });
         tell(result);
         return result;
+    }
+
+    /** Adds the results of the cold-file load. */
+    private static void add(Result result, ColdReport cold, Map<Integer, Long> chunksByCopies) {
+        long errors = cold.errors().values().stream().mapToLong(Long::longValue).sum();
+        long written =
+                chunksByCopies.values().stream().mapToLong(Long::longValue).sum();
+        result.with("slowest_cold_operation_ms", cold.slowestMillis())
+                .with("cold_errors", cold.errors())
+                .with("errors", result.number("errors") + errors)
+                .with("cold_chunks_written", written)
+                .with("cold_chunks_with_all_copies", chunksByCopies.getOrDefault(Installation.COPIES, 0L));
+        for (ColdOperation operation : cold.operations()) {
+            String name = operation.kind().label() + " " + operation.path();
+            if (!operation.finished()) {
+                result.violations().add(new Violation(Rule.ANSWERS_COME, name));
+            }
+            // EEXIST from a retried create counts as an error, but as in the workload it does not fail the run.
+            operation
+                    .error()
+                    .filter(error -> !error.equals("EEXIST"))
+                    .ifPresent(error -> result.violations().add(new Violation(Rule.NO_ERRORS, name + ": " + error)));
+        }
     }
 
     /** What each agent took, in words by host. */
@@ -195,8 +261,13 @@ public final class Demo extends Experiment {
                 result.number("data_stall_ms"),
                 result.number("worst_operation_ms"));
         say(
-                "   %d operations were acknowledged meanwhile, %d failed, %d were sent twice by mfsmount.",
-                result.number("acknowledged"), result.number("io_errors"), result.number("repeated"));
+                "   Cold files: the slowest operation took %d ms; %d of %d written chunks have both copies.",
+                result.number("slowest_cold_operation_ms"),
+                result.number("cold_chunks_with_all_copies"),
+                result.number("cold_chunks_written"));
+        say(
+                "   %d operations were acknowledged. Applications saw %d errors, including those from retried requests.",
+                result.number("acknowledged"), result.number("errors"));
         if (result.number("missing") == 0) {
             say("   Everything ever acknowledged is there, with its content.");
         } else {

@@ -45,6 +45,8 @@ final class Result {
         with("repeated", all.repeated());
         with("missing", missing.stream().map(Missing::toString).toList());
         with("missing_without_excuse", broken(Rule.ACKNOWLEDGED_STAYS) + broken(Rule.LOCKS_ARE_RESPECTED));
+        // A retried request that fails with EEXIST or ENOENT is an error for the application, although it took effect.
+        with("errors", all.errors().size() + all.repeated());
         with("io_errors", all.errors());
         with("io_errors_without_excuse", broken(Rule.NO_ERRORS));
     }

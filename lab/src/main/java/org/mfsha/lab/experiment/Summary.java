@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * @param broken why a cluster or its applications did not come to their end, in words
  */
 record Summary(Map<String, Object> about, List<Result> results, List<String> broken) {
-    private static final List<String> COUNTS = List.of("runs", "takeovers", "acknowledged", "missing", "io_errors");
+    private static final List<String> COUNTS = List.of("runs", "takeovers", "acknowledged", "missing", "errors");
     private static final List<String> TIMES =
             List.of("takeover_ms", "metadata_stall_ms", "data_stall_ms", "missing_age_ms");
 
