@@ -41,6 +41,13 @@ public final class Chaos extends Experiment {
     @Option(names = "--synchronous", description = "clients wait for the standby")
     private boolean synchronous;
 
+    @Option(
+            names = "--files",
+            defaultValue = "0",
+            description =
+                    "start with this many generated files, so that takeovers include chunk registration; disables replication")
+    private long files;
+
     /** Runs it and ends the process. */
     public static void main(String[] arguments) {
         run(new CommandLine(new Chaos()), arguments);
@@ -65,7 +72,10 @@ public final class Chaos extends Experiment {
         List<Result> results = new ArrayList<>();
         Duration length = Duration.ofMillis((long) (minutes * 60_000));
         Optional<String> broken = withCluster(
-                nextCluster().withMetaloggers(1), lab -> prepare(lab, synchronous), output().resolve("logs"), lab -> {
+                nextCluster().withMetaloggers(1).withFiles(files),
+                lab -> prepare(lab, synchronous),
+                output().resolve("logs"),
+                lab -> {
                     long begun = System.nanoTime();
                     try (ChaosRun run = new ChaosRun(lab, output(), chosen)) {
                         run.run(schedule, length, result -> {
@@ -80,7 +90,7 @@ public final class Chaos extends Experiment {
                 broken.stream().toList());
         say("%n%s", summary.table());
         int status = conclude(summary);
-        say("%s", again(chosen, minutes, kinds, synchronous));
+        say("%s", again(chosen, minutes, kinds, synchronous, files));
         return status;
     }
 
@@ -98,12 +108,14 @@ public final class Chaos extends Experiment {
     }
 
     /** How to repeat a run: its schedule follows from the seed and the kinds. */
-    static String again(long seed, double minutes, Collection<Kind> kinds, boolean synchronous) {
+    static String again(long seed, double minutes, Collection<Kind> kinds, boolean synchronous, long files) {
         String left = EnumSet.allOf(Kind.class).stream()
                 .filter(kind -> !kinds.contains(kind))
                 .map(Kind::name)
                 .collect(Collectors.joining(","));
-        String arguments = (synchronous ? " --synchronous" : "") + (left.isEmpty() ? "" : " --without " + left);
+        String arguments = (synchronous ? " --synchronous" : "")
+                + (files == 0 ? "" : " --files " + files)
+                + (left.isEmpty() ? "" : " --without " + left);
         return "Again: make chaos SEED=" + seed + " MINUTES=" + minutes
                 + (arguments.isEmpty() ? "" : " CHAOS_ARGS='" + arguments.strip() + "'");
     }

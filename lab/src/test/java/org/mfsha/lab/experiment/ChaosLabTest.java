@@ -51,7 +51,7 @@ class ChaosLabTest {
                 .resolve("build")
                 .resolve(synchronous ? "chaos-test-synchronous" : "chaos-test");
         List<Kind> possible = DiskFaults.possible(kinds);
-        System.out.println(Chaos.again(seed, 1, possible, synchronous));
+        System.out.println(Chaos.again(seed, 1, possible, synchronous, 0));
         List<Result> results = new ArrayList<>();
         try (Lab lab = Lab.up(
                         LabSpec.named(TestLabs.freshName()).withMetaloggers(1),
