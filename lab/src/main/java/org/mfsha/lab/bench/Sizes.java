@@ -122,7 +122,7 @@ public final class Sizes extends Experiment {
         long begun = System.nanoTime();
         long asked = System.currentTimeMillis();
         Host host = lab.host(standby);
-        Path answer = output().resolve("verification.log");
+        Path answer = Files.createDirectories(output()).resolve("verification.log");
         long pid = Commands.start(
                 host.namespace()
                         .inside(List.of(
