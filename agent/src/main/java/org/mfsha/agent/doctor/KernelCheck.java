@@ -63,7 +63,7 @@ public record KernelCheck(
         filterObstacle.ifPresent(why -> findings.add(Finding.critical(
                 "the packet filter does not take mfsha's rules (" + why + ")",
                 "clients would get errors after a takeover without them",
-                "run as root, with nftables installed and a kernel with CONFIG_NF_TABLES_INET")));
+                "run as root, with nftables 1.0.3 and Linux 5.16 or newer; an older host can be a witness")));
         proxyObstacle.ifPresent(why -> findings.add(Finding.warning(
                 "the recovery proxy cannot intercept connections (" + why + ")",
                 "after a takeover on this host clients stall until all chunks are registered, and concurrent appends can"

@@ -108,7 +108,7 @@ final class ChecksTest {
                     .satisfiesExactly(
                             bind -> assertThat(bind).contains("sysctl -w net.ipv4.ip_nonlocal_bind=0"),
                             gate -> assertThat(gate).contains("fanotify_init", "CONFIG_FANOTIFY_ACCESS_PERMISSIONS"),
-                            filter -> assertThat(filter).contains("syntax error", "CONFIG_NF_TABLES_INET"),
+                            filter -> assertThat(filter).contains("syntax error", "nftables 1.0.3"),
                             reset -> assertThat(reset).contains("SOCK_DESTROY", "CONFIG_INET_DIAG_DESTROY"));
         }
     }

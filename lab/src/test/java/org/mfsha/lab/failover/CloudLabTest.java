@@ -32,7 +32,6 @@ class CloudLabTest extends SharedClusterTests {
 
     private static void addHooks(Cluster cluster) throws IOException, InterruptedException {
         Router router = Router.putInto(cluster);
-        cluster.setOnCandidates("CHUNKSERVER_WAIT_MILLIS", "20000");
         for (Host host : cluster.lab().hosts(HostKind.CANDIDATE)) {
             Path hook =
                     Files.createDirectory(host.etc("mfsha.d").resolve("leader")).resolve("10-address");

@@ -83,9 +83,13 @@ public final class Firewall implements AutoCloseable {
         return firewall;
     }
 
-    /** Why nftables on this host rejects the table; empty if it accepts it. Changes nothing. */
+    /**
+     * Why nftables on this host rejects the table; empty if it accepts it. Changes nothing. The rules for synchronous replication
+     * match the payload of packets ({@code @ih}, Linux 5.16).
+     */
     public static Optional<String> obstacle() {
         var nowhere = new Firewall(Inet4Address.ofLiteral("0.0.0.0"), new Ports(1, 2, 3));
+        nowhere.dropsUnqueuedAnswers = true;
         try {
             Nft.check(nowhere.table(EnumSet.allOf(Rule.class)));
             return Optional.empty();
