@@ -166,7 +166,17 @@ public final class History {
 
     private static TakeoverRecord unknown(long epoch) {
         return new TakeoverRecord(
-                epoch, "", Optional.empty(), "", Instant.EPOCH, Optional.empty(), List.of(), List.of(), 0, false, Optional.empty());
+                epoch,
+                "",
+                Optional.empty(),
+                "",
+                Instant.EPOCH,
+                Optional.empty(),
+                List.of(),
+                List.of(),
+                0,
+                false,
+                Optional.empty());
     }
 
     /** All takeovers, oldest first. */

@@ -19,9 +19,7 @@ public final class RecoveryTracker {
     /** Stores a report of this node or a peer, unless a later one has overtaken it. Does not block. */
     public void accept(RecoveryReport report) {
         byEpoch.merge(
-                report.epoch(),
-                report.status(),
-                (known, received) -> isOutdated(received, known) ? known : received);
+                report.epoch(), report.status(), (known, received) -> isOutdated(received, known) ? known : received);
     }
 
     private static boolean isOutdated(RecoveryStatus received, RecoveryStatus known) {

@@ -263,9 +263,7 @@ public final class Agent implements AutoCloseable {
                                 switchover,
                                 hooks,
                                 cluster.peers()::isSomebodyHot)),
-                Map.entry(
-                        "member",
-                        new MemberVerb(members, rules, cluster.peers(), inbox.strangers(), client)),
+                Map.entry("member", new MemberVerb(members, rules, cluster.peers(), inbox.strangers(), client)),
                 Map.entry(
                         "leave", new LeaveVerb(self(), cluster.view(), new Leaves(members::cluster, cluster.peers()))),
                 Map.entry(

@@ -92,7 +92,11 @@ record ContainerExportsCheck(Path file, List<String> entries, List<Inet4Address>
 
     @Override
     public List<Finding> findings() {
-        return hostAddresses.stream().filter(this::isAdmitted).limit(1).flatMap(this::refusedMounts).toList();
+        return hostAddresses.stream()
+                .filter(this::isAdmitted)
+                .limit(1)
+                .flatMap(this::refusedMounts)
+                .toList();
     }
 
     private Stream<Finding> refusedMounts(Inet4Address host) {

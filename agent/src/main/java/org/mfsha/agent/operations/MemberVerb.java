@@ -39,12 +39,7 @@ public final class MemberVerb implements ClusterVerb {
     private final CoreClient core;
 
     /** @param strangers who is heard and does not belong to the cluster */
-    public MemberVerb(
-            Members members,
-            ElectionPeers rules,
-            PeerBoard peers,
-            PeerBoard strangers,
-            CoreClient core) {
+    public MemberVerb(Members members, ElectionPeers rules, PeerBoard peers, PeerBoard strangers, CoreClient core) {
         this.members = members;
         this.rules = rules;
         this.peers = peers;

@@ -3,6 +3,8 @@ package org.mfsha.agent.proxy;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
@@ -42,7 +44,7 @@ final class ProxyConnection implements Client.Endpoint {
     private final Client state;
     private final Side client;
     private final Side master;
-    private final String peer;
+    private final InetSocketAddress peer;
     private final long openedAt;
     private long now;
     private long deadline;
@@ -106,7 +108,7 @@ final class ProxyConnection implements Client.Endpoint {
         this.interceptor = interceptor;
         this.policy = policy;
         this.onOutput = onOutput;
-        this.peer = String.valueOf(downstream.getRemoteAddress());
+        this.peer = (InetSocketAddress) downstream.getRemoteAddress();
         this.client = new Side(downstream, selector, new Framer(Framer.MAX_REQUEST_BYTES, new Requests()));
         this.master = new Side(upstream, selector, new Framer(Integer.MAX_VALUE, new Replies()));
         this.now = BootClock.nanos();
@@ -189,6 +191,10 @@ final class ProxyConnection implements Client.Endpoint {
         return state.isRegistered() && !handedOver;
     }
 
+    InetAddress clientAddress() {
+        return peer.getAddress();
+    }
+
     boolean isClosed() {
         return closed;
     }
@@ -266,7 +272,7 @@ final class ProxyConnection implements Client.Endpoint {
 
     @Override
     public String toString() {
-        return peer;
+        return peer.toString();
     }
 
     private final class Requests implements Framer.Sink {

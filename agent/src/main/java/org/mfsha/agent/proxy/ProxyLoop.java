@@ -1,19 +1,21 @@
 package org.mfsha.agent.proxy;
 
-import java.util.OptionalLong;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -54,6 +56,8 @@ final class ProxyLoop {
     private final Set<ProxyConnection> connections = new HashSet<>();
     private final Set<ProxyConnection> unflushed = new HashSet<>();
     private final ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
+    private final Set<ProxyConnection> counted = new HashSet<>();
+    private final List<InetAddress> awaitedClients;
     private final Semaphore ticks = new Semaphore(0);
     private volatile Counters counters = Counters.NONE;
     private volatile boolean stopped;
@@ -64,7 +68,13 @@ final class ProxyLoop {
     private boolean handingOver;
     private long connecting;
 
-    ProxyLoop(Interceptor interceptor, RecoveryPolicy policy, Supplier<Registration.Progress> registration) {
+    /** @param formerClients the address of each client connection of the previous master; empty if they are unknown */
+    ProxyLoop(
+            Interceptor interceptor,
+            RecoveryPolicy policy,
+            Supplier<Registration.Progress> registration,
+            List<InetAddress> formerClients) {
+        this.awaitedClients = new ArrayList<>(formerClients);
         this.interceptor = interceptor;
         this.policy = policy;
         this.registration = registration;
@@ -159,7 +169,10 @@ final class ProxyLoop {
             if (!reachedMaster) {
                 throw e;
             }
-            LOG.log(acceptFailed ? Level.DEBUG : Level.WARNING, "Recovery proxy: cannot accept a connection: {0}", e.getMessage());
+            LOG.log(
+                    acceptFailed ? Level.DEBUG : Level.WARNING,
+                    "Recovery proxy: cannot accept a connection: {0}",
+                    e.getMessage());
             acceptFailed = true;
             connecting = MAX_CONNECTING; // Pauses until the next tick.
             return Optional.empty();
@@ -194,9 +207,11 @@ final class ProxyLoop {
         connecting = 0;
         for (ProxyConnection connection : connections) {
             reachedMaster |= connection.hasMasterResponded();
+            countReconnection(connection);
             if (connection.hasConnectTimedOut(now)) {
                 if (!reachedMaster && !suspended) {
-                    throw new IOException("connections to mfsmaster from the clients' addresses time out; check that the"
+                    throw new IOException(
+                            "connections to mfsmaster from the clients' addresses time out; check that the"
                                     + " firewall accepts all traffic on the loopback interface");
                 }
                 connection.close(true);
@@ -208,6 +223,7 @@ final class ProxyLoop {
             }
         }
         connections.removeIf(ProxyConnection::isClosed);
+        counted.retainAll(connections);
         if (retained > MAX_RETAINED_BYTES) {
             closeLargest();
         }
@@ -222,6 +238,16 @@ final class ProxyLoop {
             }
         }
         publish();
+    }
+
+    private void countReconnection(ProxyConnection connection) {
+        if (!awaitedClients.isEmpty()
+                && connection.isProxiedSession()
+                && counted.add(connection)
+                && awaitedClients.remove(connection.clientAddress())
+                && awaitedClients.isEmpty()) {
+            policy.allConnectionsRestored();
+        }
     }
 
     private void closeLargest() {

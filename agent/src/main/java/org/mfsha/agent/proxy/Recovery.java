@@ -3,15 +3,14 @@ package org.mfsha.agent.proxy;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.channels.Selector;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.peer.ClientConnection;
@@ -40,10 +39,15 @@ public final class Recovery implements AutoCloseable {
      * What this node knows about the previous leader.
      *
      * @param chunkservers its last known connections to chunkservers
+     * @param clients its last known connections to clients
      * @param lostHost its dotted IPv4 addresses if its host may be down, otherwise empty
      * @param silence the time since it last reported its connections; empty if it never did
      */
-    public record Predecessor(List<ClientConnection> chunkservers, Set<String> lostHost, Optional<Duration> silence) {}
+    public record Predecessor(
+            List<ClientConnection> chunkservers,
+            List<ClientConnection> clients,
+            Set<String> lostHost,
+            Optional<Duration> silence) {}
 
     /** Lets mfsmaster replicate chunks. It is called again after a failure. */
     public interface ReplicationSwitch {
@@ -55,6 +59,7 @@ public final class Recovery implements AutoCloseable {
 
     private final InetSocketAddress master;
     private final List<ClientConnection> awaitedChunkservers;
+    private final List<ClientConnection> formerClients;
     private final Registration.Expectation expectation;
     private final Duration outage;
     private final Optional<Interceptor> interceptor;
@@ -65,6 +70,7 @@ public final class Recovery implements AutoCloseable {
 
     private Recovery(InetSocketAddress master, Predecessor predecessor, MasterConfig config) {
         this.master = master;
+        this.formerClients = predecessor.clients();
         this.awaitedChunkservers = predecessor.chunkservers().stream()
                 .filter(connection -> !predecessor
                         .lostHost()
@@ -116,8 +122,13 @@ public final class Recovery implements AutoCloseable {
     public void start(InheritedState inherited, boolean complete, ReplicationSwitch replication) {
         long now = BootClock.nanos();
         var monitor = new RegistrationMonitor(master, expectation, replication, closed);
-        Optional<ProxyLoop> loop = interceptor.map(sockets ->
-                new ProxyLoop(sockets, new RecoveryPolicy(inherited, complete, outage, now), monitor::progress));
+        Optional<ProxyLoop> loop = interceptor.map(sockets -> new ProxyLoop(
+                sockets,
+                new RecoveryPolicy(inherited, complete, outage, now),
+                monitor::progress,
+                formerClients.stream()
+                        .map(former -> former.client().getAddress())
+                        .toList()));
         Thread polling = Thread.ofPlatform().daemon().name("registration").start(monitor::run);
         Thread thread = Thread.ofPlatform().daemon().name("recovery-proxy").unstarted(() -> run(loop, polling, now));
         running = Optional.of(new Running(now, monitor, loop, thread));
@@ -211,23 +222,29 @@ public final class Recovery implements AutoCloseable {
     }
 
     /**
-     * Adds the previous leader's chunkservers that are still awaited to this master's connections. If this leader fails too, its
-     * successor must wait for them as well.
+     * Adds the previous leader's peers that are still awaited to this master's connections. If this leader fails too, its successor
+     * must wait for them as well.
      */
-    public List<ClientConnection> withAwaitedChunkservers(List<ClientConnection> established, int chunkserverPort) {
-        if (running.orElseThrow().monitor().progress().writable()) {
-            return established;
+    public List<ClientConnection> withAwaitedPeers(List<ClientConnection> established) {
+        Running current = running.orElseThrow();
+        List<ClientConnection> awaited = new ArrayList<>();
+        if (!current.monitor().progress().writable()) {
+            awaited.addAll(awaitedChunkservers);
         }
-        Set<InetAddress> connected = established.stream()
-                .filter(connection -> connection.port() == chunkserverPort)
-                .map(connection -> connection.client().getAddress())
-                .collect(Collectors.toSet());
-        return Stream.concat(
-                        established.stream(),
-                        awaitedChunkservers.stream()
-                                .filter(awaited ->
-                                        !connected.contains(awaited.client().getAddress())))
-                .toList();
+        if (duration.isEmpty()
+                && !current.loop().map(loop -> loop.counters().handingOver()).orElse(false)) {
+            awaited.addAll(formerClients);
+        }
+        for (ClientConnection present : established) {
+            awaited.stream()
+                    .filter(former -> former.port() == present.port()
+                            && former.client()
+                                    .getAddress()
+                                    .equals(present.client().getAddress()))
+                    .findAny()
+                    .ifPresent(awaited::remove);
+        }
+        return Stream.concat(established.stream(), awaited.stream()).toList();
     }
 
     /** Notes that the guard has suspended the master because the lease is lost, or has resumed it. */

@@ -198,10 +198,17 @@ final class LeaderDuties {
                 .flatMap(node -> node.addresses().ipv4().stream())
                 .map(InetAddress::getHostAddress)
                 .collect(Collectors.toSet());
-        List<ClientConnection> chunkservers = known.all().stream()
-                .filter(connection -> connection.port() == address.ports().chunkservers())
+        return new Recovery.Predecessor(
+                connectionsTo(address.ports().chunkservers()),
+                connectionsTo(address.ports().clients()),
+                lostHost,
+                known.age());
+    }
+
+    private List<ClientConnection> connectionsTo(int port) {
+        return known.all().stream()
+                .filter(connection -> connection.port() == port)
                 .toList();
-        return new Recovery.Predecessor(chunkservers, lostHost, known.age());
     }
 
     private final class RenewedLease implements Takeover.Lease {

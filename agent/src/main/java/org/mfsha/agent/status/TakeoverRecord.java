@@ -49,12 +49,32 @@ public record TakeoverRecord(
     /** The same takeover with other losses. */
     public TakeoverRecord withLost(List<String> named, long count) {
         return new TakeoverRecord(
-                epoch, leader, previousLeader, reason, startedAt, listeningAt, phases, named, count, complete, recovery);
+                epoch,
+                leader,
+                previousLeader,
+                reason,
+                startedAt,
+                listeningAt,
+                phases,
+                named,
+                count,
+                complete,
+                recovery);
     }
 
     /** The same takeover with another outcome of its recovery. */
     public TakeoverRecord withRecovery(Optional<RecoveryRecord> outcome) {
         return new TakeoverRecord(
-                epoch, leader, previousLeader, reason, startedAt, listeningAt, phases, lost, lostCount, complete, outcome);
+                epoch,
+                leader,
+                previousLeader,
+                reason,
+                startedAt,
+                listeningAt,
+                phases,
+                lost,
+                lostCount,
+                complete,
+                outcome);
     }
 }

@@ -472,8 +472,7 @@ public final class Serving implements AutoCloseable {
             return; // mfsmaster may just have died. What it had is still needed.
         }
         long epoch = lineage.epoch();
-        List<ClientConnection> expected =
-                recovery.withAwaitedChunkservers(now, address.ports().chunkservers());
+        List<ClientConnection> expected = recovery.withAwaitedPeers(now);
         known.replace(epoch, expected);
         surroundings.share(epoch, expected);
         if (!now.equals(quietTo)) {

@@ -153,7 +153,17 @@ final class HistoryTest {
                 .toList();
         String name = "x".repeat(32);
         var record = new TakeoverRecord(
-                1_000_000, name, Optional.of(name), "master-lost", AT, Optional.of(AT), many, List.of(), 0, false, Optional.empty());
+                1_000_000,
+                name,
+                Optional.of(name),
+                "master-lost",
+                AT,
+                Optional.of(AT),
+                many,
+                List.of(),
+                0,
+                false,
+                Optional.empty());
 
         assertThat(History.told(record)).hasSizeLessThanOrEqualTo(800);
     }

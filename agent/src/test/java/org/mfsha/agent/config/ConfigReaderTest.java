@@ -60,7 +60,7 @@ final class ConfigReaderTest {
                         Path.of("/var/lib/mfs"),
                         3000,
                         5000,
-                        4000,
+                        6000,
                         24,
                         24,
                         60,

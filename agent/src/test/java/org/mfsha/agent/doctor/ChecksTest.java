@@ -80,13 +80,15 @@ final class ChecksTest {
     final class Kernel {
         @Test
         void aKernelThatHoldsReadsAndBindsOwnAddressesOnlyIsFine() {
-            assertThat(new KernelCheck(false, Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty()).findings())
+            assertThat(new KernelCheck(false, Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty())
+                            .findings())
                     .isEmpty();
         }
 
         @Test
         void missingProxySupportIsAWarningBecauseTheNodeCanStillTakeOver() {
-            var check = new KernelCheck(false, Optional.empty(), Optional.empty(), Optional.of("tproxy"), Optional.empty());
+            var check =
+                    new KernelCheck(false, Optional.empty(), Optional.empty(), Optional.of("tproxy"), Optional.empty());
 
             assertThat(check.findings()).singleElement().satisfies(finding -> {
                 assertThat(finding.severity()).isEqualTo(Severity.WARNING);
@@ -100,7 +102,7 @@ final class ChecksTest {
                                     true,
                                     Optional.of("fanotify_init: Function not implemented"),
                                     Optional.of("syntax error"),
- Optional.empty(),
+                                    Optional.empty(),
                                     Optional.of("SOCK_DESTROY"))
                             .findings())
                     .allMatch(finding -> finding.severity() == Severity.CRITICAL)

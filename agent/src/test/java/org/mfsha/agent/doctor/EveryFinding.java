@@ -66,7 +66,7 @@ public final class EveryFinding {
                         true,
                         Optional.of("Function not implemented"),
                         Optional.of("syntax error"),
- Optional.of("No such file or directory"),
+                        Optional.of("No such file or directory"),
                         Optional.of("Operation not supported")),
                 new MasterSettings(CFG, MasterPorts.USUAL, OWN, Optional.empty(), "Permission denied"),
                 new MasterSettings(

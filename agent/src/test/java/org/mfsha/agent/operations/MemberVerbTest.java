@@ -80,8 +80,7 @@ final class MemberVerbTest {
     }
 
     private MemberVerb verb(Coordinator.View seen) {
-        return new MemberVerb(
-                members, rules, peers, strangers, new CoreClient(new EventQueue(), new ViewBoard(seen)));
+        return new MemberVerb(members, rules, peers, strangers, new CoreClient(new EventQueue(), new ViewBoard(seen)));
     }
 
     private String text() {

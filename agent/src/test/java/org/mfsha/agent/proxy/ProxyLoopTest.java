@@ -57,7 +57,11 @@ final class ProxyLoopTest implements Interceptor {
         master = new ServerSocket(0, 100, InetAddress.getLoopbackAddress());
         master.setSoTimeout(TIMEOUT_MILLIS);
         var inherited = new InheritedState(List.of(), List.of(), Set.of(), (_, _) -> false, Map.of());
-        loop = new ProxyLoop(this, new RecoveryPolicy(inherited, true, Duration.ZERO, BootClock.nanos()), () -> registration);
+        loop = new ProxyLoop(
+                this,
+                new RecoveryPolicy(inherited, true, Duration.ZERO, BootClock.nanos()),
+                () -> registration,
+                List.of());
         running = inBackground(loop::run);
     }
 
@@ -79,7 +83,14 @@ final class ProxyLoopTest implements Interceptor {
         byte[] large = message(700, 3_000_000);
         pair.client.getOutputStream().write(large, 0, 1_000);
         assertThat(pair.master.getInputStream().readNBytes(12)).hasSize(12);
-        pair.master.getOutputStream().write(ByteBuffer.allocate(13).putInt(433).putInt(5).put(read, 8, 4).put((byte) 45).array());
+        pair.master
+                .getOutputStream()
+                .write(ByteBuffer.allocate(13)
+                        .putInt(433)
+                        .putInt(5)
+                        .put(read, 8, 4)
+                        .put((byte) 45)
+                        .array());
         do {
             loop.awaitRelayed(deadline());
         } while (loop.counters().delayedTotal() == 0 || loop.counters().delayedRequests() > 0);
@@ -102,7 +113,8 @@ final class ProxyLoopTest implements Interceptor {
 
         assertThatThrownBy(() -> sending.get(1, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
         relays(other.client, other.master, message(408, 4));
-        assertThat(ByteBuffer.wrap(slow.client.getInputStream().readNBytes(listing.length))).isEqualTo(ByteBuffer.wrap(listing));
+        assertThat(ByteBuffer.wrap(slow.client.getInputStream().readNBytes(listing.length)))
+                .isEqualTo(ByteBuffer.wrap(listing));
     }
 
     @Test
@@ -110,7 +122,9 @@ final class ProxyLoopTest implements Interceptor {
         Pair offender = session();
         Pair other = session();
 
-        offender.client.getOutputStream().write(ByteBuffer.allocate(8).putInt(406).putInt(50_000_001).array());
+        offender.client
+                .getOutputStream()
+                .write(ByteBuffer.allocate(8).putInt(406).putInt(50_000_001).array());
 
         assertIsReset(offender.client);
         assertIsReset(offender.master);
@@ -159,13 +173,15 @@ final class ProxyLoopTest implements Interceptor {
 
         Socket client = connect();
 
-        assertThatThrownBy(() -> running.get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)).hasMessageContaining("cannot connect to mfsmaster");
+        assertThatThrownBy(() -> running.get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS))
+                .hasMessageContaining("cannot connect to mfsmaster");
         assertThat(listener.isOpen()).isFalse();
         assertThat(closedVisibly).containsExactly(client.getLocalSocketAddress());
     }
 
     private Socket connect() throws IOException {
-        var client = new Socket(InetAddress.getLoopbackAddress(), listener.socket().getLocalPort());
+        var client =
+                new Socket(InetAddress.getLoopbackAddress(), listener.socket().getLocalPort());
         sockets.add(client);
         client.setSoTimeout(TIMEOUT_MILLIS);
         return client;
@@ -175,7 +191,10 @@ final class ProxyLoopTest implements Interceptor {
         var pair = new Pair(connect(), master.accept());
         sockets.add(pair.master);
         pair.master.setSoTimeout(TIMEOUT_MILLIS);
-        relays(pair.client, pair.master, ByteBuffer.allocate(81).putInt(400).putInt(73).put(72, (byte) 2).array());
+        relays(
+                pair.client,
+                pair.master,
+                ByteBuffer.allocate(81).putInt(400).putInt(73).put(72, (byte) 2).array());
         relays(pair.master, pair.client, message(401, 45));
         return pair;
     }

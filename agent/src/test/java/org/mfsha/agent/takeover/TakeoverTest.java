@@ -258,6 +258,10 @@ final class TakeoverTest {
             assertThat(hasAddress()).isFalse();
 
             standby.master().resume(lease(20_000));
+            // The guard resumes asynchronously, and a connection attempt without the address would leave this host.
+            for (long deadline = lease(10_000); !hasAddress(); ) {
+                assertThat(BootClock.nanos()).as("the address is back in time").isLessThan(deadline);
+            }
             try (MasterProbe probe = MasterProbe.connect(clients(), LIMIT)) {
                 assertThat(probe.version().toString()).isNotEmpty();
             }
@@ -325,6 +329,7 @@ final class TakeoverTest {
                         lineage,
                         new FixedLease(leaseUntilNanos),
                         host.store().journal(lineage.epoch()),
+                        false,
                         phases)
                 .journal());
         // The repetitions would come from a thread outside the namespace.

@@ -79,7 +79,11 @@ public record AgentStatus(
                 fields.texts("problems"),
                 fields.object("pause").text("phase"),
                 fields.object("synchronous").texts("standbys"),
-                new Recovery(recovery.flag("active"), recovery.number("proxiedClients"), recovery.number("delayedRequests"), recovery.number("delayedRequestsTotal")));
+                new Recovery(
+                        recovery.flag("active"),
+                        recovery.number("proxiedClients"),
+                        recovery.number("delayedRequests"),
+                        recovery.number("delayedRequestsTotal")));
     }
 
     private static Node nodeFrom(Fields fields) {

@@ -14,7 +14,7 @@ final class Bounds {
     private static final long DETECTION_MILLIS = 500;
     private static final long LEASE_MILLIS = 500;
     private static final long MARGIN_MILLIS = 50;
-    private static final long CHUNKSERVER_WAIT_MILLIS = 4000;
+    private static final long CHUNKSERVER_WAIT_MILLIS = 6000;
 
     /** MASTER_HANG_MILLIS, and the pause between two questions. */
     private static final long HANG_MILLIS = 3000 + 500;
@@ -34,6 +34,12 @@ final class Bounds {
      * takes back only what is not answered yet). A question for a locked chunk waits 30 s at a time (matoclserv.c).
      */
     private static final long LOCK_MILLIS = 150_000;
+
+    /** An agent that has just started does not know how long the outage was, so appends wait for the clients' longest sleep. */
+    private static final long UNKNOWN_OUTAGE_MILLIS = 10_500;
+
+    /** Appends to a file wait this long if the end of a write to it was lost with the leader (docs/recovery.md). */
+    static final long LOST_WRITE_END_MILLIS = 20_000;
 
     private static final long MACHINE_MILLIS = 3000;
 
@@ -78,6 +84,7 @@ final class Bounds {
         boolean refused = strikes.stream().anyMatch(strike -> strike.planned().kind().outage == Outage.REFUSAL);
         return metadataMillis(strikes, takeovers, repeatsMillis)
                 + (takeovers ? CHUNKSERVER_WAIT_MILLIS : 0)
+                + (strikes.stream().anyMatch(Bounds::restartsAllAgents) ? UNKNOWN_OUTAGE_MILLIS : 0)
                 + (refused ? LOCK_MILLIS : 0)
                 + chunkservers;
     }
@@ -90,6 +97,11 @@ final class Bounds {
         boolean busy =
                 seen.strikes().stream().anyMatch(strike -> strike.planned().kind() == Kind.MASTER_BUSY);
         return busy ? 12 * TimeUnit.NANOSECONDS.toMillis(seen.metadata().stallNanos()) : 0;
+    }
+
+    private static boolean restartsAllAgents(Strike strike) {
+        return strike.planned().kind() == Kind.AGENTS_RESTARTED
+                || strike.planned().kind() == Kind.POWER_CUT;
     }
 
     /** Whether somebody should take over after this, or may. */

@@ -1,9 +1,6 @@
 package org.mfsha.lab.experiment;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -13,7 +10,6 @@ import java.util.stream.Stream;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.experiment.Scene.Role;
-import org.mfsha.lab.system.Await;
 
 /**
  * Something that is done to a cluster and taken back later. Everything random about it was drawn before. It knows nothing of

@@ -73,7 +73,8 @@ final class Judge {
         masters(seen, violations);
         boolean takeovers = !seen.reign().takeovers().isEmpty();
         long metadataMillis = Bounds.metadataMillis(seen.strikes(), takeovers, repeatsMillis);
-        long dataMillis = Bounds.dataMillis(seen.strikes(), takeovers, repeatsMillis);
+        long dataMillis = Bounds.dataMillis(seen.strikes(), takeovers, repeatsMillis)
+                + (seen.missing().isEmpty() ? 0 : Bounds.LOST_WRITE_END_MILLIS);
         outage("metadata", seen.metadata(), metadataMillis, violations);
         outage("data", seen.data(), dataMillis, violations);
         operation(seen.locks(), metadataMillis, violations);

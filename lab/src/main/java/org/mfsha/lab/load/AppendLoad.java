@@ -40,9 +40,6 @@ final class AppendLoad extends Load {
     /** Longer than a chunk lock that a reset connection leaves behind (LOCKTIMEOUT, 120 s, chunks.c, 4.59.2). */
     private static final Duration CHECK_TIMEOUT = Duration.ofMinutes(3);
 
-    /** A longer file is replaced after its next check, which bounds the time of a check and the memory used. */
-    private static final int MAX_LINES = 4000;
-
     /** How a writer uses its descriptor. One that is kept open is closed only before a check. */
     private enum Style {
         OPEN(true, false),
@@ -149,9 +146,8 @@ final class AppendLoad extends Load {
                 AppendedFile.Report report = log.file.check(read(cold.path().resolve(log.file.path())));
                 findings.addAll(report.findings());
                 addCounts(report.counts());
-                if (log.file.size() > MAX_LINES) {
-                    log.startFile();
-                }
+                // The check's session keeps the file open and then exits, so the next takeover would wait for it.
+                log.startFile();
             }
         }
         return findings;

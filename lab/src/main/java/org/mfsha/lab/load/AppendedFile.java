@@ -71,10 +71,6 @@ final class AppendedFile {
         return path;
     }
 
-    synchronized int size() {
-        return lines.size();
-    }
-
     /** Creates the next line of a writer (0 to 9). Until it is acknowledged, it may be present or absent. */
     synchronized Line next(int writer) {
         String id = String.format(Locale.ROOT, "w%d %08d ", writer, lines.size());

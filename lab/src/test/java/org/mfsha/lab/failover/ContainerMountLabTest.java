@@ -113,7 +113,8 @@ class ContainerMountLabTest extends SharedClusterTests {
         cluster.awaitLeaderAbove(before);
         useMount();
 
-        System.out.println("container mount: usable " + (System.nanoTime() - start) / 1_000_000 + " ms after the fault");
+        System.out.println(
+                "container mount: usable " + (System.nanoTime() - start) / 1_000_000 + " ms after the fault");
         assertThat(Files.readString(log).substring(logged))
                 .contains("registered to master")
                 .doesNotContain("tcp recv error: ETIMEDOUT");

@@ -35,7 +35,8 @@ class ColocatedChunkserverLabTest extends TwoMountsTests {
     void readsAndWritesDoNotWaitForTheLostHostsChunkserver() throws Exception {
         Path disk = startChunkserver(cluster.lab().host(leader));
         int written = 0;
-        while (written < FILES || Commands.run("find", disk.toString(), "-name", "*.mfs").isBlank()) {
+        while (written < FILES
+                || Commands.run("find", disk.toString(), "-name", "*.mfs").isBlank()) {
             Files.writeString(first.resolve("file" + written++), "old");
         }
 
@@ -46,7 +47,10 @@ class ColocatedChunkserverLabTest extends TwoMountsTests {
             Files.writeString(second.resolve("file" + i), " new", APPEND, SYNC);
             assertThat(first.resolve("file" + i)).hasContent("old new");
         }
-        Await.until("the end of the recovery", Cluster.LIMIT, () -> !cluster.recovery().active());
+        Await.until(
+                "the end of the recovery",
+                Cluster.LIMIT,
+                () -> !cluster.recovery().active());
         assertThat(new Replicas(cluster.lab()).unusual(2)).isEmpty();
     }
 

@@ -1,9 +1,5 @@
 package org.mfsha.lab.traps;
 
-import org.mfsha.lab.failover.Cluster;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.Future;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -11,15 +7,16 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.lab.ProcessSelector;
+import org.mfsha.lab.failover.Cluster;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
@@ -84,9 +81,9 @@ class InFlightLabTest extends TwoMountsTests {
         var history = new WriteHistory();
 
         assertAllOfAStreamIsThere("written", history, () -> {
- write(second.resolve("written"), history);
- return CompletableFuture.completedFuture(true);
- });
+            write(second.resolve("written"), history);
+            return CompletableFuture.completedFuture(true);
+        });
     }
 
     /** After the snapshot a second writer would get a copy of the chunk, and the rest of the stream would be lost. */
@@ -96,15 +93,18 @@ class InFlightLabTest extends TwoMountsTests {
 
         assertAllOfAStreamIsThere("snapped", history, () -> {
             String script = "cd \"$0\" && mfsmakesnapshot snapped copy";
-            assertThat(cluster.on("client2", "sh", "-c", script, second.toString())).isEqualTo(new Commands.Result(0, ""));
+            assertThat(cluster.on("client2", "sh", "-c", script, second.toString()))
+                    .isEqualTo(new Commands.Result(0, ""));
             var waiting = new FutureTask<>(() -> {
                 write(second.resolve("snapped"), history);
                 return true;
             });
             Thread.ofPlatform().daemon().name("second-writer").start(waiting);
-            Await.until("a delayed request", Cluster.LIMIT, () -> cluster.recovery().delayedRequests() > 0);
+            Await.until(
+                    "a delayed request", Cluster.LIMIT, () -> cluster.recovery().delayedRequests() > 0);
             for (Path mount : List.of(first, second)) {
-                assertThat(Files.writeString(Files.createTempFile(mount, "other", ""), "data")).hasContent("data");
+                assertThat(Files.writeString(Files.createTempFile(mount, "other", ""), "data"))
+                        .hasContent("data");
             }
             assertThat(waiting).isNotDone();
             return waiting;

@@ -1,6 +1,5 @@
 package org.mfsha.lab.traps;
 
-import java.nio.file.StandardOpenOption;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
@@ -12,6 +11,7 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
@@ -89,11 +89,15 @@ class RecoveryLabTest extends TwoMountsTests {
             cluster.lab().powerOff(leader);
             cluster.awaitLeaderAbove(epoch);
 
-            List<Future<String>> reads = cold.stream().map(file -> start(() -> Files.readString(file))).toList();
+            List<Future<String>> reads = cold.stream()
+                    .map(file -> start(() -> Files.readString(file)))
+                    .toList();
             Future<Long> space = start(() -> Files.getFileStore(first).getUsableSpace());
             Future<Commands.Result> repair = shell("client1", first, "mfsfilerepair cold0/file");
             Future<Commands.Result> unprivileged = shell(
-                    "client1", shared, "setpriv --reuid 65534 --regid 65534 --clear-groups sh -c 'echo new >new && sync new'");
+                    "client1",
+                    shared,
+                    "setpriv --reuid 65534 --regid 65534 --clear-groups sh -c 'echo new >new && sync new'");
             awaitDelayedRequests(cold.size() + 3);
             Path local = mount(standby, "-o", "mfspassword=secret");
             Files.move(Files.createDirectory(second.resolve("made")), second.resolve("moved"));
@@ -104,7 +108,8 @@ class RecoveryLabTest extends TwoMountsTests {
             thaw();
 
             for (Future<String> read : reads) {
-                assertThat(read.get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)).isEqualTo(CONTENT);
+                assertThat(read.get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS))
+                        .isEqualTo(CONTENT);
             }
             assertThat(result(space)).isPositive();
             assertThat(result(unprivileged)).isEqualTo(new Commands.Result(0, ""));
@@ -112,7 +117,9 @@ class RecoveryLabTest extends TwoMountsTests {
             assertThat(result(repair).output()).containsPattern("not changed:\\s+1");
             assertThat(new Replicas(cluster.lab()).unusual(2)).isEmpty();
             assertThat(local.resolve("shared/new")).hasContent("new");
-            assertThat(cluster.on(standby, "sh", "-c", "nft list tables; ip rule").output()).doesNotContain("proxy", "ipproto");
+            assertThat(cluster.on(standby, "sh", "-c", "nft list tables; ip rule")
+                            .output())
+                    .doesNotContain("proxy", "ipproto");
             assertThat(waiter).isNotDone();
             held.release();
             assertThat(result(waiter)).isEqualTo(new Commands.Result(0, ""));
@@ -171,20 +178,26 @@ class RecoveryLabTest extends TwoMountsTests {
     @Test
     void completesACreateWhoseReplyWasLostAndKeepsTheErrorOfAnotherClient() throws Exception {
         awaitRecovery();
-        String dropCreateReplies = "add table ip fault; add chain ip fault in { type filter hook input priority -500; };"
-                + " add rule ip fault in tcp sport 9421 @ih,0,32 483 drop";
+        String dropCreateReplies =
+                "add table ip fault; add chain ip fault in { type filter hook input priority -500; };"
+                        + " add rule ip fault in tcp sport 9421 @ih,0,32 483 drop";
         assertThat(cluster.on("client1", "nft", dropCreateReplies).exit()).isZero();
         Future<Commands.Result> creator = shell("client1", first, "set -C; echo mine >exclusive");
         Await.until("the file", Cluster.LIMIT, () -> Files.exists(second.resolve("exclusive")));
         long version = cluster.leader().node(leader).orElseThrow().positionVersion();
-        cluster.awaitStatus(standby, "that it has the entry", status -> status.node(standby).orElseThrow().positionVersion() >= version);
+        cluster.awaitStatus(
+                standby,
+                "that it has the entry",
+                status -> status.node(standby).orElseThrow().positionVersion() >= version);
 
         cluster.lab().powerOff(leader);
         assertThat(creator).isNotDone();
         cluster.on("client1", "nft", "delete", "table", "ip", "fault");
         cluster.awaitLeaderAbove(epoch);
 
-        assertThat(result(shell("client2", second, "set -C; echo theirs >exclusive")).exit()).isNotZero();
+        assertThat(result(shell("client2", second, "set -C; echo theirs >exclusive"))
+                        .exit())
+                .isNotZero();
         assertThat(result(creator)).isEqualTo(new Commands.Result(0, ""));
         assertThat(first.resolve("exclusive")).hasContent("mine");
     }
@@ -195,8 +208,9 @@ class RecoveryLabTest extends TwoMountsTests {
         Files.writeString(second.resolve("cached"), "old");
         try (FileChannel reader = FileChannel.open(first.resolve("cached"))) {
             assertThat(firstByte(reader)).isEqualTo('o');
-            String blockConnections = "add table ip fault; add chain ip fault out { type filter hook output priority 0; };"
-                    + " add rule ip fault out tcp dport 9421 tcp flags syn drop";
+            String blockConnections =
+                    "add table ip fault; add chain ip fault out { type filter hook output priority 0; };"
+                            + " add rule ip fault out tcp dport 9421 tcp flags syn drop";
             assertThat(cluster.on("client1", "nft", blockConnections).exit()).isZero();
             cluster.lab().switchover(Optional.empty());
             cluster.awaitLeaderAbove(epoch);
@@ -220,7 +234,8 @@ class RecoveryLabTest extends TwoMountsTests {
         Path strict = mount("client2", "-o", "mfserroronlostchunk");
         List<Path> before = chunkFiles();
         writeFiles("lost", 1);
-        List<Path> lost = chunkFiles().stream().filter(file -> !before.contains(file)).toList();
+        List<Path> lost =
+                chunkFiles().stream().filter(file -> !before.contains(file)).toList();
         for (String server : SERVERS) {
             cluster.lab().powerOff(server);
         }
@@ -236,7 +251,8 @@ class RecoveryLabTest extends TwoMountsTests {
             cluster.lab().powerOn(server);
         }
 
-        assertThat(read.get(Cluster.LIMIT.toSeconds(), TimeUnit.SECONDS).output()).contains("No such device or address");
+        assertThat(read.get(Cluster.LIMIT.toSeconds(), TimeUnit.SECONDS).output())
+                .contains("No such device or address");
     }
 
     /** The first fault makes nft reject the proxy's table; the second blocks its upstream connections. */
@@ -282,11 +298,17 @@ class RecoveryLabTest extends TwoMountsTests {
     }
 
     private void awaitDelayedRequests(int count) throws Exception {
-        Await.until(count + " delayed requests", Cluster.LIMIT, () -> cluster.recovery().delayedRequests() >= count);
+        Await.until(
+                count + " delayed requests",
+                Cluster.LIMIT,
+                () -> cluster.recovery().delayedRequests() >= count);
     }
 
     private void awaitRecovery() throws Exception {
-        Await.until("the end of the recovery", Cluster.LIMIT, () -> !cluster.recovery().active());
+        Await.until(
+                "the end of the recovery",
+                Cluster.LIMIT,
+                () -> !cluster.recovery().active());
     }
 
     /** Writes through the first mount and returns the paths on the second, which has nothing cached. */
@@ -303,8 +325,8 @@ class RecoveryLabTest extends TwoMountsTests {
     private Path mount(String name, String... options) throws Exception {
         Host host = cluster.lab().host(name);
         Path path = Files.createTempDirectory(host.directory(), "mnt");
-        List<String> command = new ArrayList<>(
-                List.of(host.moosefs().program("mfsmount").toString(), path.toString(), "-f", "-H", Cluster.SHARED_ADDRESS));
+        List<String> command = new ArrayList<>(List.of(
+                host.moosefs().program("mfsmount").toString(), path.toString(), "-f", "-H", Cluster.SHARED_ADDRESS));
         command.addAll(List.of(options));
         Commands.start(host.namespace().inside(command), host.logDirectory().resolve("extra-mount.log"));
         Await.until("a mount on " + name, Cluster.LIMIT, () -> Mounts.isMountPoint(path));
@@ -318,11 +340,16 @@ class RecoveryLabTest extends TwoMountsTests {
         Path status = Path.of(log + ".status");
         String wrapped = "(cd \"$0\" && " + script + "); echo $? >\"$1.new\"; mv \"$1.new\" \"$1\"";
         Commands.start(
-                cluster.lab().host(host).namespace().inside(List.of("sh", "-c", wrapped, workingDirectory.toString(), status.toString())),
+                cluster.lab()
+                        .host(host)
+                        .namespace()
+                        .inside(List.of("sh", "-c", wrapped, workingDirectory.toString(), status.toString())),
                 log);
         return start(() -> {
             Await.until("the end of " + script, Cluster.LIMIT.multipliedBy(2), () -> Files.exists(status));
-            return new Commands.Result(Integer.parseInt(Files.readString(status).strip()), Files.readString(log).strip());
+            return new Commands.Result(
+                    Integer.parseInt(Files.readString(status).strip()),
+                    Files.readString(log).strip());
         });
     }
 

@@ -1,18 +1,16 @@
 package org.mfsha.lab.traps;
 
-import org.mfsha.moosefs.wire.MasterProbe;
-import java.util.concurrent.TimeUnit;
-import java.net.InetSocketAddress;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -25,6 +23,7 @@ import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.failover.Cluster;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
+import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
  * Two mounts write the same chunk while the leader is lost: what fsync promised is there, and every copy of every chunk
@@ -65,8 +64,10 @@ class SharedChunkLabTest extends TwoMountsTests {
     }
 
     private boolean isRegistering() throws IOException, InterruptedException {
-        var master = new InetSocketAddress(Cluster.SHARED_ADDRESS, cluster.lab().spec().ports().clients());
-        try (MasterProbe probe = cluster.lab().host("client1").namespace().call(() -> MasterProbe.connect(master, Cluster.LIMIT))) {
+        var master = new InetSocketAddress(
+                Cluster.SHARED_ADDRESS, cluster.lab().spec().ports().clients());
+        try (MasterProbe probe =
+                cluster.lab().host("client1").namespace().call(() -> MasterProbe.connect(master, Cluster.LIMIT))) {
             return probe.chunkProgress().registering();
         }
     }

@@ -3,8 +3,6 @@ package org.mfsha.linux.net;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -20,7 +18,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.EnumSet;
@@ -707,6 +704,7 @@ class NetTest {
     }
 
     private String ruleset() throws Exception {
-        return Network.run(Network.in(network.server(), List.of("nft", "list", "ruleset")).toArray(String[]::new));
+        return Network.run(
+                Network.in(network.server(), List.of("nft", "list", "ruleset")).toArray(String[]::new));
     }
 }

@@ -1,6 +1,5 @@
 package org.mfsha.linux.net;
 
-import java.net.SocketException;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,6 +8,7 @@ import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.StandardProtocolFamily;
 import java.nio.ByteBuffer;
@@ -45,7 +45,9 @@ final class TransparentProxyTest {
         proxy = onServer(() -> TransparentProxy.open(SERVER));
         keep(proxy.listener());
         network.ip(network.server(), "addr", "add", Network.SHARED + "/24", "dev", "e0");
-        server = keep(onServer(() -> ServerSocketChannel.open(StandardProtocolFamily.INET).bind(SERVER).socket()));
+        server = keep(onServer(() -> ServerSocketChannel.open(StandardProtocolFamily.INET)
+                .bind(SERVER)
+                .socket()));
         server.setSoTimeout(TIMEOUT_MILLIS);
     }
 
@@ -134,7 +136,8 @@ final class TransparentProxyTest {
 
         assertThat(nft("list ruleset")).isEmpty();
         assertThat(network.ip(network.server(), "rule").lines()).hasSize(3);
-        assertThat(network.ip(network.server(), "-4", "route", "show", "table", "all")).doesNotContain("default");
+        assertThat(network.ip(network.server(), "-4", "route", "show", "table", "all"))
+                .doesNotContain("default");
     }
 
     private static void assertReceivesNothing(Socket client) throws IOException {
@@ -160,7 +163,8 @@ final class TransparentProxyTest {
     }
 
     private String nft(String commands) throws IOException {
-        return Network.run(Network.in(network.server(), List.of("nft", commands)).toArray(String[]::new));
+        return Network.run(
+                Network.in(network.server(), List.of("nft", commands)).toArray(String[]::new));
     }
 
     private <T> T onServer(Callable<T> work) throws Exception {

@@ -86,7 +86,8 @@ final class BufferedWrites {
     /** The master has refused the request with an error after which the client keeps its data and retries. */
     void refused(long session, Slot slot, long now) {
         find(session, slot).ifPresent(write -> {
-            write.lockedNanos = FOLLOW_UP_WINDOW; // The client's shortest steady interval; it bounds the number of retries.
+            write.lockedNanos =
+                    FOLLOW_UP_WINDOW; // The client's shortest steady interval; it bounds the number of retries.
             write.requested = false;
             write.refused = true;
             write.expiresAt = now + RETRY_WINDOW;

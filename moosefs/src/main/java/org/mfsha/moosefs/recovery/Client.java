@@ -46,6 +46,7 @@ public final class Client {
     private static final int NEW_SESSION = 2;
     private static final int RECONNECT = 3;
     private static final int NEW_META_SESSION = 5;
+    private static final int CLOSE_SESSION = 6;
 
     /** Where the policy sends the messages of one connection. The methods must not block or call back into the policy. */
     public interface Endpoint {
@@ -114,6 +115,13 @@ public final class Client {
     /** Whether the client understands the messages that the proxy builds: 3.0.113, or 4.22 and later. */
     boolean isSupportedVersion() {
         return supportedVersion;
+    }
+
+    /** Whether the message ends the session. */
+    static boolean closesSession(Packet request) {
+        return request.type() == Messages.REGISTER
+                && request.payload().length > REGISTER_CODE_OFFSET
+                && Messages.u8(request, REGISTER_CODE_OFFSET) == CLOSE_SESSION;
     }
 
     /** Notes a message from a connection without a session. */

@@ -108,7 +108,9 @@ final class InheritedLocks {
     }
 
     Optional<Slot> slotOf(long chunkId) {
-        return Optional.ofNullable(byChunk.get(chunkId)).filter(lock -> lock.write.isLocated()).map(Lock::slot);
+        return Optional.ofNullable(byChunk.get(chunkId))
+                .filter(lock -> lock.write.isLocated())
+                .map(Lock::slot);
     }
 
     boolean admits(Request request, Slot slot, long now) {
@@ -119,7 +121,8 @@ final class InheritedLocks {
         if (lock.state == State.TAKING_OVER || lock.ending || request.type != Messages.WRITE_CHUNK) {
             return false;
         }
-        return request.continuesWrite() || (!lock.shared && (lock.candidates.isEmpty() || now - startedAt >= FENCE_DELAY));
+        return request.continuesWrite()
+                || (!lock.shared && (lock.candidates.isEmpty() || now - startedAt >= FENCE_DELAY));
     }
 
     /** Notes that an admitted request is forwarded, and returns whether it takes an inherited lock over. */
@@ -141,7 +144,8 @@ final class InheritedLocks {
         if (!granted) {
             lock.state = State.HELD;
             if (request.finalAttempt) {
-                // A copy is missing or outdated, which the master repairs only in an unlocked chunk. An owner cannot write either.
+                // A copy is missing or outdated, which the master repairs only in an unlocked chunk. An owner cannot
+                // write either.
                 lock.writerGoneAt = Math.min(lock.writerGoneAt, startedAt + STALLED_WRITER_TIMEOUT);
             }
         } else if (request.continuesWrite()) {
@@ -191,7 +195,9 @@ final class InheritedLocks {
             if (now - lock.expiresAt >= 0 || (lock.candidates.isEmpty() && !needsUnlock)) {
                 remove(lock);
             } else if (lock.candidates.isEmpty()
-                    && lock.state == State.HELD && !lock.ending && (registered || lock.shared || lock.blocksReader)) {
+                    && lock.state == State.HELD
+                    && !lock.ending
+                    && (registered || lock.shared || lock.blocksReader)) {
                 ownerless.add(lock);
             }
         }

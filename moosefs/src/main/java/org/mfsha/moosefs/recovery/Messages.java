@@ -266,7 +266,14 @@ final class Messages {
      * it is used only if the mount has cached the chunk's location again since it reconnected.
      */
     static Packet invalidation(Slot slot, long chunkId) {
-        return new Packet(CHUNK_HAS_CHANGED, ByteBuffer.allocate(33).putInt(0).putInt((int) slot.inode()).putInt((int) slot.index()).putLong(chunkId).array());
+        return new Packet(
+                CHUNK_HAS_CHANGED,
+                ByteBuffer.allocate(33)
+                        .putInt(0)
+                        .putInt((int) slot.inode())
+                        .putInt((int) slot.index())
+                        .putLong(chunkId)
+                        .array());
     }
 
     static int u8(Packet packet, int offset) {

@@ -1,6 +1,5 @@
 package org.mfsha.moosefs.recovery;
 
-import java.util.stream.Collectors;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -10,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.takeover.InheritedState;
 import org.mfsha.moosefs.wire.Packet;
@@ -81,6 +81,7 @@ public final class RecoveryPolicy {
         clients.remove(client);
         long session = client.session();
         if (client.isRegistered()
+                && sessions.isConnected(session)
                 && (sessions.isCatchingUp(session, now) || bufferedWrites.hasWritesOf(session))
                 && clients.stream().noneMatch(other -> other.session() == session)) {
             sessions.disconnected(session, now);
@@ -96,6 +97,9 @@ public final class RecoveryPolicy {
      */
     public void onRequest(Client client, Packet packet, long now) throws ProtocolException {
         if (!client.isRegistered() || !Messages.expectsReply(packet.type(), Messages.id(packet))) {
+            if (client.isRegistered() && Client.closesSession(packet)) {
+                sessions.closed(client.session(), now);
+            }
             if (passesUntracked(client, packet)) {
                 client.endpoint.toMaster(packet);
             }
@@ -190,6 +194,11 @@ public final class RecoveryPolicy {
         }
     }
 
+    /** Notes that every client connection of the previous master has been replaced by a new one, which shortens the wait for others. */
+    public void allConnectionsRestored() {
+        sessions.allConnectionsRestored();
+    }
+
     /** Notes that the master was unreachable while its lease was lost. The caller must not {@link #tick} during that time. */
     public void resumed(Duration suspension, long now) {
         sessions.resumed(suspension.toNanos(), now);
@@ -230,7 +239,8 @@ public final class RecoveryPolicy {
     private void onUnregisteredReply(Client client, Packet reply, long now) {
         boolean reconnected = client.unregisteredReply(reply);
         client.endpoint.toClient(reply);
-        // A mount whose address or exports have changed registers anew and keeps its session (mastercomm.c, sessionlost).
+        // A mount whose address or exports have changed registers anew and keeps its session (mastercomm.c,
+        // sessionlost).
         if (reconnected || (client.isRegistered() && inherited.sessions().contains(client.session()))) {
             sessions.reconnected(client.session(), now);
             if (client.isSupportedVersion()) {
@@ -248,7 +258,9 @@ public final class RecoveryPolicy {
     }
 
     private void noteArrival(Request request, long now) {
-        boolean wasLocked = request.slot.filter(slot -> inheritedLocks.requested(request, slot)).isPresent();
+        boolean wasLocked = request.slot
+                .filter(slot -> inheritedLocks.requested(request, slot))
+                .isPresent();
         if (request.type == Messages.WRITE_CHUNK) {
             request.catchingUp = wasLocked || sessions.isCatchingUp(request.session(), now);
             bufferedWrites.requested(request.session(), request.slot.orElseThrow(), request.catchingUp);
@@ -277,7 +289,9 @@ public final class RecoveryPolicy {
 
     private void noteStalledSessions(long now) {
         delayed.stream()
-                .filter(request -> request.type == Messages.WRITE_CHUNK && request.catchingUp && (request.retries > 0 || !registration.writable()))
+                .filter(request -> request.type == Messages.WRITE_CHUNK
+                        && request.catchingUp
+                        && (request.retries > 0 || !registration.writable()))
                 .collect(Collectors.groupingBy(Request::session, Collectors.counting()))
                 .forEach((session, writes) ->
                         sessions.stalled(session, writes >= MANY_WRITE_WORKERS, now + BufferedWrites.FOLLOW_UP_WINDOW));
@@ -290,7 +304,7 @@ public final class RecoveryPolicy {
         boolean ready = switch (request.type) {
             // A new chunk gets copies only on the chunkservers that are connected, and the reply is a success.
             case Messages.WRITE_CHUNK -> registration.writable();
-            
+
             case Messages.TRUNCATE ->
                 Messages.reservesAppend(request.packet) ? hasFinalLength(request, now) : reachesAllCaches(request, now);
             case Messages.SNAPSHOT, Messages.APPEND_SLICE -> inheritedLocks.admitsSnapshot();

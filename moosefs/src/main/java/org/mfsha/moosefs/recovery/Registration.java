@@ -107,8 +107,7 @@ public final class Registration {
         boolean allSurvivors = expectation.count() > 0 && survivors >= expectation.count();
         boolean allListed = list.allConnected() && (connected > 0 || counters.expectedCopies() == 0);
         long quiet = now - lastArrivalAt;
-        if (completeAt.isEmpty()
-                && (allListed ? quiet >= LABELS_DELAY : allSurvivors && quiet >= SAME_ROUND)) {
+        if (completeAt.isEmpty() && (allListed ? quiet >= LABELS_DELAY : allSurvivors && quiet >= SAME_ROUND)) {
             completeAt = Optional.of(now);
         }
         if (firstCopies.isEmpty() && counters.registeredCopies() > 0) {
@@ -153,7 +152,8 @@ public final class Registration {
         if (finished) {
             return Optional.of(Duration.ZERO);
         }
-        return firstCopies.flatMap(first -> chunks.filter(latest -> latest.registering() && latest.registeredCopies() > first.copies())
+        return firstCopies.flatMap(first -> chunks.filter(
+                        latest -> latest.registering() && latest.registeredCopies() > first.copies())
                 .map(latest -> {
                     double nanosPerCopy = (double) (now - first.at()) / (latest.registeredCopies() - first.copies());
                     return Duration.ofNanos(

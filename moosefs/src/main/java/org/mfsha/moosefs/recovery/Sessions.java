@@ -20,6 +20,10 @@ final class Sessions {
     /** The pause after a failed reconnection (mastercomm.c, fs_receive_thread). A shorter outage had no such failure. */
     private static final long RECONNECT_PAUSE = Duration.ofSeconds(2).toNanos();
 
+    /** A client that was between two connections at the takeover reconnects after at most one pause. */
+    private static final long STRAGGLER_TIMEOUT =
+            RECONNECT_PAUSE + Duration.ofSeconds(1).toNanos();
+
     private static final long MAX_SLEEP = Duration.ofSeconds(10).toNanos();
     private static final double NANOS_PER_SECOND = 1e9;
 
@@ -37,10 +41,24 @@ final class Sessions {
     /** The state of every session that has not been seen yet. */
     private final Session absent = new Session();
 
+    private long waitingSince;
+
     /** @param outage for how long the clients may have been without a master at {@code now} */
     Sessions(Duration outage, long now) {
         absent.disconnectedAt = now - outage.toNanos();
         absent.goneAt = now + RECONNECT_TIMEOUT;
+        waitingSince = now;
+    }
+
+    /** The sessions that are still absent had no connection to the previous master either: most are dead mounts. */
+    void allConnectionsRestored() {
+        absent.goneAt = waitingSince + STRAGGLER_TIMEOUT;
+    }
+
+    /** The client has unmounted. */
+    void closed(long id, long now) {
+        disconnected(id, now);
+        get(id).goneAt = now;
     }
 
     void reconnected(long id, long now) {
@@ -66,6 +84,7 @@ final class Sessions {
     /** The master could not be reached for a while: TCP retransmits with a delay of up to that time. */
     void resumed(long suspendedNanos, long now) {
         absent.goneAt = now + RECONNECT_TIMEOUT;
+        waitingSince = now;
         for (Session session : sessions.values()) {
             session.goneAt = absent.goneAt;
             session.stalledUntil = now + RESEND_WINDOW + Math.min(MAX_SLEEP, suspendedNanos);

@@ -1,16 +1,16 @@
 package org.mfsha.moosefs.takeover;
 
-import org.mfsha.moosefs.takeover.InheritedState.RecentWrite;
-import java.util.stream.Stream;
 import java.io.IOException;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.mfsha.moosefs.files.BaseFile;
 import org.mfsha.moosefs.files.ChangelogLine;
 import org.mfsha.moosefs.files.LogLine;
 import org.mfsha.moosefs.files.MetadataException;
+import org.mfsha.moosefs.takeover.InheritedState.RecentWrite;
 
 /**
  * Which chunks unfinished writes and truncations hold locked, and how many sessions have their files
@@ -113,7 +113,8 @@ final class ChunkLockTracker implements Tracker {
         Stream<RecentWrite> ended = endedAtSeconds.entrySet().stream()
                 .filter(write -> write.getValue() >= lastEntrySeconds - RECENT_SECONDS)
                 .map(Map.Entry::getKey);
-        Stream<RecentWrite> open = locks.values().stream().filter(lock -> lock.inode() != 0).map(ChunkLockTracker::recentWrite);
+        Stream<RecentWrite> open =
+                locks.values().stream().filter(lock -> lock.inode() != 0).map(ChunkLockTracker::recentWrite);
         return Stream.concat(ended, open).toList();
     }
 

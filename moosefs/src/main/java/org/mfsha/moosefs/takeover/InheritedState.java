@@ -1,13 +1,12 @@
 package org.mfsha.moosefs.takeover;
 
-import java.util.stream.Collectors;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.function.LongFunction;
+import java.util.stream.Collectors;
 
 /** The activity of the previous master's clients at the takeover, as far as the changelog shows it. Immutable. */
 public final class InheritedState {
@@ -65,7 +64,10 @@ public final class InheritedState {
      * @param creations the inodes of the most recent creations
      */
     public InheritedState(
-            List<OpenWrite> writes, List<RecentWrite> recentWrites, Set<Long> sessions, OpenFiles openFiles,
+            List<OpenWrite> writes,
+            List<RecentWrite> recentWrites,
+            Set<Long> sessions,
+            OpenFiles openFiles,
             Map<Creation, Long> creations) {
         this.writes = List.copyOf(writes);
         this.sessions = Set.copyOf(sessions);

@@ -2,7 +2,6 @@ package org.mfsha.moosefs.takeover;
 
 import java.util.HashSet;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
  * Which session holds which inode open: as many pairs as the same table in the master has (openfiles.c), which may be

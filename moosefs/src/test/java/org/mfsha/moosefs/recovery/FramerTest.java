@@ -57,13 +57,22 @@ final class FramerTest implements Framer.Sink {
 
         assertThat(output.flip()).isEqualTo(input);
         assertThat(events)
-                .containsExactly("message 0", "message 1", "message 2", "start 3 43", "end 43", "start 4 44", "end 44", "message 5");
+                .containsExactly(
+                        "message 0",
+                        "message 1",
+                        "message 2",
+                        "start 3 43",
+                        "end 43",
+                        "start 4 44",
+                        "end 44",
+                        "message 5");
     }
 
     @ParameterizedTest
     @ValueSource(ints = {100_001, -1})
     void rejectsAnOversizedMessageFromItsHeader(int length) {
-        assertThatThrownBy(() -> framer.feed(ByteBuffer.allocate(8).putInt(406).putInt(length).flip()))
+        assertThatThrownBy(() -> framer.feed(
+                        ByteBuffer.allocate(8).putInt(406).putInt(length).flip()))
                 .isInstanceOf(ProtocolException.class)
                 .hasMessageContainingAll("type 406", Integer.toUnsignedString(length), "100000");
     }

@@ -101,8 +101,12 @@ final class RandomTrafficTest {
             for (Mount mount : mounts) {
                 assertThat(mount.handedOver).isTrue();
                 receiveReplies(mount);
-                assertThat(mount.toMaster).as("requests in flight at the handover").isEmpty();
-                assertThat(executions.get(mount)).as("executed, and resent after the handover").isEmpty();
+                assertThat(mount.toMaster)
+                        .as("requests in flight at the handover")
+                        .isEmpty();
+                assertThat(executions.get(mount))
+                        .as("executed, and resent after the handover")
+                        .isEmpty();
             }
         }
 
@@ -114,7 +118,10 @@ final class RandomTrafficTest {
                 case 0 -> scenario.advance(5);
                 case 1, 2 -> {
                     if (newRequests && !unanswered.get(mount).containsKey(id)) {
-                        send(mount, List.of(Wire.read(id, file), Wire.write(id, file), Wire.other(418, id)).get(random.nextInt(3)));
+                        send(
+                                mount,
+                                List.of(Wire.read(id, file), Wire.write(id, file), Wire.other(418, id))
+                                        .get(random.nextInt(3)));
                     }
                 }
                 case 3, 4 -> {
@@ -141,7 +148,8 @@ final class RandomTrafficTest {
             int type = request.type();
             int file = type == 418 ? 0 : (int) Messages.inode(request);
             if (type == 432 || type == 434) {
-                // After the first handover, locks are also held through direct connections, and the master queues requests.
+                // After the first handover, locks are also held through direct connections, and the master queues
+                // requests.
                 assertThat(locked[file] && mounts.stream().noneMatch(other -> other.handedOver))
                         .as("a request for a locked chunk reached the master")
                         .isFalse();

@@ -1,8 +1,5 @@
 package org.mfsha.moosefs.recovery;
 
-import org.mfsha.moosefs.takeover.InheritedState.RecentWrite;
-import org.mfsha.moosefs.takeover.InheritedState;
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.mfsha.moosefs.recovery.Scenario.CONNECTED;
@@ -12,7 +9,6 @@ import static org.mfsha.moosefs.recovery.Scenario.REGISTERING;
 import static org.mfsha.moosefs.recovery.Scenario.inherited;
 import static org.mfsha.moosefs.recovery.Scenario.openWrite;
 import static org.mfsha.moosefs.recovery.Wire.changed;
-import static org.mfsha.moosefs.recovery.Wire.create;
 import static org.mfsha.moosefs.recovery.Wire.created;
 import static org.mfsha.moosefs.recovery.Wire.end;
 import static org.mfsha.moosefs.recovery.Wire.found;
@@ -26,6 +22,7 @@ import static org.mfsha.moosefs.recovery.Wire.truncate;
 import static org.mfsha.moosefs.recovery.Wire.write;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Nested;
@@ -33,7 +30,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
+import org.mfsha.moosefs.takeover.InheritedState;
 import org.mfsha.moosefs.takeover.InheritedState.Creation;
+import org.mfsha.moosefs.takeover.InheritedState.RecentWrite;
 import org.mfsha.moosefs.wire.Packet;
 import org.mfsha.moosefs.wire.ProtocolException;
 
@@ -278,6 +277,36 @@ final class RecoveryPolicyTest {
         }
 
         @Test
+        void waitsOnlyBrieflyForASessionThatHadNoConnectionToThePreviousMaster() {
+            var scenario = new Scenario(OPEN_IN_BOTH);
+            Mount appender = scenario.reconnect(2);
+            appender.isDelayed(reserve(1, FILE));
+
+            scenario.policy.allConnectionsRestored();
+
+            scenario.advance(2_990);
+            appender.masterReceived();
+            scenario.advance(10);
+            appender.masterReceived(reserve(1, FILE));
+        }
+
+        @Test
+        void doesNotWaitForASessionThatHasUnmounted() {
+            var scenario = new Scenario(OPEN_IN_BOTH);
+            Mount leaving = scenario.reconnect(1);
+            Mount appender = scenario.reconnect(2);
+            appender.isDelayed(reserve(1, FILE));
+            Packet closeSession = Wire.reconnect(1, 0);
+            closeSession.payload()[64] = 6;
+
+            leaving.passes(closeSession);
+            scenario.policy.close(leaving.client, scenario.now);
+
+            scenario.advance(700);
+            appender.masterReceived(reserve(1, FILE));
+        }
+
+        @Test
         void waitsAgainForASessionThatLosesItsConnectionWithBufferedData() {
             var scenario = new Scenario(OPEN_IN_BOTH);
             Mount writer = scenario.reconnect(1);
@@ -370,7 +399,6 @@ final class RecoveryPolicyTest {
 
             assertThat(writes).isBetween(7 + BufferedWrites.MAX_FOLLOW_UPS, 30);
         }
-
     }
 
     @Nested
@@ -379,7 +407,9 @@ final class RecoveryPolicyTest {
         void invalidatesRecentlyWrittenChunksOfOpenFilesAfterTheRegistrationReply() {
             var recent = List.of(new RecentWrite(CHUNK, FILE, 0), new RecentWrite(71, 6, 0));
             var scenario = new Scenario(
-                    new InheritedState(List.of(), recent, Set.of(1L), (_, inode) -> inode == FILE, Map.of()), true, Duration.ZERO);
+                    new InheritedState(List.of(), recent, Set.of(1L), (_, inode) -> inode == FILE, Map.of()),
+                    true,
+                    Duration.ZERO);
             Mount mount = scenario.new Mount();
             mount.passes(Wire.reconnect(1, Wire.VERSION_4_59_2));
 
@@ -584,7 +614,8 @@ final class RecoveryPolicyTest {
 
         @Test
         void waitsLessForAnOwnerWhoseEndMayHaveBeenLostWithTheChangelog() {
-            var lossy = new Scenario(inherited(OPEN_IN_BOTH, Map.of(), openWrite(CHUNK, FILE, false)), false, Duration.ZERO);
+            var lossy = new Scenario(
+                    inherited(OPEN_IN_BOTH, Map.of(), openWrite(CHUNK, FILE, false)), false, Duration.ZERO);
             lossy.reconnect(1);
             Mount appender = lossy.reconnect(2);
             appender.isDelayed(reserve(1, FILE));
@@ -598,12 +629,13 @@ final class RecoveryPolicyTest {
 
     @Nested
     final class ResentCreates {
-        final Scenario scenario = new Scenario(inherited(Map.of(), Map.of(new Creation(1, "new"), 9L)), true, Duration.ZERO);
+        final Scenario scenario =
+                new Scenario(inherited(Map.of(), Map.of(new Creation(1, "new"), 9L)), true, Duration.ZERO);
         final Mount creator = scenario.reconnect(1);
         final Packet exists = status(482, 1, 5);
 
         private void createFailsAndIsLookedUp() {
-            creator.passes(create(1, "new"));
+            creator.passes(Wire.create(1, "new"));
             creator.masterSends(exists);
             creator.masterReceived(lookup(1, "new"));
         }
@@ -623,7 +655,7 @@ final class RecoveryPolicyTest {
         @Test
         void keepsTheErrorOfAnotherSession() {
             Mount rival = scenario.reconnect(2);
-            rival.passes(create(1, "new"));
+            rival.passes(Wire.create(1, "new"));
             rival.gets(exists);
         }
 
@@ -641,7 +673,7 @@ final class RecoveryPolicyTest {
         @Test
         void keepsTheErrorOfARequestThatCannotBeAResentOne() {
             scenario.advance(700);
-            creator.passes(create(1, "new"));
+            creator.passes(Wire.create(1, "new"));
             creator.gets(exists);
         }
 
@@ -651,7 +683,7 @@ final class RecoveryPolicyTest {
             impostor.passes(Wire.reconnect(1, Wire.VERSION_4_59_2));
             impostor.gets(Wire.reconnected(1));
 
-            impostor.passes(create(1, "new"));
+            impostor.passes(Wire.create(1, "new"));
             impostor.gets(exists);
         }
     }
@@ -726,7 +758,8 @@ final class RecoveryPolicyTest {
 
         @Test
         void waitsForTheEndOfALongReply() throws Exception {
-            assertThat(scenario.policy.onLongRequest(mount.client, 480, 1, scenario.now)).isTrue();
+            assertThat(scenario.policy.onLongRequest(mount.client, 480, 1, scenario.now))
+                    .isTrue();
             start();
             assertThat(mount.handedOver).isFalse();
 
@@ -734,8 +767,10 @@ final class RecoveryPolicyTest {
             scenario.advance(0);
 
             assertThat(mount.handedOver).isTrue();
-            assertThat(scenario.policy.onLongRequest(mount.client, 480, 1, scenario.now)).isFalse();
-            assertThat(scenario.policy.onLongRequest(mount.client, 700, 1, scenario.now)).isTrue();
+            assertThat(scenario.policy.onLongRequest(mount.client, 480, 1, scenario.now))
+                    .isFalse();
+            assertThat(scenario.policy.onLongRequest(mount.client, 700, 1, scenario.now))
+                    .isTrue();
         }
 
         @Test

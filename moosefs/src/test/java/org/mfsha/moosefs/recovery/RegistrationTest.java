@@ -23,9 +23,11 @@ final class RegistrationTest {
     /** @param servers one character for each of 10.0.0.0, 10.0.0.1, ...: + connected, - absent, m absent for maintenance */
     private Progress sample(long millis, String servers, long copies, boolean registering) {
         var list = IntStream.range(0, servers.length())
-                .mapToObj(i -> new Chunkserver("10.0.0." + i, new MooseVersion(4, 59, 2), servers.charAt(i) == '+', servers.charAt(i) == 'm'))
+                .mapToObj(i -> new Chunkserver(
+                        "10.0.0." + i, new MooseVersion(4, 59, 2), servers.charAt(i) == '+', servers.charAt(i) == 'm'))
                 .toList();
-        registration.observe(new ChunkserverList(list), new ChunkProgress(copies, 1_000, 0, registering), nanos(millis));
+        registration.observe(
+                new ChunkserverList(list), new ChunkProgress(copies, 1_000, 0, registering), nanos(millis));
         return registration.progress(nanos(millis));
     }
 
@@ -35,16 +37,22 @@ final class RegistrationTest {
 
     @Test
     void advancesWithWhatTheMasterReportsHoweverLongItTakes() {
-        assertThat(sample(100, "---", 0, false)).returns(false, Progress::writable).returns(false, Progress::finished);
+        assertThat(sample(100, "---", 0, false))
+                .returns(false, Progress::writable)
+                .returns(false, Progress::finished);
         assertThat(sample(400, "++-", 0, true).writable()).isFalse();
         sample(410, "+++", 100, true);
-        assertThat(sample(420, "+++", 100, true)).returns(true, Progress::writable).returns(false, Progress::spaceKnown);
+        assertThat(sample(420, "+++", 100, true))
+                .returns(true, Progress::writable)
+                .returns(false, Progress::spaceKnown);
 
         Progress later = sample(600_410, "+++", 700, true);
         assertThat(later).returns(true, Progress::spaceKnown).returns(false, Progress::finished);
         assertThat(later.remaining()).hasValue(Duration.ofMinutes(5));
 
-        assertThat(sample(900_000, "+++", 998, false)).returns(true, Progress::finished).returns(false, Progress::settled);
+        assertThat(sample(900_000, "+++", 998, false))
+                .returns(true, Progress::finished)
+                .returns(false, Progress::settled);
         registration.replicationAllowed(nanos(900_000));
         assertThat(registration.progress(nanos(900_250)).settled()).isTrue();
     }
@@ -55,7 +63,9 @@ final class RegistrationTest {
 
         sample(400, "-++", 600, true);
 
-        assertThat(sample(600, "-++", 660, false)).returns(true, Progress::finished).returns(2, Progress::chunkserversExpected);
+        assertThat(sample(600, "-++", 660, false))
+                .returns(true, Progress::finished)
+                .returns(2, Progress::chunkserversExpected);
     }
 
     @Test
@@ -64,7 +74,9 @@ final class RegistrationTest {
 
         sample(400, "++-", 600, true);
 
-        assertThat(sample(1_000, "++-", 660, false)).returns(false, Progress::writable).returns(3, Progress::chunkserversExpected);
+        assertThat(sample(1_000, "++-", 660, false))
+                .returns(false, Progress::writable)
+                .returns(3, Progress::chunkserversExpected);
     }
 
     @Test
@@ -72,7 +84,9 @@ final class RegistrationTest {
         sample(20_000, "++-", 600, true);
 
         assertThat(sample(25_990, "++-", 660, false).writable()).isFalse();
-        assertThat(sample(26_000, "++-", 660, false)).returns(true, Progress::writable).returns(false, Progress::finished);
+        assertThat(sample(26_000, "++-", 660, false))
+                .returns(true, Progress::writable)
+                .returns(false, Progress::finished);
         assertThat(sample(80_000, "++-", 660, false).finished()).isTrue();
     }
 
@@ -85,14 +99,18 @@ final class RegistrationTest {
     void expectsAllListedChunkserversWhenThePreviousLeadersAreUnknown() {
         registration = expecting(0);
 
-        assertThat(sample(1_000, "+-m", 0, false)).returns(2, Progress::chunkserversExpected).returns(false, Progress::writable);
+        assertThat(sample(1_000, "+-m", 0, false))
+                .returns(2, Progress::chunkserversExpected)
+                .returns(false, Progress::writable);
         sample(2_000, "++m", 0, false);
         assertThat(sample(2_010, "++m", 0, false).finished()).isTrue();
     }
 
     @Test
     void endsOnTimeoutsWhenTheMastersRepliesCannotBeDecoded() {
-        assertThat(registration.progress(nanos(6_000))).returns(true, Progress::writable).returns(false, Progress::finished);
+        assertThat(registration.progress(nanos(6_000)))
+                .returns(true, Progress::writable)
+                .returns(false, Progress::finished);
         assertThat(registration.progress(nanos(60_000)).finished()).isTrue();
     }
 

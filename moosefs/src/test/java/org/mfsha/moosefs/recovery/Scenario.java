@@ -41,7 +41,12 @@ final class Scenario {
 
     static InheritedState inherited(Map<Long, Set<Long>> openers, Map<Creation, Long> creations, OpenWrite... writes) {
         Set<Long> sessions = openers.values().stream().flatMap(Set::stream).collect(Collectors.toSet());
-        return new InheritedState(List.of(writes), List.of(), sessions, (session, inode) -> openers.getOrDefault(inode, Set.of()).contains(session), creations);
+        return new InheritedState(
+                List.of(writes),
+                List.of(),
+                sessions,
+                (session, inode) -> openers.getOrDefault(inode, Set.of()).contains(session),
+                creations);
     }
 
     static OpenWrite openWrite(long chunk, long inode, boolean shared) {

@@ -12,7 +12,13 @@ final class Wire {
     private Wire() {}
 
     static Packet reconnect(long session, int version) {
-        return packet(400, buffer().put(new byte[64]).put((byte) 3).putInt((int) session).putInt(version).putLong(1));
+        return packet(
+                400,
+                buffer().put(new byte[64])
+                        .put((byte) 3)
+                        .putInt((int) session)
+                        .putInt(version)
+                        .putLong(1));
     }
 
     static Packet reconnected(int status) {
@@ -32,7 +38,14 @@ final class Wire {
     }
 
     static Packet end(int id, int inode, long chunk) {
-        return packet(436, buffer().putInt(id).putLong(chunk).putInt(inode).putInt(0).putLong(100).put(new byte[9]));
+        return packet(
+                436,
+                buffer().putInt(id)
+                        .putLong(chunk)
+                        .putInt(inode)
+                        .putInt(0)
+                        .putLong(100)
+                        .put(new byte[9]));
     }
 
     static Packet reserve(int id, int inode) {
@@ -40,7 +53,9 @@ final class Wire {
     }
 
     static Packet truncate(int id, int inode, int flags, long length) {
-        return packet(464, credentials(buffer().putInt(id).putInt(inode).put((byte) flags)).putLong(length));
+        return packet(
+                464,
+                credentials(buffer().putInt(id).putInt(inode).put((byte) flags)).putLong(length));
     }
 
     static Packet create(int id, String name) {
@@ -56,7 +71,15 @@ final class Wire {
     }
 
     static Packet posixLock(int id, int command) {
-        return packet(494, buffer().putInt(id).putInt(5).putInt(77).putLong(88).putInt(99).put((byte) command).put(new byte[17]));
+        return packet(
+                494,
+                buffer().putInt(id)
+                        .putInt(5)
+                        .putInt(77)
+                        .putLong(88)
+                        .putInt(99)
+                        .put((byte) command)
+                        .put(new byte[17]));
     }
 
     /** A request whose content the proxy does not read. */
@@ -69,7 +92,14 @@ final class Wire {
     }
 
     static Packet located(int requestType, int id, long chunk, int copies) {
-        return packet(requestType + 1, buffer().putInt(id).put((byte) 2).putLong(100).putLong(chunk).putInt(1).put(new byte[14 * copies]));
+        return packet(
+                requestType + 1,
+                buffer().putInt(id)
+                        .put((byte) 2)
+                        .putLong(100)
+                        .putLong(chunk)
+                        .putInt(1)
+                        .put(new byte[14 * copies]));
     }
 
     static Packet found(int id, int inode, int flags) {
@@ -77,7 +107,13 @@ final class Wire {
     }
 
     static Packet found(int id, int inode, long chunk, int copies) {
-        return packet(407, buffer().put(found(id, inode, 0x1ff).payload()).put((byte) 2).putLong(chunk).putInt(1).put(new byte[14 * copies]));
+        return packet(
+                407,
+                buffer().put(found(id, inode, 0x1ff).payload())
+                        .put((byte) 2)
+                        .putLong(chunk)
+                        .putInt(1)
+                        .put(new byte[14 * copies]));
     }
 
     static Packet created(int id, int openFlags, int inode) {
@@ -86,7 +122,13 @@ final class Wire {
 
     /** A cache invalidation; with a range if {@code range} is not empty. */
     static Packet changed(int inode, int version, long length, int truncated, int... range) {
-        ByteBuffer payload = buffer().putInt(0).putInt(inode).putInt(0).putLong(70).putInt(version).putLong(length).put((byte) truncated);
+        ByteBuffer payload = buffer().putInt(0)
+                .putInt(inode)
+                .putInt(0)
+                .putLong(70)
+                .putInt(version)
+                .putLong(length)
+                .put((byte) truncated);
         Arrays.stream(range).forEach(payload::putInt);
         return packet(702, payload);
     }

@@ -127,13 +127,15 @@ class FreeInodesTest {
     void nothingIsSetAsideWhenNothingCanBeMissing() throws Exception {
         TakeoverLines lines = follow().lines();
         assertThat(lines.at(lines.nextVersion(), NOW, false, false).lines()).isEmpty();
-        assertThat(lines.at(lines.nextVersion(), NOW, false, false).numbersAreSafe()).isTrue();
+        assertThat(lines.at(lines.nextVersion(), NOW, false, false).numbersAreSafe())
+                .isTrue();
     }
 
     @Test
     void itIsToldWhenNumbersShouldHaveBeenSetAsideAndCouldNot() throws Exception {
         TakeoverLines lines = follow("1|UNDEL(5)").lines();
-        assertThat(lines.at(lines.nextVersion(), NOW, true, false).numbersAreSafe()).isFalse();
+        assertThat(lines.at(lines.nextVersion(), NOW, true, false).numbersAreSafe())
+                .isFalse();
         TakeoverLines certain = follow().lines();
         assertThat(certain.at(certain.nextVersion(), NOW, true, false).numbersAreSafe())
                 .isTrue();

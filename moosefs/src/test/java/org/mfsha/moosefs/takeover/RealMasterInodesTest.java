@@ -134,7 +134,8 @@ class RealMasterInodesTest {
             String pattern = "|PATADD(*,4294967295,4294967295,128,4,0,0,32,0)"; // EATTR_UNDELETABLE
             journal.append(new LogLine(journal.nextVersion(), now + pattern));
             follower = follow(image);
-            journal.appendAll(follower.at(follower.nextVersion(), now, true, false).lines());
+            journal.appendAll(
+                    follower.at(follower.nextVersion(), now, true, false).lines());
             assertThat(OfflineRestore.in(image.directory()).version()).isEqualTo(journal.nextVersion());
         }
     }

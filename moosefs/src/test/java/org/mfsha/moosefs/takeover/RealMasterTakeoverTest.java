@@ -100,11 +100,10 @@ class RealMasterTakeoverTest {
     }
 
     @Test
-    void aLockOfAFileThatTwoSessionsHaveOpenEndsInTwoSeconds() throws Exception {
+    void keepsTheWriteLockOfAFileThatTwoSessionsHaveOpen() throws Exception {
         Map<Long, Long> locks = locksAfterRestore(true, "ACQUIRE(900,102)", "ACQUIRE(901,102)");
 
-        assertThat(locks).doesNotContainKey(2L);
-        assertThat(locks.getOrDefault(1L, 0L)).isLessThanOrEqualTo(Instant.now().getEpochSecond() + 2);
+        assertThat(locks).containsOnlyKeys(1L);
     }
 
     @Test
@@ -198,7 +197,8 @@ class RealMasterTakeoverTest {
             journal.append(new LogLine(journal.nextVersion(), now + "|UNLOCK(2)"));
             journal.append(new LogLine(journal.nextVersion(), now + "|TRUNC(" + inode + ",1):2"));
             TakeoverLines follower = follow(image);
-            for (LogLine line : follower.at(journal.nextVersion(), now, false, false).lines()) {
+            for (LogLine line :
+                    follower.at(journal.nextVersion(), now, false, false).lines()) {
                 if (withTakeoverLines) {
                     journal.append(line);
                 }

@@ -1,15 +1,14 @@
 package org.mfsha.moosefs.takeover;
 
-import static org.assertj.core.api.Assertions.tuple;
 import static java.nio.charset.StandardCharsets.US_ASCII;
-import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
-import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -17,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.moosefs.files.BaseFile;
 import org.mfsha.moosefs.files.LogLine;
 import org.mfsha.moosefs.files.MetadataException;
+import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
 import org.mfsha.moosefs.testing.TestBases;
 
 class TakeoverLinesTest {
@@ -78,7 +78,12 @@ class TakeoverLinesTest {
     @Test
     void listsChunksWhoseWritesEndedRecentlyOrNotAtAll() throws Exception {
         TakeoverLines follower = follow(
-                Map.of(), "950|WRITE(5,0,1,1):71", "950|WRITE(5,1,1,1):72", "951|WRITE(6,0,1,1):73", "980|UNLOCK(71)", "995|UNLOCK(72)");
+                Map.of(),
+                "950|WRITE(5,0,1,1):71",
+                "950|WRITE(5,1,1,1):72",
+                "951|WRITE(6,0,1,1):73",
+                "980|UNLOCK(71)",
+                "995|UNLOCK(72)");
 
         assertThat(proxied(follower).inherited().recentWrites())
                 .containsExactly(new InheritedState.RecentWrite(72, 5, 1), new InheritedState.RecentWrite(73, 6, 0));
@@ -110,7 +115,9 @@ class TakeoverLinesTest {
                 "996|LENGTH(5,100,0)");
 
         assertThat(texts(follower)).isEmpty();
-        assertThat(follower.at(follower.nextVersion(), NOW, false, false).inherited().writes())
+        assertThat(follower.at(follower.nextVersion(), NOW, false, false)
+                        .inherited()
+                        .writes())
                 .containsExactly(new OpenWrite(77, 5, 3, true, Duration.ofSeconds(80), Duration.ofSeconds(115)));
     }
 
@@ -151,7 +158,9 @@ class TakeoverLinesTest {
     void aLockInTheBaseIsLeftAloneAndReportedUnlessItIsChunkadds() throws Exception {
         TakeoverLines follower = follow(Map.of("CHNK 1.1", TestBases.chunks(71, 1100, 72, 700_000, 73, 0, 74, 999)));
         assertThat(texts(follower)).isEmpty();
-        assertThat(follower.at(follower.nextVersion(), NOW, false, false).inherited().writes())
+        assertThat(follower.at(follower.nextVersion(), NOW, false, false)
+                        .inherited()
+                        .writes())
                 .extracting(OpenWrite::chunkId)
                 .containsExactly(71L);
     }
@@ -184,7 +193,9 @@ class TakeoverLinesTest {
         chunks.putLong(72).putInt(1).putInt(1100).put((byte) 0).put((byte) 1).put(new byte[4]);
         TakeoverLines follower = follow(Map.of("CHNK 1.2", chunks.array()));
 
-        assertThat(follower.at(follower.nextVersion(), 0, false, false).inherited().writes())
+        assertThat(follower.at(follower.nextVersion(), 0, false, false)
+                        .inherited()
+                        .writes())
                 .extracting(OpenWrite::chunkId, OpenWrite::isLocated)
                 .containsExactly(tuple(72L, false));
     }

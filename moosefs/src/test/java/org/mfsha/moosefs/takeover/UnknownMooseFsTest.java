@@ -127,8 +127,8 @@ class UnknownMooseFsTest {
 
     private BaseFile restoredWith(String name, TakeoverLines follower) throws Exception {
         List<LogLine> lines = new ArrayList<>(history);
-        for (LogLine line :
-                follower.at(follower.nextVersion(), SmallWorld.NOW + 1, true, false).lines()) {
+        for (LogLine line : follower.at(follower.nextVersion(), SmallWorld.NOW + 1, true, false)
+                .lines()) {
             lines.add(line);
             follower.accept(line);
         }
