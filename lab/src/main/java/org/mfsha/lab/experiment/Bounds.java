@@ -108,7 +108,7 @@ final class Bounds {
     static boolean callsForTakeover(Strike strike) {
         return switch (strike.planned().kind().outage) {
             case NONE, PAUSE, REFUSAL -> false;
-            case TAKEOVER, HANG, UNSTEADY -> true;
+            case TAKEOVER, TWO_TAKEOVERS, HANG, UNSTEADY -> true;
         };
     }
 
@@ -119,6 +119,7 @@ final class Bounds {
             case PAUSE -> 2 * lastedMillis(strike);
             case REFUSAL -> CLIENT_MILLIS;
             case TAKEOVER -> TAKEOVER_MILLIS;
+            case TWO_TAKEOVERS -> 2 * TAKEOVER_MILLIS;
             case HANG -> HANG_MILLIS + TAKEOVER_MILLIS;
             case UNSTEADY -> 2 * lastedMillis(strike) + TAKEOVER_MILLIS;
         };

@@ -9,6 +9,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.ProcessSelector;
+import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.experiment.Scene.Role;
 
 /**
@@ -104,6 +105,22 @@ record Fault(String words, Act begin, Act end) {
                         TimeUnit.MILLISECONDS.sleep(pauseMillis); // the fault itself
                     }
                 });
+    }
+
+    /** Waits until the former standby reports an active recovery and a hot standby, so that it can be replaced in turn. */
+    static Fault awaitRecovery() {
+        return new Fault(
+                "STANDBY reports an active recovery",
+                scene -> Await.until(
+                        "an active recovery on " + scene.standby() + " with " + scene.leader() + " as a hot standby",
+                        Duration.ofMillis(Bounds.CALM_MILLIS),
+                        () -> scene.lab()
+                                .leader()
+                                .filter(status -> status.node().equals(scene.standby()) && status.recovering())
+                                .flatMap(status -> status.node(scene.leader()))
+                                .filter(AgentStatus.Node::hot)
+                                .isPresent()),
+                _ -> {});
     }
 
     /** No fault: an administrator asks for a switchover. */

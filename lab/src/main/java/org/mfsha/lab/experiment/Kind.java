@@ -11,6 +11,7 @@ import static org.mfsha.lab.experiment.Kind.Outage.NONE;
 import static org.mfsha.lab.experiment.Kind.Outage.PAUSE;
 import static org.mfsha.lab.experiment.Kind.Outage.REFUSAL;
 import static org.mfsha.lab.experiment.Kind.Outage.TAKEOVER;
+import static org.mfsha.lab.experiment.Kind.Outage.TWO_TAKEOVERS;
 import static org.mfsha.lab.experiment.Kind.Outage.UNSTEADY;
 import static org.mfsha.lab.experiment.Scene.Role.CHUNKSERVER;
 import static org.mfsha.lab.experiment.Scene.Role.LEADER;
@@ -67,6 +68,7 @@ enum Kind {
     GUARD_FROZEN_AND_CUT(LEADER, true, LAST_MOMENT, TAKEOVER, 1500, 4000, Kind::guardless),
     SWITCHOVER(LEADER, false, NOTHING, TAKEOVER, 500, 1500, _ -> Fault.switchover()),
     CHUNKSERVER_LATE(LEADER, false, NOTHING, TAKEOVER, 1500, 6000, Kind::late),
+    SECOND_TAKEOVER(LEADER, false, NOTHING, TWO_TAKEOVERS, 500, 3000, Kind::secondTakeover),
     STANDBY_MASTER_KILLED(STANDBY, false, NOTHING, NONE, 500, 1500, kill(MFSMASTER)),
     STANDBY_AGENT_KILLED(STANDBY, true, NOTHING, NONE, 1000, 3000, kill(AGENT)),
     STANDBY_MASTER_FROZEN(STANDBY, false, NOTHING, NONE, 800, 4000, freeze(MFSMASTER)),
@@ -108,6 +110,8 @@ enum Kind {
         TAKEOVER,
         /** The same, but mfsmaster must be seen to hang first. */
         HANG,
+        /** For two consecutive takeovers. */
+        TWO_TAKEOVERS,
         /** As long as it lasts, and a takeover after that. */
         UNSTEADY
     }
@@ -161,14 +165,14 @@ enum Kind {
 
     /** Whether a chunkserver is missing meanwhile, so that chunks may be as well. */
     boolean takesChunkserver() {
-        return this == CHUNKSERVER_LATE || role == CHUNKSERVER;
+        return this == CHUNKSERVER_LATE || this == SECOND_TAKEOVER || role == CHUNKSERVER;
     }
 
     /** Whether another one may happen meanwhile: a quorum and a candidate able to serve are left. */
     boolean bears(Kind other) {
         boolean candidates = role == LEADER || role == STANDBY;
         boolean helpers = other.role == WITNESS || other.role == CHUNKSERVER;
-        return candidates && helpers && !(takesVote && other.takesVote) && this != CHUNKSERVER_LATE;
+        return candidates && helpers && !(takesVote && other.takesVote) && !takesChunkserver();
     }
 
     /** Its name for people. */
@@ -194,6 +198,11 @@ enum Kind {
 
     private static Fault late(Role role) {
         return Fault.freeze(CHUNKSERVER, new Named("mfschunkserver")).and(Fault.kill(role, MFSMASTER));
+    }
+
+    /** The frozen chunkserver keeps the first recovery active until the previous leader is a hot standby again. */
+    private static Fault secondTakeover(Role role) {
+        return late(role).and(Fault.awaitRecovery()).and(Fault.kill(STANDBY, MFSMASTER));
     }
 
     private static Fault powerCut(Role role, SplittableRandom random) {
