@@ -109,6 +109,10 @@ final class Daemons {
                 new ArrayList<>(List.of(host.moosefs().program("mfsmount").toString(), directory.toString()));
         command.addAll(List.of("-f", "-H", LabNetwork.SHARED_ADDRESS, "-P"));
         command.add(Integer.toString(spec.ports().clients()));
+        Path password = host.etc(HostFiles.MOUNT_PASSWORD);
+        if (Files.exists(password)) {
+            command.addAll(List.of("-o", "mfspassword=" + Files.readString(password)));
+        }
         long pid = host.start("mfsmount", command.toArray(String[]::new));
         awaitUp(host, pid, "mfsmount", _ -> Mounts.isMountPoint(directory));
     }

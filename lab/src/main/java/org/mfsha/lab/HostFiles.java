@@ -31,6 +31,7 @@ import org.mfsha.lab.system.Commands;
  */
 final class HostFiles {
     static final String KEY = "mfsha.key";
+    static final String MOUNT_PASSWORD = "mfsmount.password";
     private static final String BRAND_NEW_METADATA = "MFSM NEW";
 
     private final LabSpec spec;
@@ -77,6 +78,22 @@ final class HostFiles {
                 Files.writeString(host.etc("mfschunkserver.cfg"), "HDD_TEST_SPEED = 0\n", StandardOpenOption.APPEND);
                 ChunkserverDisk.of(spec, host).writeSamples();
                 chown(host.var("hdd"));
+            }
+        }
+    }
+
+    /** Replaces the open exports with one per client and candidate, and gives these hosts the password. */
+    void restrictExports(String password) throws IOException {
+        List<String> exports = new ArrayList<>();
+        for (Host host : spec.hosts()) {
+            if (host.kind() == HostKind.CLIENT || host.kind() == HostKind.CANDIDATE) {
+                exports.add(host.address() + " / rw,alldirs,maproot=0:0,password=" + password);
+                Files.writeString(host.etc(MOUNT_PASSWORD), password);
+            }
+        }
+        for (Host host : spec.hosts()) {
+            if (host.kind() == HostKind.CANDIDATE) {
+                Files.write(host.etc("mfsexports.cfg"), exports);
             }
         }
     }

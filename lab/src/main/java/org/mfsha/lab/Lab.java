@@ -269,6 +269,14 @@ public final class Lab implements AutoCloseable {
         }
     }
 
+    /**
+     * Allows mounts only from the clients' and candidates' own addresses and with this password, which the lab's mounts then use.
+     * Call it before anything runs.
+     */
+    public void restrictExports(String password) throws IOException {
+        new HostFiles(spec).restrictExports(password);
+    }
+
     /** Mounts the file system on a client, unless it is mounted; returns where. */
     public Path mount(String client) throws IOException, InterruptedException {
         Host host = host(client);

@@ -97,6 +97,7 @@ public final class Chaos extends Experiment {
     /** Before anything runs. */
     static void prepare(Lab lab, boolean synchronous) throws IOException, InterruptedException {
         DiskFaults.mount(lab);
+        lab.restrictExports("chaos");
         if (synchronous) {
             replicateSynchronously(lab);
         }
