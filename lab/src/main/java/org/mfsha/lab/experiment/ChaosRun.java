@@ -99,7 +99,7 @@ final class ChaosRun implements AutoCloseable {
             Scene.mend(lab);
             Scene after = calm();
             Observation seen = observer.observe(strikes, System.nanoTime(), scene, after.leader());
-            List<Violation> violations = Judge.violations(seen, repeatsMillis);
+            List<Violation> violations = Judge.violations(seen, repeatsMillis, observer.takeLocalErrors());
             repeatsMillis += Bounds.repeatsMillis(seen); // Not before: its own standstill would excuse a busy round's.
             return seen.result(kinds, what + " -> " + after.leader() + " leads", violations)
                     .with(observer.takeAppendCounts());

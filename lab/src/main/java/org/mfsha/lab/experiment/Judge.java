@@ -64,11 +64,17 @@ final class Judge {
      * @param repeatsMillis what an mfsmaster that starts from its disk has to repeat of what users asked for at once
      */
     static List<Violation> violations(Observation seen, long repeatsMillis) {
+        return violations(seen, repeatsMillis, List.of());
+    }
+
+    /** Also judges the errors of mounts on the candidates. They have no time limit, because faults freeze or isolate their hosts. */
+    static List<Violation> violations(Observation seen, long repeatsMillis, List<String> localErrors) {
         List<Violation> violations = promises(
                 seen.beginNanos(),
                 seen.missing(),
                 seen.lockOffences(),
-                seen.all().errors(),
+                Stream.concat(seen.all().errors().stream(), localErrors.stream())
+                        .toList(),
                 lost -> isExcused(lost, seen));
         masters(seen, violations);
         boolean takeovers = !seen.reign().takeovers().isEmpty();

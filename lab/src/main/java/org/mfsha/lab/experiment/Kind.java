@@ -168,6 +168,12 @@ enum Kind {
         return this == CHUNKSERVER_LATE || this == SECOND_TAKEOVER || role == CHUNKSERVER;
     }
 
+    /** Returns whether it kills all processes of the candidate that has this role. */
+    boolean killsHost(Role candidate) {
+        return this == POWER_CUT
+                || (role == candidate && (this == EVERYTHING_KILLED || this == HOST_LOST || this == STANDBY_LOST));
+    }
+
     /** Whether another one may happen meanwhile: a quorum and a candidate able to serve are left. */
     boolean bears(Kind other) {
         boolean candidates = role == LEADER || role == STANDBY;

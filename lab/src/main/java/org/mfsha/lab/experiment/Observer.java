@@ -6,9 +6,12 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -24,6 +27,7 @@ import org.mfsha.lab.control.Takeover;
 import org.mfsha.lab.experiment.Observation.Reign;
 import org.mfsha.lab.experiment.Observation.Sighting;
 import org.mfsha.lab.experiment.Observation.Strike;
+import org.mfsha.lab.experiment.Scene.Role;
 import org.mfsha.lab.load.AppendCounts;
 import org.mfsha.lab.load.Completion;
 import org.mfsha.lab.load.LockContest;
@@ -53,6 +57,8 @@ final class Observer implements AutoCloseable {
     private final Watch watch;
     private final Workload workload;
     private final LockContest locks;
+    private final Map<String, LocalClient> localClients = new TreeMap<>();
+    private final List<String> localErrors = new ArrayList<>();
     private int togetherTold;
     private int serversTold;
 
@@ -69,6 +75,9 @@ final class Observer implements AutoCloseable {
         watch = Watch.begin(lab, output.resolve("wire.txt"), LOOK_PAUSE);
         workload = Workload.standard(lab, "chaos", seed, REST, history);
         locks = new LockContest(first, second, "chaos", history);
+        for (Host host : lab.hosts(HostKind.CANDIDATE)) {
+            localClients.put(host.name(), new LocalClient(lab, host.name(), seed, history));
+        }
         workload.awaitProgress(System.nanoTime(), WARM_OPERATIONS, PROGRESS_LIMIT);
     }
 
@@ -85,7 +94,14 @@ final class Observer implements AutoCloseable {
         long begin = strikes.getFirst().beganNanos();
         long end = System.nanoTime();
         // What is read may hang.
-        List<Missing> missing = Await.within("verification", VERIFY_LIMIT, () -> workload.verify(HANGING));
+        List<Missing> missing =
+                new ArrayList<>(Await.within("verification", VERIFY_LIMIT, () -> workload.verify(HANGING)));
+        for (Role role : List.of(Role.LEADER, Role.STANDBY)) {
+            boolean killed =
+                    strikes.stream().anyMatch(strike -> strike.planned().kind().killsHost(role));
+            missing.addAll(Objects.requireNonNull(localClients.get(before.name(role)))
+                    .verify(killed, localErrors));
+        }
         Observation seen = new Observation(
                 strikes,
                 calmNanos,
@@ -156,6 +172,13 @@ final class Observer implements AutoCloseable {
         return sighting;
     }
 
+    /** Returns the errors of the candidates' own mounts that were found since the previous call. */
+    List<String> takeLocalErrors() {
+        List<String> errors = List.copyOf(localErrors);
+        localErrors.clear();
+        return errors;
+    }
+
     /** Returns the counts of appended lines that were verified since the previous call. */
     AppendCounts takeAppendCounts() {
         return workload.takeAppendCounts();
@@ -168,6 +191,7 @@ final class Observer implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
+        localClients.values().forEach(LocalClient::close);
         locks.close();
         workload.close();
         watch.close();

@@ -76,19 +76,38 @@ public final class Workload implements AutoCloseable {
         return workload;
     }
 
+    /**
+     * Starts only the data load, in a new directory.
+     *
+     * @param otherMount the mount through which the data is verified
+     */
+    public static Workload dataOnly(
+            Path mount, Path otherMount, String name, long seed, Duration rest, Consumer<Completion> observer)
+            throws IOException {
+        Workload workload = new Workload();
+        workload.startData(mount, otherMount, name, seed, rest, observer);
+        return workload;
+    }
+
     private void startFiles(
             Path metadataMount, Path dataMount, String name, long seed, Duration rest, Consumer<Completion> observer)
             throws IOException {
         String metadataDirectory = "metadata-" + name;
-        String dataDirectory = "data-" + name;
         Files.createDirectory(metadataMount.resolve(metadataDirectory));
-        Files.createDirectory(dataMount.resolve(dataDirectory));
         metadata = add(
                 new MetadataLoad(metadataMount, metadataDirectory, turnstile, rest, observer),
                 new Verification(dataMount, metadataDirectory));
+        startData(dataMount, metadataMount, name, seed, rest, observer);
+    }
+
+    private void startData(
+            Path mount, Path otherMount, String name, long seed, Duration rest, Consumer<Completion> observer)
+            throws IOException {
+        String directory = "data-" + name;
+        Files.createDirectory(mount.resolve(directory));
         data = add(
-                new DataLoad(dataMount, dataDirectory, seed, turnstile, rest, observer),
-                new Verification(metadataMount, dataDirectory));
+                new DataLoad(mount, directory, seed, turnstile, rest, observer),
+                new Verification(otherMount, directory));
     }
 
     private Optional<Ledger> add(Load load, Verification verification) {
