@@ -41,6 +41,9 @@ final class Bounds {
     /** Appends to a file wait this long if the end of a write to it was lost with the leader (docs/recovery.md). */
     static final long LOST_WRITE_END_MILLIS = 20_000;
 
+    /** Added per takeover with keepalived: two failed checks, 1 s apart, and up to four advertisement intervals (keepalived.conf.example). */
+    static final long KEEPALIVED_MILLIS = 2000 + 4000;
+
     private static final long MACHINE_MILLIS = 3000;
 
     /** The line of an operation may not have left a host that stopped this soon after acknowledging it. */

@@ -2,6 +2,7 @@ package org.mfsha.lab.experiment;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -12,6 +13,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
+import org.mfsha.lab.Host;
+import org.mfsha.lab.HostKind;
+import org.mfsha.lab.Keepalived;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.experiment.Schedule.Round;
 import picocli.CommandLine;
@@ -41,6 +45,9 @@ public final class Chaos extends Experiment {
     @Option(names = "--synchronous", description = "clients wait for the standby")
     private boolean synchronous;
 
+    @Option(names = "--external", description = "keepalived elects the leader; excludes faults that it cannot handle")
+    private boolean external;
+
     @Option(
             names = "--files",
             defaultValue = "0",
@@ -56,10 +63,11 @@ public final class Chaos extends Experiment {
     @Override
     public Integer call() throws IOException, InterruptedException {
         long chosen = seed.orElseGet(() -> ThreadLocalRandom.current().nextLong(1_000_000_000));
-        List<Kind> kinds = DiskFaults.possible(
-                only.stream().filter(kind -> !without.contains(kind)).toList());
+        List<Kind> kinds = DiskFaults.possible(only.stream()
+                .filter(kind -> !without.contains(kind) && (!external || kind.suitsExternalElection()))
+                .toList());
         if (kinds.isEmpty()) {
-            say("No kind of fault is left: look at --only and --without.");
+            say("No kind of fault is left: look at --only, --without and --external.");
             return CommandLine.ExitCode.USAGE;
         }
         Schedule schedule = Schedule.draw(chosen, (int) Math.ceil(minutes * ROUNDS_PER_MINUTE), kinds);
@@ -68,16 +76,21 @@ public final class Chaos extends Experiment {
                 output().resolve("schedule.txt"),
                 schedule.rounds().stream().map(Round::toString).toList());
         say("Seed %d; what will happen is in %s.", chosen, output().resolve("schedule.txt"));
-        say("Making a cluster: two candidates, a witness, two chunkservers, two clients, a stranger.");
+        say(
+                "Making a cluster: two candidates, %s, two chunkservers, two clients, a metalogger.",
+                external ? "keepalived" : "a witness");
         List<Result> results = new ArrayList<>();
         Duration length = Duration.ofMillis((long) (minutes * 60_000));
         Optional<String> broken = withCluster(
-                nextCluster().withMetaloggers(1).withFiles(files),
-                lab -> prepare(lab, synchronous),
+                nextCluster()
+                        .withHosts(2, external ? 0 : 1, 2, 2)
+                        .withMetaloggers(1)
+                        .withFiles(files),
+                lab -> prepare(lab, synchronous, external),
                 output().resolve("logs"),
                 lab -> {
                     long begun = System.nanoTime();
-                    try (ChaosRun run = new ChaosRun(lab, output(), chosen)) {
+                    try (ChaosRun run = new ChaosRun(lab, output(), chosen, external)) {
                         run.run(schedule, length, result -> {
                             results.add(result);
                             tell(since(begun), result);
@@ -90,16 +103,22 @@ public final class Chaos extends Experiment {
                 broken.stream().toList());
         say("%n%s", summary.table());
         int status = conclude(summary);
-        say("%s", again(chosen, minutes, kinds, synchronous, files));
+        say("%s", again(chosen, minutes, kinds, synchronous, external, files));
         return status;
     }
 
     /** Before anything runs. */
-    static void prepare(Lab lab, boolean synchronous) throws IOException, InterruptedException {
+    static void prepare(Lab lab, boolean synchronous, boolean external) throws IOException, InterruptedException {
         DiskFaults.mount(lab);
         lab.restrictExports("chaos");
         if (synchronous) {
             replicateSynchronously(lab);
+        }
+        if (external) {
+            for (Host candidate : lab.hosts(HostKind.CANDIDATE)) {
+                Files.writeString(candidate.etc("mfsha.cfg"), "ELECTION = external\n", StandardOpenOption.APPEND);
+            }
+            Keepalived.start(lab);
         }
     }
 
@@ -109,12 +128,14 @@ public final class Chaos extends Experiment {
     }
 
     /** How to repeat a run: its schedule follows from the seed and the kinds. */
-    static String again(long seed, double minutes, Collection<Kind> kinds, boolean synchronous, long files) {
+    static String again(
+            long seed, double minutes, Collection<Kind> kinds, boolean synchronous, boolean external, long files) {
         String left = EnumSet.allOf(Kind.class).stream()
-                .filter(kind -> !kinds.contains(kind))
+                .filter(kind -> !kinds.contains(kind) && (!external || kind.suitsExternalElection()))
                 .map(Kind::name)
                 .collect(Collectors.joining(","));
         String arguments = (synchronous ? " --synchronous" : "")
+                + (external ? " --external" : "")
                 + (files == 0 ? "" : " --files " + files)
                 + (left.isEmpty() ? "" : " --without " + left);
         return "Again: make chaos SEED=" + seed + " MINUTES=" + minutes

@@ -12,6 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.mfsha.lab.Keepalived;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.experiment.Observation.Strike;
@@ -32,6 +33,7 @@ final class ChaosRun implements AutoCloseable {
 
     private final Lab lab;
     private final Path output;
+    private final boolean external;
     private final Observer observer;
     private final long beginNanos;
     private long repeatsMillis;
@@ -41,8 +43,11 @@ final class ChaosRun implements AutoCloseable {
      * Begins the work of applications on the lab.
      *
      * @param output directory for what is recorded; what an earlier run kept there is removed
+     * @param external whether keepalived elects the leader
      */
-    ChaosRun(Lab lab, Path output, long seed) throws IOException, InterruptedException, TimeoutException {
+    ChaosRun(Lab lab, Path output, long seed, boolean external)
+            throws IOException, InterruptedException, TimeoutException {
+        this.external = external;
         this.lab = lab;
         this.output = Files.createDirectories(output);
         List<String> remove =
@@ -97,9 +102,16 @@ final class ChaosRun implements AutoCloseable {
         try {
             List<Strike> strikes = new Happening(scene).run(round);
             Scene.mend(lab);
+            if (external) {
+                Keepalived.start(lab);
+            }
             Scene after = calm();
             Observation seen = observer.observe(strikes, System.nanoTime(), scene, after.leader());
-            List<Violation> violations = Judge.violations(seen, repeatsMillis, observer.takeLocalErrors());
+            long electorMillis = external
+                    ? Bounds.KEEPALIVED_MILLIS * seen.reign().takeovers().size()
+                    : 0;
+            List<Violation> violations =
+                    Judge.violations(seen, repeatsMillis + electorMillis, observer.takeLocalErrors());
             repeatsMillis += Bounds.repeatsMillis(seen); // Not before: its own standstill would excuse a busy round's.
             return seen.result(kinds, what + " -> " + after.leader() + " leads", violations)
                     .with(observer.takeAppendCounts());

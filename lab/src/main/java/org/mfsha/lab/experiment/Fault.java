@@ -1,6 +1,7 @@
 package org.mfsha.lab.experiment;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -11,6 +12,7 @@ import org.mfsha.lab.Lab;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.experiment.Scene.Role;
+import org.mfsha.lab.system.Await;
 
 /**
  * Something that is done to a cluster and taken back later. Everything random about it was drawn before. It knows nothing of

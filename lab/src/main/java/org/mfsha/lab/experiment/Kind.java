@@ -168,6 +168,27 @@ enum Kind {
         return this == CHUNKSERVER_LATE || this == SECOND_TAKEOVER || role == CHUNKSERVER;
     }
 
+    /** Returns whether it can run with keepalived: it needs no witness and does not isolate, stop or kill a live host's keepalived. */
+    boolean suitsExternalElection() {
+        return switch (this) {
+            case MASTER_KILLED,
+                    AGENT_KILLED,
+                    GUARD_KILLED,
+                    AGENT_AND_MASTER_KILLED,
+                    MASTER_FROZEN_SHORTLY,
+                    MASTER_FROZEN,
+                    HOST_LOST,
+                    CHUNKSERVER_LATE,
+                    SECOND_TAKEOVER,
+                    STANDBY_MASTER_KILLED,
+                    STANDBY_AGENT_KILLED,
+                    STANDBY_MASTER_FROZEN,
+                    STANDBY_LOST,
+                    CHUNKSERVER_FROZEN -> true;
+            default -> false;
+        };
+    }
+
     /** Returns whether it kills all processes of the candidate that has this role. */
     boolean killsHost(Role candidate) {
         return this == POWER_CUT

@@ -99,8 +99,8 @@ final class Observer implements AutoCloseable {
         for (Role role : List.of(Role.LEADER, Role.STANDBY)) {
             boolean killed =
                     strikes.stream().anyMatch(strike -> strike.planned().kind().killsHost(role));
-            missing.addAll(Objects.requireNonNull(localClients.get(before.name(role)))
-                    .verify(killed, localErrors));
+            missing.addAll(
+                    Objects.requireNonNull(localClients.get(before.name(role))).verify(killed, localErrors));
         }
         Observation seen = new Observation(
                 strikes,

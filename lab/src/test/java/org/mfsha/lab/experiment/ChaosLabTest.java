@@ -51,12 +51,12 @@ class ChaosLabTest {
                 .resolve("build")
                 .resolve(synchronous ? "chaos-test-synchronous" : "chaos-test");
         List<Kind> possible = DiskFaults.possible(kinds);
-        System.out.println(Chaos.again(seed, 1, possible, synchronous, 0));
+        System.out.println(Chaos.again(seed, 1, possible, synchronous, false, 0));
         List<Result> results = new ArrayList<>();
         try (Lab lab = Lab.up(
                         LabSpec.named(TestLabs.freshName()).withMetaloggers(1),
-                        made -> Chaos.prepare(made, synchronous));
-                ChaosRun run = new ChaosRun(lab, output, seed)) {
+                        made -> Chaos.prepare(made, synchronous, false));
+                ChaosRun run = new ChaosRun(lab, output, seed, false)) {
             try {
                 run.run(Schedule.draw(seed, MOST_ROUNDS, possible), LENGTH, result -> {
                     results.add(result);

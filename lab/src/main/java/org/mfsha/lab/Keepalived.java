@@ -1,0 +1,54 @@
+package org.mfsha.lab;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/** Runs keepalived as the external elector of a lab, with the configuration that mfsha ships. */
+public final class Keepalived {
+    private Keepalived() {}
+
+    /** Starts keepalived on each candidate on which it is not running. Does not wait for an election. */
+    public static void start(Lab lab) throws IOException {
+        List<Host> candidates = lab.hosts(HostKind.CANDIDATE);
+        for (Host host : candidates) {
+            if (host.processes(new ProcessSelector.Named("keepalived")).isEmpty()) {
+                host.start(
+                        "keepalived", configure(host, candidates.indexOf(host)).toArray(String[]::new));
+            }
+        }
+    }
+
+    /**
+     * Writes the host's configuration and returns the command that starts keepalived.
+     *
+     * @param place 0 to 2; the lowest has the highest priority
+     */
+    public static List<String> configure(Host host, int place) throws IOException {
+        Path root = LabNames.root().toAbsolutePath();
+        Path mfsha = root.resolve("bin/mfsha");
+        Path shipped = root.resolve("packaging/keepalived");
+        Path etc = host.etc("mfsha.cfg");
+        // enable_script_security refuses scripts below a directory that others than root may write to, as /tmp is.
+        String text = Files.readString(shipped.resolve("keepalived.conf.example"))
+                .replace("    enable_script_security\n", "")
+                .replace("/usr/bin/mfsha elector-check", mfsha + " elector-check -c " + etc)
+                .replace("/usr/share/mfsha/keepalived", shipped.toString())
+                .replace("priority 100", "priority " + (150 - 50 * place));
+        Path configuration = Files.writeString(host.etc("keepalived.conf"), text);
+        Path pids = Files.createDirectories(host.var("keepalived"));
+        return List.of(
+                "env",
+                "MFSHA=" + mfsha,
+                "MFSHA_CONFIG=" + etc,
+                "keepalived",
+                "--dont-fork",
+                "--log-console",
+                "--log-detail",
+                "--vrrp",
+                "--use-file=" + configuration,
+                "--pid=" + pids.resolve("keepalived.pid"),
+                "--vrrp_pid=" + pids.resolve("vrrp.pid"));
+    }
+}
