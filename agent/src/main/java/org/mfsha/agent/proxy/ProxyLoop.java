@@ -104,7 +104,7 @@ final class ProxyLoop {
         stopped = true;
     }
 
-    /** Stops the policy's timeouts while the master is suspended, and restarts them afterwards. */
+    /** Stops the policy's timeouts while clients cannot reach the master, and restarts them afterwards. */
     void suspended(boolean isSuspended) {
         suspended = isSuspended;
     }

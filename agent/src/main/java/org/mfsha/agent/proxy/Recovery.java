@@ -7,6 +7,7 @@ import java.net.InetSocketAddress;
 import java.nio.channels.Selector;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -55,6 +56,14 @@ public final class Recovery implements AutoCloseable {
         void enable() throws IOException;
     }
 
+    /** Why clients cannot reach a master that may serve again. */
+    public enum Pause {
+        /** The guard has suspended the master. */
+        LEASE_LOST,
+        /** The firewall blocks the clients for a switchover. */
+        DRAINING
+    }
+
     private record Running(long startedAt, RegistrationMonitor monitor, Optional<ProxyLoop> loop, Thread thread) {}
 
     private final InetSocketAddress master;
@@ -63,6 +72,7 @@ public final class Recovery implements AutoCloseable {
     private final Registration.Expectation expectation;
     private final Duration outage;
     private final Optional<Interceptor> interceptor;
+    private final Set<Pause> pauses = EnumSet.noneOf(Pause.class);
     private final CountDownLatch closed = new CountDownLatch(1);
     private volatile Optional<Running> running = Optional.empty();
     private volatile Optional<String> proxyFailure = Optional.empty();
@@ -247,9 +257,14 @@ public final class Recovery implements AutoCloseable {
         return Stream.concat(established.stream(), awaited.stream()).toList();
     }
 
-    /** Notes that the guard has suspended the master because the lease is lost, or has resumed it. */
-    public void suspended(boolean isSuspended) {
-        running.flatMap(Running::loop).ifPresent(loop -> loop.suspended(isSuspended));
+    /** Notes that clients cannot reach the master for this reason, or can again. The proxy's timeouts do not run meanwhile. */
+    public synchronized void paused(Pause reason, boolean isPaused) {
+        if (isPaused) {
+            pauses.add(reason);
+        } else {
+            pauses.remove(reason);
+        }
+        running.flatMap(Running::loop).ifPresent(loop -> loop.suspended(!pauses.isEmpty()));
     }
 
     /** Waits until the proxy has passed on what the master has sent so far, or until the deadline on the boot clock. */

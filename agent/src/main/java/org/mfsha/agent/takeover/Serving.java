@@ -250,14 +250,14 @@ public final class Serving implements AutoCloseable {
     /** The lease is lost and the process stopped. Whoever takes over asks how far this node's data reaches. */
     public void suspended() {
         health.suspended(true);
-        recovery.suspended(true);
+        recovery.paused(Recovery.Pause.LEASE_LOST, true);
         var _ = changes.takeNew();
     }
 
     /** The process goes on. */
     public void resumed() {
         health.suspended(false);
-        recovery.suspended(false);
+        recovery.paused(Recovery.Pause.LEASE_LOST, false);
     }
 
     /**
@@ -268,6 +268,7 @@ public final class Serving implements AutoCloseable {
      */
     public Position drain(long askedNanos) throws IOException, InterruptedException {
         long deadline = askedNanos + DRAIN_LIMIT.toNanos();
+        recovery.paused(Recovery.Pause.DRAINING, true);
         clientGate.shut();
         var end = new Position(lineage.epoch(), changes.drain(deadline));
         // Whoever is not told asks the successor for the same again, and may hear that it cannot be done twice.
@@ -417,6 +418,7 @@ public final class Serving implements AutoCloseable {
     /** Lets clients in again. */
     public void undrain() {
         clientGate.open();
+        recovery.paused(Recovery.Pause.DRAINING, false);
     }
 
     /** After the master died: saves what it wrote but had not sent. When changes are missing, those before them. */

@@ -199,7 +199,7 @@ public final class RecoveryPolicy {
         sessions.allConnectionsRestored();
     }
 
-    /** Notes that the master was unreachable while its lease was lost. The caller must not {@link #tick} during that time. */
+    /** Notes that clients could not reach the master for a while. The caller must not {@link #tick} during that time. */
     public void resumed(Duration suspension, long now) {
         sessions.resumed(suspension.toNanos(), now);
     }
@@ -302,11 +302,13 @@ public final class RecoveryPolicy {
             return false;
         }
         boolean ready = switch (request.type) {
-            // A new chunk gets copies only on the chunkservers that are connected, and the reply is a success.
+            // Only the connected chunkservers get a new chunk or a new version, and the reply is a success.
             case Messages.WRITE_CHUNK -> registration.writable();
 
             case Messages.TRUNCATE ->
-                Messages.reservesAppend(request.packet) ? hasFinalLength(request, now) : reachesAllCaches(request, now);
+                Messages.reservesAppend(request.packet)
+                        ? hasFinalLength(request, now)
+                        : reachesAllCaches(request, now) && (request.slot.isEmpty() || registration.writable());
             case Messages.SNAPSHOT, Messages.APPEND_SLICE -> inheritedLocks.admitsSnapshot();
             // Reports a full file system until the space of all chunkservers has been added up.
             case Messages.STATFS -> registration.spaceKnown();
@@ -328,7 +330,7 @@ public final class RecoveryPolicy {
     /** Whether the file's length covers every offset that the previous master reserved. */
     private boolean hasFinalLength(Request request, long now) {
         long inode = Messages.inode(request.packet);
-        return !sessions.isCatchingUp(request.session(), now)
+        return !sessions.isResending(request.session(), now)
                 && !bufferedWrites.affects(inode)
                 && !inheritedLocks.affects(inode)
                 && inherited.openers(inode).stream().noneMatch(session -> sessions.isPending(session, now));

@@ -127,13 +127,15 @@ final class RecoveryPolicyTest {
         }
 
         @Test
-        void delaysWriteUntilTheChunkserversAreConnected() {
+        void delaysChangesOfChunksUntilTheChunkserversAreConnected() {
             scenario.registration(NO_CHUNKSERVER);
             mount.isDelayed(write(1, FILE));
+            mount.isDelayed(truncate(2, 6, 0, 100));
+            mount.passes(truncate(3, 7, 0, 0));
 
             scenario.registration(CONNECTED);
 
-            mount.masterReceived(write(1, FILE));
+            mount.masterReceived(write(1, FILE), truncate(2, 6, 0, 100));
         }
 
         @Test
@@ -347,6 +349,7 @@ final class RecoveryPolicyTest {
             busy.isDelayed(write(1, 6));
             appender.isDelayed(reserve(1, FILE));
             scenario.advance(5_000);
+            busy.passes(reserve(2, 7));
 
             scenario.registration(REGISTERING);
             scenario.advance(400);
