@@ -266,8 +266,7 @@ final class ProxyLoop {
     private void startHandover(Selector selector) throws IOException {
         acceptAll(selector, Long.MAX_VALUE); // Closing the listener resets what is left in its backlog.
         interceptor.listener().close();
-        // A registered channel is closed by the next selection. Until then a reconnecting client would reach the proxy
-        // again.
+        // A registered channel closes at the next selection. Until then a client would reconnect to the proxy.
         selector.selectNow();
         handingOver = true;
         policy.startHandover();

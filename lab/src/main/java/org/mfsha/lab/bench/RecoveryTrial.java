@@ -11,6 +11,8 @@ import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.Recovery;
+import org.mfsha.lab.bench.Plan.Case;
+import org.mfsha.lab.bench.Plan.Tool;
 import org.mfsha.lab.bench.Plan.Trial;
 import org.mfsha.lab.load.ColdFiles;
 import org.mfsha.lab.load.ColdLoad;
@@ -95,6 +97,11 @@ record RecoveryTrial(Contender contender, Trial trial, ColdFiles files, String l
         Lab lab = contender.lab();
         Duration timeout = lab.spec().scaled(STAGE_TIMEOUT);
         contender.awaitServing(successor, timeout);
+        if (trial.tool() == Tool.MFSHA && trial.fault() != Case.HOST_LOSS) {
+            // The old leader now reloads the metadata to become a standby. On a host of its own, that would not
+            // take CPU time from the new master and the clients.
+            lab.powerOff(leader);
+        }
         List<Recovery.Progress> progress = Recovery.awaitRegistration(lab, timeout);
         result.put("registered_ms", millisSince(fault, progress.getLast().nanos()));
         // One pair of time and unregistered copies per second is enough to see the rate.

@@ -228,7 +228,7 @@ public final class Client {
         List<Request> inFlight = requests.values().stream()
                 .filter(request -> request.inFlight && (isKnown(request) || now - request.arrivedAt < REPLY_TIMEOUT))
                 .toList();
-        if (inFlight.isEmpty() && interruptsInFlight == 0) {
+        if (inFlight.isEmpty() && interruptsInFlight <= 0) {
             return handOver();
         }
         if (now - phaseEndsAt >= 0) {

@@ -144,8 +144,8 @@ final class InheritedLocks {
         if (!granted) {
             lock.state = State.HELD;
             if (request.finalAttempt) {
-                // A copy is missing or outdated, which the master repairs only in an unlocked chunk. An owner cannot
-                // write either.
+                // A copy is missing or outdated, which the master repairs only in an unlocked chunk.
+                // An owner could not write either.
                 lock.writerGoneAt = Math.min(lock.writerGoneAt, startedAt + STALLED_WRITER_TIMEOUT);
             }
         } else if (request.continuesWrite()) {

@@ -104,8 +104,7 @@ public final class RecoveryPolicy {
                 client.endpoint.toMaster(packet);
             }
         } else if (!client.isHandedOver()) {
-            // The master closes the connection on a malformed request, unless it is a later version that understands
-            // it.
+            // A malformed request is left to the master, which may be a later version that understands it.
             var request = track(client, packet, Messages.isWellFormed(packet) ? packet.type() : Request.OPAQUE, now);
             noteArrival(request, now);
             if (admits(request, now)) {
@@ -194,7 +193,7 @@ public final class RecoveryPolicy {
         }
     }
 
-    /** Notes that every client connection of the previous master has been replaced by a new one, which shortens the wait for others. */
+    /** Notes that all clients that were connected to the previous master are back, which shortens the wait for other sessions. */
     public void allConnectionsRestored() {
         sessions.allConnectionsRestored();
     }
@@ -210,7 +209,7 @@ public final class RecoveryPolicy {
     }
 
     /** Whether a session of the previous master has yet to reconnect, or to end a write that it started there. */
-    public boolean awaitsClients(long now) {
+    private boolean awaitsClients(long now) {
         return !inheritedLocks.isEmpty()
                 || !bufferedWrites.isEmpty()
                 || inherited.sessions().stream().anyMatch(session -> sessions.isPending(session, now));
@@ -239,8 +238,7 @@ public final class RecoveryPolicy {
     private void onUnregisteredReply(Client client, Packet reply, long now) {
         boolean reconnected = client.unregisteredReply(reply);
         client.endpoint.toClient(reply);
-        // A mount whose address or exports have changed registers anew and keeps its session (mastercomm.c,
-        // sessionlost).
+        // A mount whose address or exports have changed registers anew and keeps its session (mastercomm.c).
         if (reconnected || (client.isRegistered() && inherited.sessions().contains(client.session()))) {
             sessions.reconnected(client.session(), now);
             if (client.isSupportedVersion()) {
@@ -304,7 +302,6 @@ public final class RecoveryPolicy {
         boolean ready = switch (request.type) {
             // Only the connected chunkservers get a new chunk or a new version, and the reply is a success.
             case Messages.WRITE_CHUNK -> registration.writable();
-
             case Messages.TRUNCATE ->
                 Messages.reservesAppend(request.packet)
                         ? hasFinalLength(request, now)

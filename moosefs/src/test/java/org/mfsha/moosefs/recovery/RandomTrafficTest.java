@@ -148,8 +148,7 @@ final class RandomTrafficTest {
             int type = request.type();
             int file = type == 418 ? 0 : (int) Messages.inode(request);
             if (type == 432 || type == 434) {
-                // After the first handover, locks are also held through direct connections, and the master queues
-                // requests.
+                // After the first handover, the proxy no longer sees all locks.
                 assertThat(locked[file] && mounts.stream().noneMatch(other -> other.handedOver))
                         .as("a request for a locked chunk reached the master")
                         .isFalse();
