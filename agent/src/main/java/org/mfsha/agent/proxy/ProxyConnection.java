@@ -11,6 +11,7 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.recovery.Client;
@@ -28,6 +29,9 @@ import org.mfsha.moosefs.wire.ProtocolException;
 final class ProxyConnection implements Client.Endpoint {
     private static final Logger LOG = System.getLogger(ProxyConnection.class.getName());
     private static final int BACKPRESSURE_BYTES = 16 * 1024;
+
+    /** Accounts for the objects of an idle connection. */
+    private static final long IDLE_BYTES = 4_096;
 
     /** Covers one retransmitted SYN, in case the master's backlog was full. */
     private static final long CONNECT_TIMEOUT = Duration.ofSeconds(2).toNanos();
@@ -191,6 +195,15 @@ final class ProxyConnection implements Client.Endpoint {
         return state.isRegistered() && !handedOver;
     }
 
+    /** Whether the master has authenticated the peer. */
+    boolean isRegistered() {
+        return state.isRegistered();
+    }
+
+    OptionalLong resumedSession() {
+        return state.resumedSession();
+    }
+
     InetAddress clientAddress() {
         return peer.getAddress();
     }
@@ -200,7 +213,8 @@ final class ProxyConnection implements Client.Endpoint {
     }
 
     long retainedBytes() {
-        return (long) state.retainedBytes()
+        return IDLE_BYTES
+                + state.retainedBytes()
                 + client.outbox.retainedBytes()
                 + client.framer.bufferedBytes()
                 + master.outbox.retainedBytes()

@@ -12,14 +12,19 @@ import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.Registration;
@@ -41,8 +46,11 @@ final class ProxyLoop {
     /** For all connections together. Running out of heap would end the agent. */
     private static final long MAX_RETAINED_BYTES = 48L << 20;
 
-    /** Accounts for the objects of an idle connection. */
-    private static final long CONNECTION_BYTES = 4_096;
+    /** Leaves half of an address's 512 upstream ports to its sessions, whatever unauthenticated peers there do. */
+    static final int MAX_UNREGISTERED_PER_ADDRESS = 256;
+
+    /** Empties the listener's backlog of real clients, and ends even if a peer keeps connecting. */
+    private static final int MAX_FINAL_ACCEPTS = 1_024;
 
     /** A snapshot of the proxy's activity; the fields are those of {@link org.mfsha.agent.status.RecoveryStatus}. */
     record Counters(
@@ -53,10 +61,10 @@ final class ProxyLoop {
     private final Interceptor interceptor;
     private final RecoveryPolicy policy;
     private final Supplier<Registration.Progress> registration;
-    private final Set<ProxyConnection> connections = new HashSet<>();
+    private final SequencedSet<ProxyConnection> connections = new LinkedHashSet<>();
     private final Set<ProxyConnection> unflushed = new HashSet<>();
     private final ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
-    private final Set<ProxyConnection> counted = new HashSet<>();
+    private final Set<Long> resumedSessions = new HashSet<>();
     private final List<InetAddress> awaitedClients;
     private final Semaphore ticks = new Semaphore(0);
     private volatile Counters counters = Counters.NONE;
@@ -65,6 +73,7 @@ final class ProxyLoop {
     private OptionalLong suspendedAt = OptionalLong.empty();
     private boolean reachedMaster;
     private boolean acceptFailed;
+    private boolean evicted;
     private boolean handingOver;
     private long connecting;
 
@@ -157,6 +166,7 @@ final class ProxyLoop {
             if (accepted.isEmpty()) {
                 return;
             }
+            connecting++;
             connect(accepted.get(), selector);
         }
     }
@@ -186,7 +196,6 @@ final class ProxyLoop {
             var connection = new ProxyConnection(downstream, upstream, selector, interceptor, policy, unflushed::add);
             connections.add(connection);
             unflushed.add(connection);
-            connecting++;
         } catch (IOException e) {
             try (downstream) {
                 interceptor.makeCloseVisible(downstream);
@@ -203,7 +212,6 @@ final class ProxyLoop {
     }
 
     private void tick(Selector selector, long now) throws IOException {
-        long retained = 0;
         connecting = 0;
         for (ProxyConnection connection : connections) {
             reachedMaster |= connection.hasMasterResponded();
@@ -218,15 +226,12 @@ final class ProxyLoop {
             } else if (connection.hasCloseTimedOut(now)) {
                 connection.close(false);
             } else if (!connection.isClosed()) {
-                retained += CONNECTION_BYTES + connection.retainedBytes();
                 connecting += connection.isConnecting(now) ? 1 : 0;
             }
         }
+        limitUnregistered();
+        limitMemory();
         connections.removeIf(ProxyConnection::isClosed);
-        counted.retainAll(connections);
-        if (retained > MAX_RETAINED_BYTES) {
-            closeLargest();
-        }
         if (suspended) {
             suspendedAt = OptionalLong.of(suspendedAt.orElse(now));
         } else {
@@ -240,31 +245,55 @@ final class ProxyLoop {
         publish();
     }
 
+    /** Several mounts can share an address, so a new session or a session's second connection must not count for another. */
     private void countReconnection(ProxyConnection connection) {
-        if (!awaitedClients.isEmpty()
-                && connection.isProxiedSession()
-                && counted.add(connection)
+        OptionalLong session = connection.resumedSession();
+        if (session.isPresent()
+                && resumedSessions.add(session.getAsLong())
                 && awaitedClients.remove(connection.clientAddress())
                 && awaitedClients.isEmpty()) {
             policy.allConnectionsRestored();
         }
     }
 
-    private void closeLargest() {
-        connections.stream()
-                .max(Comparator.comparingLong(ProxyConnection::retainedBytes))
-                .ifPresent(largest -> {
-                    LOG.log(
-                            Level.WARNING,
-                            "Recovery proxy: buffers exceed {0} MiB; closing the connection of {1}",
-                            MAX_RETAINED_BYTES >> 20,
-                            largest);
-                    largest.close(true);
-                });
+    /** Closes the oldest ones: a real client registers within a few round trips. */
+    private void limitUnregistered() {
+        Map<InetAddress, Integer> counts = new HashMap<>();
+        for (ProxyConnection connection : connections.reversed()) {
+            if (!connection.isClosed()
+                    && !connection.isRegistered()
+                    && counts.merge(connection.clientAddress(), 1, Integer::sum) > MAX_UNREGISTERED_PER_ADDRESS) {
+                evict(connection, "its address has too many connections without a session");
+            }
+        }
+    }
+
+    /** Closes connections without a session first, and the largest first. */
+    private void limitMemory() {
+        List<ProxyConnection> open = connections.stream()
+                .filter(connection -> !connection.isClosed())
+                .collect(Collectors.toCollection(ArrayList::new));
+        long excess = open.stream().mapToLong(ProxyConnection::retainedBytes).sum() - MAX_RETAINED_BYTES;
+        if (excess > 0) {
+            open.sort(Comparator.comparing(ProxyConnection::isRegistered)
+                    .thenComparingLong(connection -> -connection.retainedBytes()));
+            for (int i = 0; excess > 0; i++) {
+                excess -= open.get(i).retainedBytes();
+                evict(open.get(i), "the buffers exceed " + (MAX_RETAINED_BYTES >> 20) + " MiB");
+            }
+        }
+    }
+
+    /** Only the first unauthenticated peer is logged as a warning, so that such peers cannot flood the log. */
+    private void evict(ProxyConnection connection, String reason) {
+        Level level = evicted && !connection.isRegistered() ? Level.DEBUG : Level.WARNING;
+        LOG.log(level, "Recovery proxy: closing the connection of {0}: {1}", connection, reason);
+        evicted = true;
+        connection.close(true);
     }
 
     private void startHandover(Selector selector) throws IOException {
-        acceptAll(selector, Long.MAX_VALUE); // Closing the listener resets what is left in its backlog.
+        acceptAll(selector, connecting + MAX_FINAL_ACCEPTS); // Closing the listener resets what is left in its backlog.
         interceptor.listener().close();
         // A registered channel closes at the next selection. Until then a client would reconnect to the proxy.
         selector.selectNow();

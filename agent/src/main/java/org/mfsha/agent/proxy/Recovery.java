@@ -187,7 +187,8 @@ public final class Recovery implements AutoCloseable {
         } catch (IOException e) {
             LOG.log(
                     Level.WARNING,
-                    "Failed to remove the recovery proxy''s rules; they have no effect: {0}",
+                    "Failed to remove the recovery proxy''s rules: {0}. Clients that use source ports 512 to 1023"
+                            + " may be unable to connect until the agent is restarted",
                     e.getMessage());
         }
     }

@@ -133,6 +133,20 @@ final class ProxyLoopTest implements Interceptor {
     }
 
     @Test
+    void closesTheOldestConnectionWithoutASessionWhenAnAddressHasTooMany() throws Exception {
+        Pair registered = session();
+        Pair oldest = unregistered();
+
+        for (int i = 0; i < ProxyLoop.MAX_UNREGISTERED_PER_ADDRESS; i++) {
+            unregistered();
+        }
+
+        assertIsReset(oldest.client);
+        assertThat(closedVisibly).containsExactly(oldest.client.getLocalSocketAddress());
+        relays(registered.client, registered.master, message(408, 4));
+    }
+
+    @Test
     void handsOverAfterTheLastReplyAndEnds() throws Exception {
         Pair pair = session();
         relays(pair.client, pair.master, message(418, 20));
@@ -152,6 +166,21 @@ final class ProxyLoopTest implements Interceptor {
         assertThat(pair.master.getInputStream().read()).isEqualTo(-1);
         pair.master.close();
         assertThat(running.get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+    }
+
+    @Test
+    void doesNotAdvanceTheRecoveryWhileClientsCannotReachTheMaster() throws Exception {
+        session();
+        loop.suspended(true);
+        loop.awaitRelayed(deadline());
+
+        registration = RECOVERED;
+        loop.awaitRelayed(deadline());
+        assertThat(loop.counters().handingOver()).isFalse();
+
+        loop.suspended(false);
+        loop.awaitRelayed(deadline());
+        assertThat(loop.counters().handingOver()).isTrue();
     }
 
     @Test
@@ -187,10 +216,15 @@ final class ProxyLoopTest implements Interceptor {
         return client;
     }
 
-    private Pair session() throws IOException {
+    private Pair unregistered() throws IOException {
         var pair = new Pair(connect(), master.accept());
         sockets.add(pair.master);
         pair.master.setSoTimeout(TIMEOUT_MILLIS);
+        return pair;
+    }
+
+    private Pair session() throws IOException {
+        Pair pair = unregistered();
         relays(
                 pair.client,
                 pair.master,

@@ -184,9 +184,13 @@ public final class TransparentProxy implements AutoCloseable {
 
     /** Removes the nftables table, the routing rule and the route for this server, if they exist. */
     public static void removeRules(InetSocketAddress server) throws IOException {
-        Nft.apply(Firewall.deletion(tableName(server)));
-        changeRouting("delete the proxy's routing rule", rule(RTM_DELRULE, REQUEST_ACK, server));
-        changeRouting("delete the proxy's route", route(RTM_DELROUTE, REQUEST_ACK, server));
+        // The routing rule goes first. Unlike the table, it affects traffic after the listener has closed.
+        try {
+            changeRouting("delete the proxy's routing rule", rule(RTM_DELRULE, REQUEST_ACK, server));
+            changeRouting("delete the proxy's route", route(RTM_DELROUTE, REQUEST_ACK, server));
+        } finally {
+            Nft.apply(Firewall.deletion(tableName(server)));
+        }
     }
 
     private static String tableName(InetSocketAddress server) {

@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.Packet;
@@ -71,6 +72,9 @@ public final class Client {
     /** False after the master refused an unlock on this connection: the export is read-only. */
     boolean mayUnlock = true;
 
+    /** Whether this connection continues a session of the previous master. */
+    boolean resumed;
+
     private final long openedAt;
     private final Map<Integer, Request> requests = new HashMap<>();
     private final LinkedHashMap<Slot, Packet> notifications = new LinkedHashMap<>();
@@ -100,6 +104,11 @@ public final class Client {
         return registered;
     }
 
+    /** The session of the previous master that this connection continues; empty for a new session and before registration. */
+    public OptionalLong resumedSession() {
+        return resumed ? OptionalLong.of(session) : OptionalLong.empty();
+    }
+
     long session() {
         return session;
     }
@@ -124,10 +133,18 @@ public final class Client {
                 && Messages.u8(request, REGISTER_CODE_OFFSET) == CLOSE_SESSION;
     }
 
-    /** Notes a message from a connection without a session. */
-    void unregisteredRequest(Packet request) {
+    /**
+     * Notes a message from a connection without a session.
+     *
+     * @throws ProtocolException if it is a second REGISTER before the reply to the first. Those replies have no id, so the random
+     *     bytes that the master sends to any peer could be taken for the acceptance of a session. Real clients never do that
+     */
+    void unregisteredRequest(Packet request) throws ProtocolException {
         awaitsReply |= request.type() != Packet.NOP;
         if (request.type() == Messages.REGISTER) {
+            if (registration.isPresent()) {
+                throw new ProtocolException("a REGISTER request arrived before the reply to the previous one");
+            }
             registration = Optional.of(request);
         }
     }
@@ -200,6 +217,16 @@ public final class Client {
                 notifications.pollFirstEntry();
             }
         });
+    }
+
+    /** A client is not notified of its own write, which can replace the chunk that a remembered notification names. */
+    void wrote(Slot slot, long chunkId) {
+        notifications.replace(slot, Messages.invalidation(slot, chunkId));
+    }
+
+    /** The same holds for a truncation, whose reply does not name the chunks. */
+    void truncated(long inode) {
+        notifications.keySet().removeIf(slot -> slot.inode() == inode);
     }
 
     void interruptAnswered() {

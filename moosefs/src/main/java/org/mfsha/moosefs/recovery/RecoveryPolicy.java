@@ -93,7 +93,7 @@ public final class RecoveryPolicy {
     /**
      * Handles a message from the client.
      *
-     * @throws ProtocolException if the client has too many unanswered requests; the caller must close the connection
+     * @throws ProtocolException if the client has too many unanswered requests or registers out of turn; the caller must close the connection
      */
     public void onRequest(Client client, Packet packet, long now) throws ProtocolException {
         if (!client.isRegistered() || !Messages.expectsReply(packet.type(), Messages.id(packet))) {
@@ -133,7 +133,7 @@ public final class RecoveryPolicy {
     }
 
     /** One-way messages of a session pass even after its handover, because the client does not resend them. */
-    private static boolean passesUntracked(Client client, Packet packet) {
+    private static boolean passesUntracked(Client client, Packet packet) throws ProtocolException {
         if (!client.isRegistered()) {
             client.unregisteredRequest(packet);
             return !client.isHandedOver();
@@ -240,6 +240,7 @@ public final class RecoveryPolicy {
         client.endpoint.toClient(reply);
         // A mount whose address or exports have changed registers anew and keeps its session (mastercomm.c).
         if (reconnected || (client.isRegistered() && inherited.sessions().contains(client.session()))) {
+            client.resumed = true;
             sessions.reconnected(client.session(), now);
             if (client.isSupportedVersion()) {
                 missedInvalidations.of(client.session()).forEach(client.endpoint::toClient);
@@ -376,6 +377,9 @@ public final class RecoveryPolicy {
 
     private void onReply(Request request, Packet reply, long now) {
         request.inFlight = false;
+        if (request.type == Messages.TRUNCATE && !Messages.reservesAppend(request.packet)) {
+            request.client.truncated(Messages.inode(request.packet));
+        }
         if (request.verifiedInode.isPresent()) {
             finishCreate(request, reply);
         } else if (request.type == Request.OPAQUE || reply.type() != request.type + 1) {
@@ -409,6 +413,7 @@ public final class RecoveryPolicy {
             if (granted != 0) {
                 locks.granted(slot, request.session(), granted, now);
                 bufferedWrites.granted(request.session(), slot, now);
+                request.client.wrote(slot, granted);
                 missedInvalidations.written(request.session(), slot, granted);
             } else if (request.type == Messages.WRITE_CHUNK && Messages.isRetriedByClient(reply)) {
                 bufferedWrites.refused(request.session(), slot, now);
@@ -449,7 +454,8 @@ public final class RecoveryPolicy {
                 || !sessions.isResending(create.session(), create.arrivedAt)) {
             return false;
         }
-        OptionalLong inode = inherited.created(create.session(), Messages.createdName(create.packet));
+        OptionalLong inode =
+                inherited.created(create.session(), Messages.inode(create.packet), Messages.createdName(create.packet));
         if (inode.isEmpty()) {
             return false;
         }

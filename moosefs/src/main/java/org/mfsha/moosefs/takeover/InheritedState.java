@@ -36,9 +36,10 @@ public final class InheritedState {
     /**
      * A file that a session created and opened with one request.
      *
+     * @param parent the directory's inode as the session addresses it: 1 for the directory that it has mounted
      * @param name the bytes of the file name as ISO 8859-1 characters
      */
-    public record Creation(long session, String name) {}
+    public record Creation(long session, long parent, String name) {}
 
     /** A chunk that was being written shortly before the takeover, so that other clients' caches of it may be out of date. */
     public record RecentWrite(long chunkId, long inode, long index) {}
@@ -101,9 +102,9 @@ public final class InheritedState {
         return recentWrites;
     }
 
-    /** The inode of the last file with this name, in any directory, that the session created shortly before the takeover. */
-    public OptionalLong created(long session, byte[] name) {
-        Long inode = creations.get(new Creation(session, new String(name, StandardCharsets.ISO_8859_1)));
+    /** The inode of the last file that the session created under this name shortly before the takeover; see {@link Creation}. */
+    public OptionalLong created(long session, long parent, byte[] name) {
+        Long inode = creations.get(new Creation(session, parent, new String(name, StandardCharsets.ISO_8859_1)));
         return inode == null ? OptionalLong.empty() : OptionalLong.of(inode);
     }
 }

@@ -21,7 +21,10 @@ final class RecentCreations implements Tracker {
     /** Far more than can be unanswered at once: each thread of a mount has one request outstanding. */
     private static final int CAPACITY = 4_096;
 
-    private record Entry(long session, String escapedName, long inode) {}
+    /** Clients address the directory that they have mounted by this number (MFSCommunication.h, MFS_ROOT_ID). */
+    private static final long MOUNT_ROOT = 1;
+
+    private record Entry(long session, long parent, String escapedName, long inode) {}
 
     private final Deque<Entry> entries = new ArrayDeque<>();
     private Optional<ChangelogLine> previousCreate = Optional.empty();
@@ -34,7 +37,11 @@ final class RecentCreations implements Tracker {
                 && change.operation().equals("ACQUIRE")
                 && change.number(1) == create.get().numericResult()
                 && create.get().arguments().size() > 1) {
-            entries.addLast(new Entry(change.number(0), create.get().arguments().get(1), change.number(1)));
+            entries.addLast(new Entry(
+                    change.number(0),
+                    create.get().number(0),
+                    create.get().arguments().get(1),
+                    change.number(1)));
             if (entries.size() > CAPACITY) {
                 entries.removeFirst();
             }
@@ -46,11 +53,12 @@ final class RecentCreations implements Tracker {
         previousCreate = Optional.empty();
     }
 
-    Map<Creation, Long> inodes() {
+    Map<Creation, Long> inodes(SessionTracker sessions) {
         Map<Creation, Long> inodes = new HashMap<>();
         for (Entry entry : entries) {
             String name = new String(EscapedName.bytes(entry.escapedName()), StandardCharsets.ISO_8859_1);
-            inodes.put(new Creation(entry.session(), name), entry.inode());
+            long parent = sessions.isRoot(entry.session(), entry.parent()) ? MOUNT_ROOT : entry.parent();
+            inodes.put(new Creation(entry.session(), parent, name), entry.inode());
         }
         return inodes;
     }

@@ -2,8 +2,8 @@ package org.mfsha.moosefs.takeover;
 
 import java.io.IOException;
 import java.util.List;
-import java.util.SortedSet;
-import java.util.TreeSet;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.mfsha.moosefs.files.BaseFile;
 import org.mfsha.moosefs.files.ChangelogLine;
 import org.mfsha.moosefs.files.LogLine;
@@ -24,14 +24,18 @@ import org.mfsha.moosefs.files.MetadataException;
 final class SessionTracker implements Tracker {
     private static final String OF_SESSIONS = "SES";
 
-    private final SortedSet<Long> sessions = new TreeSet<>();
+    private static final long UNKNOWN_ROOT = 0;
+
+    /** The root inode of each session. */
+    private final SortedMap<Long, Long> sessions = new TreeMap<>();
 
     private SessionTracker() {}
 
     /** Starts with the sessions of a base; with none when they cannot be read. */
     static SessionTracker from(BaseFile base, TolerantReader reader) throws IOException {
         SessionTracker tracker = new SessionTracker();
-        if (!reader.read(base, "SESS", record -> tracker.sessions.add(record.value("session")))) {
+        if (!reader.read(
+                base, "SESS", record -> tracker.sessions.put(record.value("session"), record.value("root inode")))) {
             tracker.sessions.clear();
         }
         return tracker;
@@ -40,13 +44,19 @@ final class SessionTracker implements Tracker {
     @Override
     public void accept(ChangelogLine change) throws MetadataException {
         switch (change.operation()) {
-            case "SESADD" -> sessions.add(change.numericResult());
-            case "SESCHANGED", "SESCONNECTED", "SESDISCONNECTED" -> sessions.add(change.number(0));
+            case "SESADD" -> sessions.put(change.numericResult(), root(change, 1));
+            case "SESCHANGED" -> sessions.put(change.number(0), root(change, 2));
+            case "SESCONNECTED", "SESDISCONNECTED" -> sessions.putIfAbsent(change.number(0), UNKNOWN_ROOT);
             case "SESDEL" -> sessions.remove(change.number(0));
             default -> {
                 // no influence on sessions
             }
         }
+    }
+
+    /** The root follows the checksum of the exports (sessions.c, sessions_create_session and sessions_chg_session). */
+    private static long root(ChangelogLine change, int argument) throws MetadataException {
+        return argument < change.arguments().size() ? change.number(argument) : UNKNOWN_ROOT;
     }
 
     @Override
@@ -58,6 +68,11 @@ final class SessionTracker implements Tracker {
 
     /** The sessions that exist now, in the order of their ids. */
     List<Long> existing() {
-        return List.copyOf(sessions);
+        return List.copyOf(sessions.keySet());
+    }
+
+    /** Whether the session is known to have mounted this directory. */
+    boolean isRoot(long session, long inode) {
+        return sessions.getOrDefault(session, UNKNOWN_ROOT) == inode;
     }
 }

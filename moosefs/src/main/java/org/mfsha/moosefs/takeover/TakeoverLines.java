@@ -182,10 +182,10 @@ public final class TakeoverLines {
         OpenInodes open = locks.openInodes();
         List<InheritedState.RecentWrite> recent = locks.recentWrites(lastSeconds);
         if (locks.knowsAllOpenFiles()) {
-            return new InheritedState(writes, recent, open.sessions(), open::isOpen, creations.inodes());
+            return new InheritedState(writes, recent, open.sessions(), open::isOpen, creations.inodes(sessions));
         }
         Set<Long> all = Stream.concat(sessions.existing().stream(), open.sessions().stream())
                 .collect(Collectors.toUnmodifiableSet());
-        return new InheritedState(writes, recent, all, (_, _) -> true, creations.inodes());
+        return new InheritedState(writes, recent, all, (_, _) -> true, creations.inodes(sessions));
     }
 }

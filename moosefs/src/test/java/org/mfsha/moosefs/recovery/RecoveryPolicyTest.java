@@ -632,8 +632,10 @@ final class RecoveryPolicyTest {
 
     @Nested
     final class ResentCreates {
-        final Scenario scenario =
-                new Scenario(inherited(Map.of(), Map.of(new Creation(1, "new"), 9L)), true, Duration.ZERO);
+        final Scenario scenario = new Scenario(
+                inherited(Map.of(), Map.of(new Creation(1, 1, "new"), 9L, new Creation(1, 4, "moved"), 8L)),
+                true,
+                Duration.ZERO);
         final Mount creator = scenario.reconnect(1);
         final Packet exists = status(482, 1, 5);
 
@@ -660,6 +662,12 @@ final class RecoveryPolicyTest {
             Mount rival = scenario.reconnect(2);
             rival.passes(Wire.create(1, "new"));
             rival.gets(exists);
+        }
+
+        @Test
+        void keepsTheErrorForANameThatTheSessionCreatedInAnotherDirectory() {
+            creator.passes(Wire.create(1, "moved"));
+            creator.gets(exists);
         }
 
         @Test
@@ -787,6 +795,29 @@ final class RecoveryPolicyTest {
         }
 
         @Test
+        void doesNotAnnounceAChunkThatTheClientsOwnWriteHasReplaced() {
+            mount.gets(changed(FILE, 2, 100, 0));
+            mount.passes(write(1, FILE));
+            mount.gets(located(WRITE, 1, 71, 2));
+
+            start();
+
+            mount.clientReceived(Messages.invalidation(new Messages.Slot(FILE, 0), 71));
+        }
+
+        @Test
+        void doesNotAnnounceAChunkOfAFileThatTheClientHasTruncated() {
+            mount.gets(changed(FILE, 2, 100, 0));
+            mount.passes(truncate(1, FILE, 0, 0));
+            mount.gets(status(464, 1, 0));
+
+            start();
+
+            assertThat(mount.handedOver).isTrue();
+            mount.clientReceived();
+        }
+
+        @Test
         void letsAMonitoringToolFinish() {
             Mount tool = scenario.new Mount();
             start();
@@ -815,6 +846,17 @@ final class RecoveryPolicyTest {
             mount.gets(status(WRITE, 2, 45));
             mount.passes(Packet.empty(WRITE));
             mount.gets(Packet.empty(9_001));
+        }
+
+        @Test
+        void rejectsARegistrationThatTheReplyToAnEarlierOneCouldConfirm() {
+            Mount impostor = scenario.new Mount();
+            byte[] getRandom = new byte[65];
+            getRandom[64] = 1;
+            impostor.passes(new Packet(400, getRandom));
+
+            assertThatThrownBy(() -> impostor.sends(Wire.reconnect(2, Wire.VERSION_4_59_2)))
+                    .hasCauseInstanceOf(ProtocolException.class);
         }
 
         @Test

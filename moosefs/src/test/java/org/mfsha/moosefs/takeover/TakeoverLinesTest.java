@@ -101,9 +101,26 @@ class TakeoverLinesTest {
                         "991|ACQUIRE(7,6)"))
                 .inherited();
 
-        assertThat(inherited.created(7, "a,b".getBytes(US_ASCII))).hasValue(5);
-        assertThat(inherited.created(8, "a,b".getBytes(US_ASCII))).isEmpty();
-        assertThat(inherited.created(7, "node".getBytes(US_ASCII))).isEmpty();
+        assertThat(inherited.created(7, 1, "a,b".getBytes(US_ASCII))).hasValue(5);
+        assertThat(inherited.created(8, 1, "a,b".getBytes(US_ASCII))).isEmpty();
+        assertThat(inherited.created(7, 1, "node".getBytes(US_ASCII))).isEmpty();
+    }
+
+    @Test
+    void identifiesACreationByItsDirectoryAsTheSessionAddressesIt() throws Exception {
+        InheritedState inherited = proxied(follow(
+                        Map.of(),
+                        "989|SESADD(#1,3,0):7",
+                        "990|CREATE(3,lock,1,420,18,0,0,0):5",
+                        "990|ACQUIRE(7,5)",
+                        "990|CREATE(4,lock,1,420,18,0,0,0):6",
+                        "990|ACQUIRE(7,6)"))
+                .inherited();
+
+        byte[] name = "lock".getBytes(US_ASCII);
+        assertThat(inherited.created(7, 1, name)).hasValue(5);
+        assertThat(inherited.created(7, 4, name)).hasValue(6);
+        assertThat(inherited.created(7, 9, name)).isEmpty();
     }
 
     @Test
