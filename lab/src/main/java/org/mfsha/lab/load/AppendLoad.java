@@ -14,6 +14,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -143,9 +144,12 @@ final class AppendLoad extends Load {
         List<Missing> findings = new ArrayList<>(ledger().takeVanished());
         try (Lab.TemporaryMount cold = lab.mountTemporarily("client2")) {
             for (Log log : idle) {
-                AppendedFile.Report report = log.file.check(read(cold.path().resolve(log.file.path())));
-                findings.addAll(report.findings());
-                addCounts(report.counts());
+                // A later takeover could damage a file that was intact at its own check.
+                for (AppendedFile file : log.files) {
+                    AppendedFile.Report report = file.check(read(cold.path().resolve(file.path())));
+                    findings.addAll(report.findings());
+                    addCounts(report.counts());
+                }
                 // The check's session keeps the file open and then exits, so the next takeover would wait for it.
                 log.startFile();
             }
@@ -177,7 +181,7 @@ final class AppendLoad extends Load {
         private final String name;
         private final Style style;
         private final List<Writer> writers = new ArrayList<>();
-        private int files;
+        private final List<AppendedFile> files = new CopyOnWriteArrayList<>();
         private volatile AppendedFile file;
 
         Log(String name, Style style, List<Attempt> mounts) throws IOException {
@@ -188,9 +192,10 @@ final class AppendLoad extends Load {
         }
 
         void startFile() throws IOException {
-            String path = name + "." + files++;
+            String path = name + "." + files.size();
             Files.createFile(attempt().at(path));
             file = new AppendedFile(path);
+            files.add(file);
         }
     }
 
