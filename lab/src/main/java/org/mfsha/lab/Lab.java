@@ -227,7 +227,7 @@ public final class Lab implements AutoCloseable {
         startHostsWithoutAgents();
         if (spec.files() > 0) {
             try {
-                Recovery.awaitSteadyState(this, spec.scaled(FIRST_LEADER_LIMIT));
+                RecoveryWait.awaitSteadyState(this, spec.scaled(FIRST_LEADER_LIMIT));
             } catch (TimeoutException timeout) {
                 throw new LabException(timeout.getMessage(), timeout);
             }

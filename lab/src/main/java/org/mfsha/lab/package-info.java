@@ -11,7 +11,7 @@
  * outlives the process that made it; {@code Lab.open} finds it again by its name. What is not a default of MooseFS is
  * listed at {@code HostFiles}.
  *
- * <p>{@link org.mfsha.lab.Installation} describes a lab with many generated files. {@link org.mfsha.lab.Recovery} waits until
+ * <p>{@link org.mfsha.lab.Installation} describes a lab with many generated files. {@link org.mfsha.lab.RecoveryWait} waits until
  * their chunks are registered, and {@code load.ColdLoad} measures the latency of operations on them.
  */
 package org.mfsha.lab;

@@ -33,7 +33,7 @@ class InstallationLabTest {
     @Test
     void registersTwoCopiesOfEveryChunkAndServesSampleFiles() throws Exception {
         try (Lab lab = Lab.up(spec(3))) {
-            assertThat(Recovery.awaitRegistration(lab, TIMEOUT).getLast().unregisteredCopies())
+            assertThat(RecoveryWait.awaitRegistration(lab, TIMEOUT).getLast().unregisteredCopies())
                     .isZero();
             long sample = lab.spec().installation().samples().getLast();
             assertThat(Files.readAllBytes(lab.mount("client1").resolve(Installation.path(sample))))

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabGuard;
 import org.mfsha.lab.LabSpec;
-import org.mfsha.lab.Recovery;
+import org.mfsha.lab.RecoveryWait;
 import org.mfsha.lab.bench.Plan.Case;
 import org.mfsha.lab.bench.Plan.Tool;
 import org.mfsha.lab.bench.Plan.Trial;
@@ -310,7 +310,7 @@ public final class Bench extends Experiment {
         Duration limit = Duration.ofSeconds(trial.inodes() > Plan.SMALL ? 60 : 40);
         try (var _ = guard(contender.lab(), trial.toString())) {
             contender.start(START_LIMIT);
-            Recovery.awaitSteadyState(contender.lab(), START_LIMIT);
+            RecoveryWait.awaitSteadyState(contender.lab(), START_LIMIT);
             contender.awaitCalm(START_LIMIT);
             Map<String, Object> result = new FaultTrial(contender, trial, limit).run();
             Fields told = new Fields(result);

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.HostKind;
 import org.mfsha.lab.ProcessSelector;
-import org.mfsha.lab.Recovery;
+import org.mfsha.lab.RecoveryWait;
 import org.mfsha.lab.bench.Plan.Trial;
 import org.mfsha.lab.experiment.Footprint;
 import org.mfsha.lab.load.Figures;
@@ -94,8 +94,8 @@ record FaultTrial(Contender contender, Trial trial, Duration limit) {
             successor = Optional.of(other);
             Duration left = Duration.ofNanos(Math.max(0, deadline - System.nanoTime()));
             workload.awaitProgress(System.nanoTime(), PROGRESS_OPERATIONS, left);
-            Recovery.awaitRegistration(contender.lab(), limit);
-            Recovery.awaitAgent(contender.lab(), limit);
+            RecoveryWait.awaitRegistration(contender.lab(), limit);
+            RecoveryWait.awaitAgent(contender.lab(), limit);
             TimeUnit.MILLISECONDS.sleep(AFTERMATH_MILLIS);
         } catch (TimeoutException _) {
             // Time is up, which is a result: whoever stands still then is told below.

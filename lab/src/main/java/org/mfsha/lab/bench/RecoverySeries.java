@@ -11,7 +11,7 @@ import java.util.function.Function;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabGuard;
 import org.mfsha.lab.LabSpec;
-import org.mfsha.lab.Recovery;
+import org.mfsha.lab.RecoveryWait;
 import org.mfsha.lab.bench.Plan.Tool;
 import org.mfsha.lab.bench.Plan.Trial;
 import org.mfsha.lab.load.ColdFiles;
@@ -100,8 +100,8 @@ final class RecoverySeries implements AutoCloseable {
         Lab lab = cluster.contender().lab();
         Duration timeout = lab.spec().scaled(READY_TIMEOUT);
         cluster.contender().awaitCalm(timeout);
-        Recovery.awaitSteadyState(lab, timeout);
-        Recovery.awaitAgent(lab, timeout);
+        RecoveryWait.awaitSteadyState(lab, timeout);
+        RecoveryWait.awaitAgent(lab, timeout);
         // All hosts share one disk. Writeback of the metadata that was just copied must not overlap the trial.
         Commands.run("sync", "-f", lab.spec().directory().toString());
         return cluster;

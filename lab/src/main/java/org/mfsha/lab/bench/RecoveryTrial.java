@@ -10,10 +10,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Lab;
-import org.mfsha.lab.Recovery;
+import org.mfsha.lab.RecoveryWait;
 import org.mfsha.lab.bench.Plan.Case;
 import org.mfsha.lab.bench.Plan.Tool;
 import org.mfsha.lab.bench.Plan.Trial;
+import org.mfsha.lab.experiment.Spread;
 import org.mfsha.lab.load.ColdFiles;
 import org.mfsha.lab.load.ColdLoad;
 import org.mfsha.lab.load.ColdReport;
@@ -102,16 +103,19 @@ record RecoveryTrial(Contender contender, Trial trial, ColdFiles files, String l
             // take CPU time from the new master and the clients.
             lab.powerOff(leader);
         }
-        List<Recovery.Progress> progress = Recovery.awaitRegistration(lab, timeout);
+        List<RecoveryWait.Progress> progress = RecoveryWait.awaitRegistration(lab, timeout);
         result.put("registered_ms", millisSince(fault, progress.getLast().nanos()));
         // One pair of time and unregistered copies per second is enough to see the rate.
         Map<Long, List<Long>> bySecond = new TreeMap<>();
-        for (Recovery.Progress step : progress) {
+        for (RecoveryWait.Progress step : progress) {
             long millis = millisSince(fault, step.nanos());
             bySecond.put(millis / SECOND_MILLIS, List.of(millis, step.unregisteredCopies()));
         }
         result.put("unregistered_copies_at_ms", List.copyOf(bySecond.values()));
-        Recovery.awaitAgent(lab, timeout);
+        List<Long> replies =
+                progress.stream().map(step -> step.replyNanos() / 1000).toList();
+        result.put("median_master_reply_us", Math.round(Spread.of(replies).median()));
+        RecoveryWait.awaitAgent(lab, timeout);
         result.put("recovered_ms", millisSince(fault, System.nanoTime()));
         TimeUnit.MILLISECONDS.sleep(AFTERMATH_MILLIS);
     }

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.ProcessSelector;
-import org.mfsha.lab.Recovery;
+import org.mfsha.lab.RecoveryWait;
 import org.mfsha.lab.control.Takeover;
 import org.mfsha.lab.experiment.Experiment;
 import org.mfsha.lab.experiment.Footprint;
@@ -159,7 +159,7 @@ public final class Sizes extends Experiment {
         long fault = System.nanoTime();
         lab.powerOff(leader);
         lab.awaitLeader(epoch, LIMIT);
-        long registered = Recovery.awaitRegistration(lab, LIMIT).getLast().nanos();
+        long registered = RecoveryWait.awaitRegistration(lab, LIMIT).getLast().nanos();
         note("until all chunks are registered when the host is lost, s", (registered - fault) / 1e9);
         workload.awaitProgress(System.nanoTime(), 50, LIMIT);
         note(

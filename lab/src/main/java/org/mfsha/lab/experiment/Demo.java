@@ -13,7 +13,7 @@ import org.mfsha.lab.Installation;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.ProcessSelector;
-import org.mfsha.lab.Recovery;
+import org.mfsha.lab.RecoveryWait;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.experiment.Scene.Role;
 import org.mfsha.lab.experiment.Violation.Rule;
@@ -178,8 +178,8 @@ public final class Demo extends Experiment {
             if (!step.changesLeader()) {
                 lab.awaitHot(scene.standby(), LIMIT);
             }
-            registered = Recovery.awaitRegistration(lab, LIMIT).getLast().nanos();
-            Recovery.awaitAgent(lab, LIMIT);
+            registered = RecoveryWait.awaitRegistration(lab, LIMIT).getLast().nanos();
+            RecoveryWait.awaitAgent(lab, LIMIT);
             workload.awaitProgress(System.nanoTime(), PROGRESS_OPERATIONS, LIMIT);
             TimeUnit.MILLISECONDS.sleep(AFTERMATH_MILLIS);
             cold = load.stop(LIMIT);
@@ -256,7 +256,7 @@ public final class Demo extends Experiment {
 
     private void tell(Result result) {
         say(
-                "   The clients: metadata stood still for %d ms, data for %d ms; the slowest operation took %d ms.",
+                "   Clients: metadata stalled for %d ms, data for %d ms; the slowest operation took %d ms.",
                 result.number("metadata_stall_ms"),
                 result.number("data_stall_ms"),
                 result.number("worst_operation_ms"));

@@ -252,7 +252,7 @@ class ReportTest {
                 .contains("| current | 10 million | 4 | 2 | host lost | mfsha | 2 | 1.3 / 1.4 | 1.3 | 1.30 | reached |")
                 .contains("| before | 10 million | 4 | 2 | host lost | mfsha | 1 | 1.0 | 1.0 | 1.00 | MISSED |")
                 .contains("| 2 EEXIST | 0 | 0 of 40 |", "| 1 EEXIST | 0 | 3 of 40 |")
-                .contains("| 20.0 / 20.0 | 1.00 | 340 |");
+                .contains("| 20.0 / 20.0 | 3.2 | 1.00 | 340 |");
         assertThat(docs.resolve("benchmarks/recovery.json")).exists();
     }
 
@@ -268,6 +268,8 @@ class ReportTest {
                         Map.of("EEXIST", 1),
                         "written_chunks_by_copies",
                         copies,
+                        "median_master_reply_us",
+                        3_200,
                         "listening_ms",
                         500,
                         "registered_ms",

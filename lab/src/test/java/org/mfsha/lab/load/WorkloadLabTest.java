@@ -17,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.ProcessSelector;
+import org.mfsha.lab.RecoveryWait;
 import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.TestLabs;
 import org.mfsha.lab.system.Await;
@@ -101,6 +102,8 @@ class WorkloadLabTest {
 
     @Test
     void findsAllAppendedLinesWithoutFaultsAndReportsThoseTruncatedLater() throws Exception {
+        // While chunkservers register, MooseFS 4 lets the second writer of a chunk wait for 30 s (docs/recovery.md).
+        RecoveryWait.awaitSteadyState(lab, LIMIT);
         try (Workload workload = Workload.appendsOnly(lab, "x")) {
             workload.awaitAppends(30, LIMIT);
 

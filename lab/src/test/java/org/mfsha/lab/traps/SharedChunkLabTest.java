@@ -3,7 +3,6 @@ package org.mfsha.lab.traps;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,10 +19,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.mfsha.lab.ProcessSelector;
+import org.mfsha.lab.RecoveryWait;
 import org.mfsha.lab.failover.Cluster;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
-import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
  * Two mounts write the same chunk while the leader is lost: what fsync promised is there, and every copy of every chunk
@@ -58,18 +57,9 @@ class SharedChunkLabTest extends TwoMountsTests {
     /** The chunkservers of a new file system register after the first recovery has ended, so no proxy covers that. */
     @BeforeAll
     void awaitChunkservers() throws Exception {
-        Await.until("the master to see no chunkserver registering", Cluster.LIMIT, () -> !isRegistering());
+        RecoveryWait.awaitSteadyState(cluster.lab(), Cluster.LIMIT);
         // MooseFS 4 wakes the waiters of a chunk only from the next whole second on.
         TimeUnit.MILLISECONDS.sleep(1_100);
-    }
-
-    private boolean isRegistering() throws IOException, InterruptedException {
-        var master = new InetSocketAddress(
-                Cluster.SHARED_ADDRESS, cluster.lab().spec().ports().clients());
-        try (MasterProbe probe =
-                cluster.lab().host("client1").namespace().call(() -> MasterProbe.connect(master, Cluster.LIMIT))) {
-            return probe.chunkProgress().registering();
-        }
     }
 
     private void lose(Fault fault) throws Exception {

@@ -16,7 +16,7 @@ import org.mfsha.moosefs.wire.MasterProbe;
  * Observes a newly started master until the chunkservers have registered their chunks. It queries the master itself at the
  * virtual IP, so it works with and without agents. After a fault, call it only once the new master serves. Not thread-safe.
  */
-public final class Recovery {
+public final class RecoveryWait {
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
 
     /** Limits the load that polling puts on a master under measurement. */
@@ -35,10 +35,11 @@ public final class Recovery {
      *
      * @param nanos when it was observed ({@link System#nanoTime()})
      * @param unregisteredCopies copies that the master still lacks, assuming {@link Installation#COPIES} of each chunk
+     * @param replyNanos the round-trip time of the request, which is mostly one turn of the master's event loop
      */
-    public record Progress(long nanos, long unregisteredCopies) {}
+    public record Progress(long nanos, long unregisteredCopies, long replyNanos) {}
 
-    private Recovery(Lab lab, boolean untilSteady) {
+    private RecoveryWait(Lab lab, boolean untilSteady) {
         this.lab = lab;
         this.untilSteady = untilSteady;
     }
@@ -51,7 +52,7 @@ public final class Recovery {
      */
     public static List<Progress> awaitRegistration(Lab lab, Duration timeout)
             throws IOException, InterruptedException, TimeoutException {
-        return await(new Recovery(lab, false), timeout);
+        return await(new RecoveryWait(lab, false), timeout);
     }
 
     /**
@@ -61,10 +62,10 @@ public final class Recovery {
      */
     public static void awaitSteadyState(Lab lab, Duration timeout)
             throws IOException, InterruptedException, TimeoutException {
-        await(new Recovery(lab, true), timeout);
+        await(new RecoveryWait(lab, true), timeout);
     }
 
-    private static List<Progress> await(Recovery recovery, Duration timeout)
+    private static List<Progress> await(RecoveryWait recovery, Duration timeout)
             throws IOException, InterruptedException, TimeoutException {
         try {
             Await.until("chunk registration", timeout, recovery::poll);
@@ -102,11 +103,13 @@ public final class Recovery {
     }
 
     private boolean isComplete(MasterProbe probe) throws IOException {
+        probe.version(); // The first reply includes the wait for the master to accept the connection.
+        long sent = System.nanoTime();
         ChunkProgress chunks = probe.chunkProgress();
         long now = System.nanoTime();
         long unregistered = chunks.expectedCopies() - chunks.registeredCopies();
         if (progress.isEmpty() || unregistered < progress.getLast().unregisteredCopies()) {
-            progress.add(new Progress(now, unregistered));
+            progress.add(new Progress(now, unregistered, now - sent));
         }
         return (unregistered == 0 && !(untilSteady && chunks.registering()))
                 || (!chunks.registering()
