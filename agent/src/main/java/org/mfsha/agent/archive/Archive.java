@@ -1,6 +1,7 @@
 package org.mfsha.agent.archive;
 
 import java.io.Closeable;
+import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.FileChannel;
@@ -28,8 +29,9 @@ import org.mfsha.linux.zstd.ZstdOutput;
  * and goes the other way when it is deleted. Nothing is remembered from one call to the next. Only one thread may write.
  *
  * @param root where it is
+ * @param pause called before each block of compressed output is written
  */
-public record Archive(Path root) {
+public record Archive(Path root, Pause pause) {
     private static final String UNFINISHED = "unfinished";
     private static final String LINEAGE = "lineage";
     private static final Pattern EPOCH = Pattern.compile("epoch-([0-9]+)-([0-9]+)");
@@ -39,6 +41,21 @@ public record Archive(Path root) {
 
     /** What was before is in the directories of earlier epochs. */
     private static final int EPOCHS_PER_LINEAGE = 48;
+
+    /** Lets the owner of the archive suspend compression, which takes a CPU for seconds to minutes. */
+    public interface Pause {
+        /**
+         * Returns when compression may continue.
+         *
+         * @throws IOException to abort the file that is being written
+         */
+        void await() throws IOException;
+    }
+
+    /** An archive that is written without pauses. */
+    public Archive(Path root) {
+        this(root, () -> {});
+    }
 
     private interface Content {
         /** Writes it, and tells where the file belongs. */
@@ -152,7 +169,7 @@ public record Archive(Path root) {
         delete(unfinished);
         try {
             Path place;
-            try (OutputStream out = new ZstdOutput(Files.newOutputStream(unfinished))) {
+            try (OutputStream out = new ZstdOutput(pausable(Files.newOutputStream(unfinished)))) {
                 place = content.write(out);
             }
             DurableFile.force(unfinished);
@@ -161,6 +178,16 @@ public record Archive(Path root) {
         } finally {
             Files.deleteIfExists(unfinished);
         }
+    }
+
+    private OutputStream pausable(OutputStream file) {
+        return new FilterOutputStream(file) {
+            @Override
+            public void write(byte[] bytes, int offset, int length) throws IOException {
+                pause.await();
+                out.write(bytes, offset, length);
+            }
+        };
     }
 
     /** Keeps everything where it is while this is open; waits until what is being given up is gone. */

@@ -19,6 +19,7 @@ import org.mfsha.agent.config.Config;
 import org.mfsha.agent.master.MasterVersions;
 import org.mfsha.agent.peer.PeerMessage.RecoveryReport;
 import org.mfsha.agent.standby.Standby;
+import org.mfsha.agent.status.RecoveryStatus;
 import org.mfsha.agent.store.ImageStore;
 import org.mfsha.agent.takeover.Serving;
 import org.mfsha.agent.verify.Subject;
@@ -280,6 +281,14 @@ public final class ReplicaManager implements VerifyDuty.Charge, ArchiveDuty.Char
     @Override
     public Optional<Live> live() {
         return shared.state.live();
+    }
+
+    @Override
+    public Optional<Duration> registering() {
+        return recovery()
+                .map(RecoveryReport::status)
+                .filter(status -> status.phase() == RecoveryStatus.Phase.REGISTRATION)
+                .map(status -> Duration.ofMillis(status.elapsedMillis()));
     }
 
     /** A leader's own copy of changes before a version is not needed any more. */

@@ -1,11 +1,13 @@
 package org.mfsha.agent.archive.keeping;
 
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -36,6 +38,10 @@ public final class ArchiveDuty implements AutoCloseable {
     private static final long LOOK_SECONDS = 10;
     private static final long PRUNE_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final long CLOSE_SECONDS = 5;
+    private static final long PAUSE_POLL_MILLIS = 200;
+
+    /** Several times the registration of the largest known installations. */
+    private static final Duration MAX_PAUSE = Duration.ofMinutes(30);
 
     private final Charge charge;
     private final ImageStore store;
@@ -66,6 +72,9 @@ public final class ArchiveDuty implements AutoCloseable {
 
         /** This node's own copy of changes before a version is in the archive. */
         void dropChangesBefore(long version) throws IOException;
+
+        /** For how long chunkservers have been registering with this node's mfsmaster; empty if they are not. */
+        Optional<Duration> registering();
     }
 
     /** How far an image had come at the latest look. */
@@ -81,10 +90,27 @@ public final class ArchiveDuty implements AutoCloseable {
         this.store = store;
         this.clock = clock;
         this.nanos = nanos;
-        this.archive = new Archive(store.archiveDirectory());
+        this.archive = new Archive(store.archiveDirectory(), this::awaitRegistration);
         this.asides = new Asides(store, archive);
         this.pruner = new Pruner(archive, asides, clock, nanos);
         this.config = config;
+    }
+
+    /**
+     * Leaves the CPU to a promoted mfsmaster. This thread's nice value is not enough: with autogroups it counts only within the
+     * agent's session, which has the highest priority (sched(7)).
+     */
+    private void awaitRegistration() throws InterruptedIOException {
+        try {
+            while (charge.registering()
+                    .filter(elapsed -> elapsed.compareTo(MAX_PAUSE) < 0)
+                    .isPresent()) {
+                TimeUnit.MILLISECONDS.sleep(PAUSE_POLL_MILLIS); // The end of registration is itself found by polling.
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted while archiving was paused for chunk registration");
+        }
     }
 
     /** Begins. */

@@ -10,9 +10,11 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.archive.Archive;
 import org.mfsha.agent.archive.Pasts;
@@ -40,6 +42,7 @@ class ArchiveDutyTest {
     private final List<Journal> journals = new ArrayList<>();
     private Lineage lineage = FIRST;
     private boolean works = true;
+    private Supplier<Optional<Duration>> registering = Optional::empty;
 
     @BeforeEach
     void begin() throws IOException {
@@ -55,6 +58,11 @@ class ArchiveDutyTest {
             @Override
             public void dropChangesBefore(long version) {
                 dropped.add(version);
+            }
+
+            @Override
+            public Optional<Duration> registering() {
+                return registering.get();
             }
         };
         duty = new ArchiveDuty(charge, store, new ArchiveConfig(30, 1L << 30, 24, 60), clock, clock::passedNanos);
@@ -85,6 +93,33 @@ class ArchiveDutyTest {
         look(1);
         assertThat(duty.problems()).isEmpty();
         assertThat(duty.kept().orElseThrow()).matches(kept -> kept.files() == 2 && kept.bytes() > 0);
+    }
+
+    @Test
+    void pausesCompressionUntilChunkRegistrationHasFinished() throws IOException {
+        List<Long> bytesWhilePaused = new ArrayList<>();
+        registering = () -> {
+            if (bytesWhilePaused.size() == 3) {
+                return Optional.empty();
+            }
+            bytesWhilePaused.add(archive.root().resolve("unfinished").toFile().length());
+            return Optional.of(Duration.ofSeconds(1));
+        };
+
+        look(2);
+
+        assertThat(bytesWhilePaused).containsExactly(0L, 0L, 0L);
+        assertThat(archived()).containsExactly("base 10", "changes 10-20");
+    }
+
+    @Test
+    @Timeout(30)
+    void resumesCompressionIfChunkRegistrationNeverFinishes() throws IOException {
+        registering = () -> Optional.of(Duration.ofHours(1));
+
+        look(2);
+
+        assertThat(archived()).containsExactly("base 10", "changes 10-20");
     }
 
     @Test
