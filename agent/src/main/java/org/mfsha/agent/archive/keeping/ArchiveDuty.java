@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -50,6 +51,7 @@ public final class ArchiveDuty implements AutoCloseable {
     private final Archive archive;
     private final Asides asides;
     private final Pruner pruner;
+    private final CountDownLatch closed = new CountDownLatch(1);
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task ->
             Thread.ofPlatform().daemon().name("archive").unstarted(() -> {
                 ProcessProtection.lowerPriorityOfThread()
@@ -105,7 +107,10 @@ public final class ArchiveDuty implements AutoCloseable {
             while (charge.registering()
                     .filter(elapsed -> elapsed.compareTo(MAX_PAUSE) < 0)
                     .isPresent()) {
-                TimeUnit.MILLISECONDS.sleep(PAUSE_POLL_MILLIS); // The end of registration is itself found by polling.
+                // The end of registration is itself found by polling.
+                if (closed.await(PAUSE_POLL_MILLIS, TimeUnit.MILLISECONDS)) {
+                    throw new InterruptedIOException("the agent is stopping");
+                }
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -224,6 +229,7 @@ public final class ArchiveDuty implements AutoCloseable {
     @Override
     public void close() {
         thread.shutdownNow();
+        closed.countDown();
         try {
             if (!thread.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS)) {
                 LOG.log(Level.WARNING, "the archive's thread does not end");
