@@ -87,6 +87,7 @@ public final class Client {
     private int interruptsInFlight;
     private Phase phase = Phase.PROXIED;
     private long phaseEndsAt;
+    private long drainStartedAt;
 
     Client(Endpoint endpoint, long now) {
         this.endpoint = endpoint;
@@ -246,10 +247,11 @@ public final class Client {
             return now - openedAt >= (awaitsReply ? REPLY_TIMEOUT : TOOL_LIFETIME) && handOver();
         }
         if (phase == Phase.PROXIED) {
-            if (now - phaseEndsAt < 0) {
+            if (now - phaseEndsAt < 0 && isLastDrainStillBlocked()) {
                 return false;
             }
             phase = Phase.DRAINING;
+            drainStartedAt = now;
             phaseEndsAt = now + DRAIN_TIMEOUT;
         }
         List<Request> inFlight = requests.values().stream()
@@ -266,6 +268,15 @@ public final class Client {
             inFlight.forEach(this::interrupt);
         }
         return false;
+    }
+
+    /**
+     * A request that waits in the master for a chunk lock is refused after 30 s (matoclserv.c, CHUNK_WAIT_TIMEOUT), and the client
+     * repeats it immediately. The next attempt must start with that reply, or it would find the repeated request in flight.
+     */
+    private boolean isLastDrainStillBlocked() {
+        return requests.values().stream()
+                .anyMatch(request -> request.inFlight && request.arrivedAt - drainStartedAt <= 0);
     }
 
     private static boolean isKnown(Request request) {

@@ -743,10 +743,24 @@ final class RecoveryPolicyTest {
             scenario.advance(260);
             mount.masterReceived(other(418, 2));
             mount.gets(status(418, 2, 0));
-            mount.gets(located(WRITE, 1, CHUNK, 2));
+            scenario.advance(1_900);
+            mount.passes(other(418, 3));
+            scenario.advance(100);
+            mount.isDelayed(other(418, 4));
             assertThat(mount.handedOver).isFalse();
+        }
 
-            scenario.advance(2_000);
+        @Test
+        void triesAgainWhenTheSlowReplyArrivesAndBeforeTheClientRepeatsItsRequest() {
+            mount.passes(write(1, FILE));
+            start();
+            scenario.advance(1_000);
+            mount.passes(other(418, 2));
+
+            mount.gets(status(WRITE, 1, 11)); // LOCKED
+            mount.isDelayed(write(1, FILE));
+            mount.gets(status(418, 2, 0));
+
             assertThat(mount.handedOver).isTrue();
         }
 
