@@ -17,7 +17,7 @@ final class BrokenVariantsTest {
 
     /** Of variants that seldom matter. Whoever changes what is drawn makes these tests search for longer, and may look for others. */
     private static final List<Long> SEEDS_THAT_SHOWED_ONE =
-            List.of(755L, 823L, 853L, 1_502L, 1_509L, 1_542L, 1_552L, 1_573L, 1_625L, 1_660L, 3_294L);
+            List.of(755L, 823L, 853L, 873L, 1_502L, 1_509L, 1_542L, 1_552L, 1_573L, 1_625L, 1_660L, 3_294L);
 
     private static final String ACTS_IN_A_PAUSE = "(S[123]|L2).*";
 

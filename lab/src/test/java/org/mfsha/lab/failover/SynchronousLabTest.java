@@ -11,6 +11,7 @@ import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -66,9 +67,19 @@ class SynchronousLabTest extends SharedClusterTests {
         MADE_STRICT
     }
 
+    @Test
+    void losesNothingWithTheLeadersHost() throws Exception {
+        assertHostLossLosesNothing(Past.NOTHING);
+    }
+
+    @Tag("long")
     @ParameterizedTest
-    @EnumSource
-    void nothingIsLostWithTheLeadersHost(Past past) throws Exception {
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NOTHING")
+    void losesNothingWithTheLeadersHostAfterAnotherEvent(Past past) throws Exception {
+        assertHostLossLosesNothing(past);
+    }
+
+    private void assertHostLossLosesNothing(Past past) throws Exception {
         switch (past) {
             case NOTHING -> {}
             case PACKET_FILTER_FLUSHED ->
