@@ -7,25 +7,42 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.mfsha.core.simulation.Settings.Fault;
 import org.mfsha.core.simulation.Tally.Deed;
 
 /** The simulation simulates: over a few fixed seeds everything that it is there for happens. */
 final class WhatTheSimulationCoversTest {
     private static final int SEEDS = 200;
+    private static final int SEEDS_PER_BATCH = 10;
     private static final int OFTEN = 3;
     private static final Tally SEEN = new Tally();
 
+    /** Stops as soon as everything has been seen: further seeds could only raise the counts. */
     @BeforeAll
     static void runTheSeeds() {
-        Stream.of(Election.Kind.values())
-                .flatMap(kind ->
-                        LongStream.range(0, SEEDS).mapToObj(seed -> new Simulation(kind, seed, Tampering.NONE, false)))
-                .parallel()
-                .peek(Simulation::run)
-                .map(Simulation::tally)
-                .toList()
-                .forEach(SEEN::add);
+        for (int first = 0; first < SEEDS && !isEverythingSeen(); first += SEEDS_PER_BATCH) {
+            LongStream.range(first, first + SEEDS_PER_BATCH)
+                    .boxed()
+                    .flatMap(seed -> Stream.of(Election.Kind.values())
+                            .map(kind -> new Simulation(kind, seed, Tampering.NONE, false)))
+                    .toList()
+                    .parallelStream()
+                    .peek(Simulation::run)
+                    .map(Simulation::tally)
+                    .toList()
+                    .forEach(SEEN::add);
+        }
+    }
+
+    private static boolean isEverythingSeen() {
+        return Stream.of(Fault.values()).allMatch(fault -> SEEN.times(fault) >= OFTEN)
+                && expectedDeeds().allMatch(deed -> SEEN.times(deed) >= OFTEN);
+    }
+
+    /** Excludes an outcome that must be possible but should not occur. */
+    static Stream<Deed> expectedDeeds() {
+        return Stream.of(Deed.values()).filter(deed -> deed != Deed.LEFT_TO_THE_ADMINISTRATOR);
     }
 
     @ParameterizedTest
@@ -34,9 +51,8 @@ final class WhatTheSimulationCoversTest {
         assertThat(SEEN.times(fault)).isGreaterThanOrEqualTo(OFTEN);
     }
 
-    /** All but what must be possible and should not happen. */
     @ParameterizedTest
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "LEFT_TO_THE_ADMINISTRATOR")
+    @MethodSource("expectedDeeds")
     void clustersDoEverythingThatIsCounted(Deed deed) {
         assertThat(SEEN.times(deed)).isGreaterThanOrEqualTo(OFTEN);
     }
