@@ -24,7 +24,6 @@ import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.Registration;
@@ -44,7 +43,7 @@ final class ProxyLoop {
     private static final int MAX_CONNECTING = 64;
 
     /** For all connections together. Running out of heap would end the agent. */
-    private static final long MAX_RETAINED_BYTES = 48L << 20;
+    static final long MAX_RETAINED_BYTES = 48L << 20;
 
     /** Leaves half of an address's 512 upstream ports to its sessions, whatever unauthenticated peers there do. */
     static final int MAX_UNREGISTERED_PER_ADDRESS = 256;
@@ -230,8 +229,8 @@ final class ProxyLoop {
             }
         }
         limitUnregistered();
-        limitMemory();
         connections.removeIf(ProxyConnection::isClosed);
+        limitMemory();
         if (suspended) {
             suspendedAt = OptionalLong.of(suspendedAt.orElse(now));
         } else {
@@ -270,16 +269,16 @@ final class ProxyLoop {
 
     /** Closes connections without a session first, and the largest first. */
     private void limitMemory() {
-        List<ProxyConnection> open = connections.stream()
-                .filter(connection -> !connection.isClosed())
-                .collect(Collectors.toCollection(ArrayList::new));
-        long excess = open.stream().mapToLong(ProxyConnection::retainedBytes).sum() - MAX_RETAINED_BYTES;
+        long excess =
+                connections.stream().mapToLong(ProxyConnection::retainedBytes).sum() - MAX_RETAINED_BYTES;
         if (excess > 0) {
+            List<ProxyConnection> open = new ArrayList<>(connections);
             open.sort(Comparator.comparing(ProxyConnection::isRegistered)
                     .thenComparingLong(connection -> -connection.retainedBytes()));
             for (int i = 0; excess > 0; i++) {
                 excess -= open.get(i).retainedBytes();
                 evict(open.get(i), "the buffers exceed " + (MAX_RETAINED_BYTES >> 20) + " MiB");
+                connections.remove(open.get(i));
             }
         }
     }

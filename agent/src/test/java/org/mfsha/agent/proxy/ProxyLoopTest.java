@@ -147,6 +147,36 @@ final class ProxyLoopTest implements Interceptor {
     }
 
     @Test
+    void closesConnectionsWithoutASessionAndThenTheLargestWhenMemoryIsExhausted() throws Exception {
+        int requestBytes = 20_000;
+        int requestsPerSession = 90;
+        Pair anonymous = unregistered();
+        Pair largest = sessionWithUnansweredRequests(100, requestBytes);
+        List<Pair> others = new ArrayList<>();
+
+        while (others.size() < ProxyLoop.MAX_RETAINED_BYTES / requestBytes / requestsPerSession) {
+            others.add(sessionWithUnansweredRequests(requestsPerSession, requestBytes));
+        }
+
+        assertIsReset(anonymous.client);
+        assertIsReset(largest.client);
+        for (Pair other : others) {
+            relays(other.client, other.master, message(408, 4));
+        }
+    }
+
+    private Pair sessionWithUnansweredRequests(int count, int length) throws IOException {
+        Pair pair = session();
+        for (int id = 1; id <= count; id++) {
+            relays(
+                    pair.client,
+                    pair.master,
+                    ByteBuffer.wrap(message(408, length)).putInt(8, id).array());
+        }
+        return pair;
+    }
+
+    @Test
     void handsOverAfterTheLastReplyAndEnds() throws Exception {
         Pair pair = session();
         relays(pair.client, pair.master, message(418, 20));
