@@ -125,7 +125,7 @@ final class AppendLoad extends Load {
     List<Missing> check() throws IOException, InterruptedException {
         Set<String> busy = ledger().unanswered().stream().map(Operation::path).collect(Collectors.toSet());
         List<Log> idle =
-                logs.stream().filter(log -> !busy.contains(log.file.path())).toList();
+                logs.stream().filter(log -> !busy.contains(log.file().path())).toList();
         try {
             return Await.within("check of the appended files", CHECK_TIMEOUT, () -> check(idle));
         } catch (TimeoutException timeout) {
@@ -182,7 +182,6 @@ final class AppendLoad extends Load {
         private final Style style;
         private final List<Writer> writers = new ArrayList<>();
         private final List<AppendedFile> files = new CopyOnWriteArrayList<>();
-        private volatile AppendedFile file;
 
         Log(String name, Style style, List<Attempt> mounts) throws IOException {
             this.name = name;
@@ -194,8 +193,11 @@ final class AppendLoad extends Load {
         void startFile() throws IOException {
             String path = name + "." + files.size();
             Files.createFile(attempt().at(path));
-            file = new AppendedFile(path);
-            files.add(file);
+            files.add(new AppendedFile(path));
+        }
+
+        AppendedFile file() {
+            return files.getLast();
         }
     }
 
@@ -216,7 +218,7 @@ final class AppendLoad extends Load {
         }
 
         synchronized void turn() {
-            mount.make(Operation.on(Kind.APPEND, log.file.path()), () -> {
+            mount.make(Operation.on(Kind.APPEND, log.file().path()), () -> {
                 try {
                     append();
                 } catch (IOException failure) {
@@ -234,12 +236,12 @@ final class AppendLoad extends Load {
 
         private void append() throws IOException {
             if (open.isEmpty()) {
-                open = Optional.of(FileChannel.open(mount.at(log.file.path()), StandardOpenOption.APPEND));
+                open = Optional.of(FileChannel.open(mount.at(log.file().path()), StandardOpenOption.APPEND));
                 openedNanos = System.nanoTime();
             }
-            Line line = log.file.next(number);
+            Line line = log.file().next(number);
             int written = open.get().write(ByteBuffer.wrap(line.bytes()));
-            log.file.written(line, System.nanoTime());
+            log.file().written(line, System.nanoTime());
             if (written != AppendedFile.LINE_BYTES) {
                 throw new IOException("short write: " + written + " of " + AppendedFile.LINE_BYTES + " bytes");
             }
@@ -259,7 +261,7 @@ final class AppendLoad extends Load {
                 closeFile();
             } catch (IOException failure) {
                 unacknowledged.clear();
-                Operation append = Operation.on(Kind.APPEND, log.file.path());
+                Operation append = Operation.on(Kind.APPEND, log.file().path());
                 ledger().find(new Missing(append, openedNanos, System.nanoTime(), "close failed: " + failure));
             }
         }
@@ -274,7 +276,7 @@ final class AppendLoad extends Load {
         }
 
         private void acknowledge() {
-            log.file.acknowledge(unacknowledged, System.nanoTime());
+            log.file().acknowledge(unacknowledged, System.nanoTime());
             unacknowledged.clear();
         }
     }

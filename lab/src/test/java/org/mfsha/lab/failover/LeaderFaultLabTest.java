@@ -145,9 +145,8 @@ class LeaderFaultLabTest extends SharedClusterTests {
 
     @Test
     void aStrangerThatAnnouncesTheSharedAddressIsContradictedAtOnce() throws Exception {
-        // A reset from that host could discard the grant of a chunk lock, which would then block a writer for two
-        // minutes
-        // (docs/safety.md, Known gaps).
+        // A reset from that host could discard the grant of a chunk lock, which would then block a writer
+        // for two minutes (docs/safety.md, Known gaps).
         String dropTcp = "add table ip fault; add chain ip fault tcp_in { type filter hook input priority -500; };"
                 + " add rule ip fault tcp_in ip daddr " + Cluster.SHARED_ADDRESS + " meta l4proto tcp drop";
         assertThat(cluster.on("client2", "nft", dropTcp)).returns(0, result -> result.exit());

@@ -27,7 +27,6 @@ import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.watch.Watch;
 
 /** A leader is lost or hands over while applications work. */
-@Tag("moosefs")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class TakeoverLabTest extends SharedClusterTests {
     @AutoClose
@@ -38,6 +37,7 @@ class TakeoverLabTest extends SharedClusterTests {
         applications = new Applications(cluster);
     }
 
+    @Tag("moosefs")
     @Test
     @Order(1)
     void whenTheLeadersHostIsLostTheOtherServesAndOnlyItsLastMomentMayBeMissing(@TempDir Path directory)
@@ -74,12 +74,14 @@ class TakeoverLabTest extends SharedClusterTests {
                         .isPresent());
     }
 
+    @Tag("moosefs")
     @Test
     @Order(3)
     void aSwitchoverLosesNothing(@TempDir Path directory) throws Exception {
         switchoverAskedAt(leader, directory);
     }
 
+    @Tag("long")
     @Test
     @Order(4)
     void aSwitchoverAskedOfTheStandbyIsPassedOnToTheLeader(@TempDir Path directory) throws Exception {
@@ -105,6 +107,7 @@ class TakeoverLabTest extends SharedClusterTests {
         assertThat(lastTakeover()).returns(List.of(), Takeover::lost);
     }
 
+    @Tag("moosefs")
     @Test
     @Order(6)
     void whenOnlyTheMasterProcessIsKilledNothingIsLost(@TempDir Path directory) throws Exception {
@@ -120,6 +123,7 @@ class TakeoverLabTest extends SharedClusterTests {
         cluster.awaitHot(leader);
     }
 
+    @Tag("moosefs")
     @Test
     @Order(7)
     void anOpenFileGoesOnAcrossTheLossOfTheHost() throws Exception {
@@ -140,6 +144,7 @@ class TakeoverLabTest extends SharedClusterTests {
         file.force(true);
     }
 
+    @Tag("moosefs")
     @Test
     @Order(8)
     void aLockOfALivingClientIsStillHeldAfterTheMasterWasKilled(@TempDir Path directory) throws Exception {
