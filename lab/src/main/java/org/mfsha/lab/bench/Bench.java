@@ -89,6 +89,11 @@ public final class Bench extends Experiment {
             description = "store the recovery benchmark as a separate data set, recovery-NAME.json")
     private Optional<String> label = Optional.empty();
 
+    @Option(
+            names = "--contended",
+            description = "in the recovery benchmark, also write one file from two mounts and take snapshots of it")
+    private boolean contended;
+
     @Option(names = "--no-costs", description = "leave the price of being there out")
     private boolean noCosts;
 
@@ -167,6 +172,9 @@ public final class Bench extends Experiment {
         }
         Path file = output().resolve("recovery" + label.map(name -> "-" + name).orElse("") + ".json");
         Map<String, String> about = About.machine(root);
+        if (contended) {
+            about.put("additional load", "a contended file and snapshots");
+        }
         Optional<Results> before = Results.read(file);
         if (before.isPresent() && (fresh || !before.get().about().equals(about))) {
             moveAside(file);
@@ -180,7 +188,7 @@ public final class Bench extends Experiment {
                 "Recovery benchmark: %d of %d trials remain for %s.",
                 earlier.remaining(trials).size(), trials.size(), file);
         Path logs = output().resolve("logs").resolve(label.orElse("recovery"));
-        try (var series = new RecoverySeries(this::cluster, logs)) {
+        try (var series = new RecoverySeries(this::cluster, logs, contended)) {
             return measure(trials, earlier, file, trial -> {
                 Map<String, Object> result = series.run(trial);
                 say(

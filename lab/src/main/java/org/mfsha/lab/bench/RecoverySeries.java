@@ -30,6 +30,7 @@ final class RecoverySeries implements AutoCloseable {
 
     private final Function<Trial, LabSpec> specs;
     private final Path logs;
+    private final boolean contended;
     private Optional<Cluster> current = Optional.empty();
 
     /** A running cluster and the trial for which it was created. */
@@ -45,8 +46,10 @@ final class RecoverySeries implements AutoCloseable {
     /**
      * @param specs provides an unused lab of a trial's size
      * @param logs receives the logs of each cluster, under the name of its first trial
+     * @param contended whether {@link Contention} runs during each trial
      */
-    RecoverySeries(Function<Trial, LabSpec> specs, Path logs) {
+    RecoverySeries(Function<Trial, LabSpec> specs, Path logs, boolean contended) {
+        this.contended = contended;
         this.specs = specs;
         this.logs = logs;
     }
@@ -59,12 +62,17 @@ final class RecoverySeries implements AutoCloseable {
             Contender contender = cluster.contender();
             String leader = contender.leader().orElseThrow(() -> new IOException("no leader before the fault"));
             int before = cluster.files().remaining();
+            Optional<Contention> contention =
+                    contended ? Optional.of(new Contention(contender.lab())) : Optional.empty();
             Map<String, Object> result;
             renice(DAEMON_NICE_LEVEL);
             try {
                 result = new RecoveryTrial(contender, trial, cluster.files(), leader).run();
             } finally {
                 renice(0);
+            }
+            if (contention.isPresent()) {
+                result.put("contention", contention.get().stop());
             }
             int used = before - cluster.files().remaining();
             reusable = trial.tool() == Tool.MFSHA

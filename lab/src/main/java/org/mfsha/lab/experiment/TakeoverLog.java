@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.mfsha.lab.load.ErrnoNames;
 import tools.jackson.jr.ob.JSON;
 
 /**
@@ -17,23 +18,6 @@ import tools.jackson.jr.ob.JSON;
  * interrupted run is valid. Not thread-safe.
  */
 final class TakeoverLog {
-    /** Java reports an errno as a type of exception or as the text of strerror(3). */
-    private static final Map<String, String> ERRNO_BY_TEXT = Map.ofEntries(
-            Map.entry("NoSuchFileException", "ENOENT"),
-            Map.entry("No such file or directory", "ENOENT"),
-            Map.entry("FileAlreadyExistsException", "EEXIST"),
-            Map.entry("DirectoryNotEmptyException", "ENOTEMPTY"),
-            Map.entry("AccessDeniedException", "EACCES"),
-            Map.entry("Operation not permitted", "EPERM"),
-            Map.entry("Input/output error", "EIO"),
-            Map.entry("No such device or address", "ENXIO"),
-            Map.entry("No space left on device", "ENOSPC"),
-            Map.entry("Bad file descriptor", "EBADF"),
-            Map.entry("Stale file handle", "ESTALE"),
-            Map.entry("Invalid argument", "EINVAL"),
-            Map.entry("Resource temporarily unavailable", "EAGAIN"),
-            Map.entry("Transport endpoint is not connected", "ENOTCONN"));
-
     private final Path file;
 
     /** Replaces the file with one that contains only the settings of the run. */
@@ -69,14 +53,8 @@ final class TakeoverLog {
 
     /** Counts error messages by the name of their errno; unrecognized ones are counted as {@code other}. */
     static Map<String, Long> byErrno(List<String> errors) {
-        return errors.stream().collect(Collectors.groupingBy(TakeoverLog::errno, TreeMap::new, Collectors.counting()));
-    }
-
-    private static String errno(String error) {
-        return ERRNO_BY_TEXT.entrySet().stream()
-                .filter(entry -> error.contains(entry.getKey()))
-                .map(Map.Entry::getValue)
-                .findFirst()
-                .orElse("other");
+        return errors.stream()
+                .collect(Collectors.groupingBy(
+                        error -> ErrnoNames.in(error).orElse("other"), TreeMap::new, Collectors.counting()));
     }
 }

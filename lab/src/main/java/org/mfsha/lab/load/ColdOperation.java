@@ -1,12 +1,7 @@
 package org.mfsha.lab.load;
 
 import java.io.IOException;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.FileAlreadyExistsException;
-import java.nio.file.FileSystemException;
-import java.nio.file.NoSuchFileException;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -20,17 +15,6 @@ public record ColdOperation(
         Kind kind, String path, long startNanos, long endNanos, boolean finished, Optional<String> error) {
     /** The error of a read that succeeded but returned other data than the file has. */
     public static final String WRONG_CONTENT = "wrong content";
-
-    /** Java reports most errors only as the text of strerror(3). */
-    private static final Map<String, String> ERRNO_NAMES = Map.of(
-            "Input/output error", "EIO",
-            "No such device or address", "ENXIO",
-            "No space left on device", "ENOSPC",
-            "Stale file handle", "ESTALE",
-            "Bad file descriptor", "EBADF",
-            "Invalid argument", "EINVAL",
-            "Operation not permitted", "EPERM",
-            "Transport endpoint is not connected", "ENOTCONN");
 
     /** The kinds of operations. Each includes the path lookup and, where it applies, open and close. */
     public enum Kind {
@@ -56,16 +40,6 @@ public record ColdOperation(
 
     /** Returns the name of the errno behind an exception, or its message if the name is not known. */
     static String errno(IOException error) {
-        return switch (error) {
-            case NoSuchFileException _ -> "ENOENT";
-            case FileAlreadyExistsException _ -> "EEXIST";
-            case AccessDeniedException _ -> "EACCES";
-            case FileSystemException other -> errno(String.valueOf(other.getReason()));
-            default -> errno(String.valueOf(error.getMessage()));
-        };
-    }
-
-    private static String errno(String message) {
-        return ERRNO_NAMES.getOrDefault(message, message);
+        return ErrnoNames.in(error.toString()).orElse(String.valueOf(error.getMessage()));
     }
 }
