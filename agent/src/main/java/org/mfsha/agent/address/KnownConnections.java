@@ -19,7 +19,7 @@ public final class KnownConnections {
     private final Map<Integer, List<ClientConnection>> parts = new HashMap<>();
     private long batch;
     private List<ClientConnection> complete = List.of();
-    private OptionalLong updatedNanos = OptionalLong.empty();
+    private OptionalLong servedNanos = OptionalLong.empty();
 
     /** A part arrived. One that was overtaken by a later collection, or by a later leader's, means nothing any more. */
     public synchronized void accept(Connections message) {
@@ -33,19 +33,19 @@ public final class KnownConnections {
         parts.put(message.part(), message.connections());
         if (parts.size() == message.parts()) {
             complete = parts.values().stream().flatMap(List::stream).toList();
-            updatedNanos = OptionalLong.of(BootClock.nanos());
+            servedNanos = OptionalLong.of(BootClock.nanos() - message.stall().toNanos());
         }
     }
 
     /** This node leads: what it sees itself. What was told in this epoch or before means nothing any more. */
-    public synchronized void replace(long epoch, List<ClientConnection> connections) {
+    public synchronized void replace(long epoch, List<ClientConnection> connections, Duration stall) {
         long afterwards = (epoch + 1) << COUNT_BITS;
         if (batch < afterwards) {
             batch = afterwards;
             parts.clear();
         }
         complete = List.copyOf(connections);
-        updatedNanos = OptionalLong.of(BootClock.nanos());
+        servedNanos = OptionalLong.of(BootClock.nanos() - stall.toNanos());
     }
 
     /** The last complete collection. */
@@ -53,9 +53,9 @@ public final class KnownConnections {
         return complete;
     }
 
-    /** The time since a leader was last known to have these connections; empty if none has reported any. */
-    public synchronized Optional<Duration> age() {
-        return updatedNanos.stream()
+    /** The time since a leader was last known to serve these connections without a stall; empty if none has reported any. */
+    public synchronized Optional<Duration> outage() {
+        return servedNanos.stream()
                 .mapToObj(nanos -> Duration.ofNanos(BootClock.nanos() - nanos))
                 .findAny();
     }
@@ -66,15 +66,17 @@ public final class KnownConnections {
      * @param epoch in which the sender leads: its collections come after all of earlier leaders, also of one that was the
      *     same node and has started again since
      * @param count of collections in this epoch, increasing, from 1, below 2^32
+     * @param stall see {@link Connections#stall}
      */
-    public static List<Connections> messages(long epoch, long count, List<ClientConnection> connections) {
+    public static List<Connections> messages(
+            long epoch, long count, List<ClientConnection> connections, Duration stall) {
         long batch = (epoch << COUNT_BITS) + count;
         int parts = Math.max(1, (connections.size() + PER_MESSAGE - 1) / PER_MESSAGE);
         List<Connections> messages = new ArrayList<>();
         for (int part = 0; part < parts; part++) {
             int from = part * PER_MESSAGE;
             int to = Math.min(connections.size(), from + PER_MESSAGE);
-            messages.add(new Connections(batch, part, parts, connections.subList(from, to)));
+            messages.add(new Connections(batch, part, parts, connections.subList(from, to), stall));
         }
         return messages;
     }

@@ -47,9 +47,8 @@ final class SwitchoverCommand implements Callable<Integer> {
         asking.orderInSteps(out, "switchover", arguments, LIMIT);
         if (dryRun) {
             out.println("""
-                    Clients would wait for some tenths of a second and get no errors; nothing acknowledged is lost. Data can be
-                    read and written when the chunkservers are back, up to a second later; mfsmakesnapshot may wait for half a
-                    minute. Nothing was done.""");
+                    Clients would wait for about a second, and no acknowledged metadata change would be lost. With MooseFS 3,
+                    access to existing data would wait until the chunkservers have registered it. Nothing was done.""");
         }
         out.flush();
         return ExitStatus.OK;

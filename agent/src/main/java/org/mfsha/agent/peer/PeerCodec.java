@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -30,7 +31,7 @@ public final class PeerCodec {
     /** The version that agents of this kind speak to each other. */
     public static final int VERSION = 8;
 
-    /** The previous version, which this agent also supports. It lacks only {@link RecoveryReport}. */
+    /** The previous version, which this agent also supports. It lacks only {@link RecoveryReport} and {@link Connections#stall}. */
     public static final int FORMER_VERSION = 7;
 
     private static final int DECISION = 1;
@@ -84,7 +85,7 @@ public final class PeerCodec {
                 }
                 case Connections connections -> {
                     out.writeByte(CONNECTIONS);
-                    writeConnections(out, connections);
+                    writeConnections(out, connections, version);
                 }
             }
         } catch (IOException e) {
@@ -114,7 +115,7 @@ public final class PeerCodec {
             PeerMessage message = switch (kind) {
                 case DECISION -> new Decision(in.readLong(), MessageCodec.read(in));
                 case HEARTBEAT -> new Heartbeat(in.readLong(), readStatus(in));
-                case CONNECTIONS -> readConnections(in);
+                case CONNECTIONS -> readConnections(in, version);
                 case PAUSE -> new PauseNews(in.readLong(), readNotice(in));
                 case RECOVERY -> new RecoveryReport(in.readLong(), readRecovery(in));
                 default -> throw new IOException("message of unknown kind " + kind);
@@ -170,6 +171,7 @@ public final class PeerCodec {
         out.writeLong(status.copiesExpected());
         out.writeLong(status.remainingMillis().orElse(-1L));
         out.writeInt(status.proxiedClients());
+        out.writeLong(status.proxiedClientsTotal());
         out.writeInt(status.delayedRequests());
         out.writeLong(status.delayedRequestsTotal());
         out.writeInt(status.resolvedCreates());
@@ -188,6 +190,7 @@ public final class PeerCodec {
                 in.readLong(),
                 Optional.of(in.readLong()).filter(millis -> millis >= 0),
                 in.readInt(),
+                in.readLong(),
                 in.readInt(),
                 in.readLong(),
                 in.readInt(),
@@ -267,7 +270,8 @@ public final class PeerCodec {
                 Optional.of(in.readUTF()).filter(json -> !json.isEmpty()));
     }
 
-    private static void writeConnections(DataOutputStream out, Connections connections) throws IOException {
+    private static void writeConnections(DataOutputStream out, Connections connections, int version)
+            throws IOException {
         out.writeLong(connections.batch());
         out.writeShort(connections.part());
         out.writeShort(connections.parts());
@@ -277,9 +281,12 @@ public final class PeerCodec {
             out.writeShort(connection.client().getPort());
             out.writeShort(connection.port());
         }
+        if (version != FORMER_VERSION) {
+            out.writeInt(Math.clamp(connections.stall().toMillis(), 0, Integer.MAX_VALUE));
+        }
     }
 
-    private static Connections readConnections(DataInputStream in) throws IOException {
+    private static Connections readConnections(DataInputStream in, int version) throws IOException {
         long batch = in.readLong();
         int part = in.readUnsignedShort();
         int parts = in.readUnsignedShort();
@@ -290,6 +297,7 @@ public final class PeerCodec {
             connections.add(new ClientConnection(
                     new InetSocketAddress(address, in.readUnsignedShort()), in.readUnsignedShort()));
         }
-        return new Connections(batch, part, parts, connections);
+        long stallMillis = version == FORMER_VERSION ? 0 : Integer.toUnsignedLong(in.readInt());
+        return new Connections(batch, part, parts, connections, Duration.ofMillis(stallMillis));
     }
 }

@@ -1,5 +1,6 @@
 package org.mfsha.agent.peer;
 
+import java.time.Duration;
 import java.util.List;
 import org.mfsha.agent.status.RecoveryStatus;
 import org.mfsha.core.protocol.Message;
@@ -42,8 +43,11 @@ public sealed interface PeerMessage {
      * @param part 0 for the first part
      * @param parts how many there are
      * @param connections the clients' ends and the ports they are connected to
+     * @param stall for how long the clients may already have been retrying their requests; zero while the master serves them. Sent in
+     *     whole milliseconds, and not at all in {@link PeerCodec#FORMER_VERSION}
      */
-    record Connections(long batch, int part, int parts, List<ClientConnection> connections) implements PeerMessage {
+    record Connections(long batch, int part, int parts, List<ClientConnection> connections, Duration stall)
+            implements PeerMessage {
         public Connections {
             connections = List.copyOf(connections);
         }

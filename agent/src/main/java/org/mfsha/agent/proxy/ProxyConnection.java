@@ -34,7 +34,7 @@ final class ProxyConnection implements Client.Endpoint {
     private static final long IDLE_BYTES = 4_096;
 
     /** Covers one retransmitted SYN, in case the master's backlog was full. */
-    private static final long CONNECT_TIMEOUT = Duration.ofSeconds(2).toNanos();
+    static final long CONNECT_TIMEOUT = Duration.ofSeconds(2).toNanos();
 
     /** A working master accepts a connection within this time, even if the peer sends nothing that it would answer. */
     private static final long ACCEPT_DELAY = Duration.ofMillis(50).toNanos();
@@ -53,6 +53,7 @@ final class ProxyConnection implements Client.Endpoint {
     private long now;
     private long deadline;
     private boolean masterResponded;
+    private boolean refused;
     private boolean handedOver;
     private boolean closed;
 
@@ -124,8 +125,9 @@ final class ProxyConnection implements Client.Endpoint {
     /** Handles the readiness of one of this connection's sockets. The caller must {@link #flush} afterwards. */
     void ready(SelectionKey key, ByteBuffer buffer, long time) {
         now = time;
+        boolean connectable = key.isConnectable();
         try {
-            if (key.isConnectable()) {
+            if (connectable) {
                 master.channel.finishConnect();
             } else if (key.isReadable()) {
                 (key.equals(client.key) ? client : master).read(buffer);
@@ -134,6 +136,7 @@ final class ProxyConnection implements Client.Endpoint {
             LOG.log(Level.WARNING, "Recovery proxy: closing the connection of {0}: {1}", peer, e.getMessage());
             close(true);
         } catch (IOException e) {
+            refused = connectable;
             failed(e);
         }
     }
@@ -175,6 +178,11 @@ final class ProxyConnection implements Client.Endpoint {
     /** Whether the upstream connection could not be established in time. */
     boolean hasConnectTimedOut(long time) {
         return master.channel.isConnectionPending() && time - deadline >= 0;
+    }
+
+    /** Whether establishing the upstream connection has failed. This connection is then closed. */
+    boolean wasRefused() {
+        return refused;
     }
 
     /** Whether one direction ended so long ago that the other one is not expected to. */

@@ -53,8 +53,13 @@ final class ProxyLoop {
 
     /** A snapshot of the proxy's activity; the fields are those of {@link org.mfsha.agent.status.RecoveryStatus}. */
     record Counters(
-            boolean handingOver, int proxiedClients, int delayedRequests, long delayedTotal, int resolvedCreates) {
-        static final Counters NONE = new Counters(false, 0, 0, 0, 0);
+            boolean handingOver,
+            int proxiedClients,
+            long proxiedClientsTotal,
+            int delayedRequests,
+            long delayedTotal,
+            int resolvedCreates) {
+        static final Counters NONE = new Counters(false, 0, 0, 0, 0, 0);
     }
 
     private final Interceptor interceptor;
@@ -67,9 +72,11 @@ final class ProxyLoop {
     private final List<InetAddress> awaitedClients;
     private final Semaphore ticks = new Semaphore(0);
     private volatile Counters counters = Counters.NONE;
+    private volatile boolean awaitsResends = true;
     private volatile boolean stopped;
     private volatile boolean suspended;
     private OptionalLong suspendedAt = OptionalLong.empty();
+    private OptionalLong refusedAt = OptionalLong.empty();
     private boolean reachedMaster;
     private boolean acceptFailed;
     private boolean evicted;
@@ -102,6 +109,7 @@ final class ProxyLoop {
                 // When the node stops serving, clients must not reconnect before the next leader resets them.
                 connections.forEach(connection -> connection.close(!stopped));
                 connections.clear();
+                awaitsResends = false;
                 publish();
             }
         }
@@ -119,6 +127,11 @@ final class ProxyLoop {
 
     Counters counters() {
         return counters;
+    }
+
+    /** The latest value of {@link RecoveryPolicy#awaitsResends}; false once the proxy has ended. */
+    boolean awaitsResends() {
+        return awaitsResends;
     }
 
     /** Waits until everything that the master has sent so far has been passed on, or until the deadline on the boot clock. */
@@ -215,12 +228,11 @@ final class ProxyLoop {
         for (ProxyConnection connection : connections) {
             reachedMaster |= connection.hasMasterResponded();
             countReconnection(connection);
+            if (connection.wasRefused() && refusedAt.isEmpty()) {
+                refusedAt = OptionalLong.of(now);
+            }
             if (connection.hasConnectTimedOut(now)) {
-                if (!reachedMaster && !suspended) {
-                    throw new IOException(
-                            "connections to mfsmaster from the clients' addresses time out; check that the"
-                                    + " firewall accepts all traffic on the loopback interface");
-                }
+                failUnlessMasterWasReached("time out");
                 connection.close(true);
             } else if (connection.hasCloseTimedOut(now)) {
                 connection.close(false);
@@ -228,20 +240,33 @@ final class ProxyLoop {
                 connecting += connection.isConnecting(now) ? 1 : 0;
             }
         }
+        // Not immediately: the guard may have removed the address before the suspension is reported here.
+        if (refusedAt.isPresent() && now - refusedAt.getAsLong() >= ProxyConnection.CONNECT_TIMEOUT) {
+            failUnlessMasterWasReached("are refused");
+        }
         limitUnregistered();
         connections.removeIf(ProxyConnection::isClosed);
         limitMemory();
         if (suspended) {
             suspendedAt = OptionalLong.of(suspendedAt.orElse(now));
+            refusedAt = OptionalLong.empty();
         } else {
             suspendedAt.ifPresent(since -> policy.resumed(Duration.ofNanos(now - since), now));
             suspendedAt = OptionalLong.empty();
             policy.tick(registration.get(), now);
+            awaitsResends = policy.awaitsResends(now);
             if (!handingOver && policy.isRecovered(now)) {
                 startHandover(selector);
             }
         }
         publish();
+    }
+
+    private void failUnlessMasterWasReached(String symptom) throws IOException {
+        if (!reachedMaster && !suspended) {
+            throw new IOException("connections to mfsmaster from the clients' addresses " + symptom
+                    + "; check that the firewall accepts all traffic on the loopback interface");
+        }
     }
 
     /** Several mounts can share an address, so a new session or a session's second connection must not count for another. */
@@ -306,6 +331,7 @@ final class ProxyLoop {
                 (int) connections.stream()
                         .filter(ProxyConnection::isProxiedSession)
                         .count(),
+                policy.registeredTotal(),
                 policy.delayedRequests(),
                 policy.delayedTotal(),
                 policy.resolvedCreates());

@@ -42,13 +42,13 @@ public final class Recovery implements AutoCloseable {
      * @param chunkservers its last known connections to chunkservers
      * @param clients its last known connections to clients
      * @param lostHost its dotted IPv4 addresses if its host may be down, otherwise empty
-     * @param silence the time since it last reported its connections; empty if it never did
+     * @param outage the time since it was last known to serve its clients; empty if it never reported its connections
      */
     public record Predecessor(
             List<ClientConnection> chunkservers,
             List<ClientConnection> clients,
             Set<String> lostHost,
-            Optional<Duration> silence) {}
+            Optional<Duration> outage) {}
 
     /** Lets mfsmaster replicate chunks. It is called again after a failure. */
     public interface ReplicationSwitch {
@@ -91,7 +91,7 @@ public final class Recovery implements AutoCloseable {
                 predecessor.lostHost(),
                 Duration.ofMillis(config.chunkserverWaitMillis()),
                 Duration.ofSeconds(config.replicationsDelaySeconds()));
-        this.outage = predecessor.silence().orElse(UNKNOWN_OUTAGE);
+        this.outage = predecessor.outage().orElse(UNKNOWN_OUTAGE);
         this.interceptor = intercept();
     }
 
@@ -214,6 +214,7 @@ public final class Recovery implements AutoCloseable {
                 progress.copiesExpected(),
                 progress.remaining().map(Duration::toMillis),
                 counters.proxiedClients(),
+                counters.proxiedClientsTotal(),
                 counters.delayedRequests(),
                 counters.delayedTotal(),
                 counters.resolvedCreates(),
@@ -239,7 +240,7 @@ public final class Recovery implements AutoCloseable {
     public List<ClientConnection> withAwaitedPeers(List<ClientConnection> established) {
         Running current = running.orElseThrow();
         List<ClientConnection> awaited = new ArrayList<>();
-        if (!current.monitor().progress().writable()) {
+        if (!current.monitor().progress().finished()) {
             awaited.addAll(awaitedChunkservers);
         }
         if (duration.isEmpty()
@@ -256,6 +257,14 @@ public final class Recovery implements AutoCloseable {
                     .ifPresent(awaited::remove);
         }
         return Stream.concat(established.stream(), awaited.stream()).toList();
+    }
+
+    /**
+     * The outage before this takeover as long as clients may still be sleeping because of it; afterwards zero. If this leader fails
+     * too, its successor must allow for those sleeps.
+     */
+    public Duration unresolvedOutage() {
+        return running.flatMap(Running::loop).filter(ProxyLoop::awaitsResends).isPresent() ? outage : Duration.ZERO;
     }
 
     /** Notes that clients cannot reach the master for this reason, or can again. The proxy's timeouts do not run meanwhile. */

@@ -192,8 +192,14 @@ final class LeaderDuties {
     private Recovery.Predecessor predecessor(TakeoverStart start) {
         EpochRecord.Reason reason = start.lineage().beginning().orElseThrow().reason();
         boolean hostMayBeDown = reason == EpochRecord.Reason.LEASE_LOST || reason == EpochRecord.Reason.FORCED;
+        // From the lineage, because with external election this node may not have run an election of its own.
+        String previous = start.lineage()
+                .beforeLatestLog()
+                .last()
+                .map(epoch -> epoch.leader().name())
+                .orElse("");
         Set<String> lostHost = config.cluster().candidates().stream()
-                .filter(node -> hostMayBeDown && node.name().equals(start.previousLeader()))
+                .filter(node -> hostMayBeDown && node.name().equals(previous))
                 .filter(node -> !node.equals(config.cluster().self()))
                 .flatMap(node -> node.addresses().ipv4().stream())
                 .map(InetAddress::getHostAddress)
@@ -202,7 +208,7 @@ final class LeaderDuties {
                 connectionsTo(address.ports().chunkservers()),
                 connectionsTo(address.ports().clients()),
                 lostHost,
-                known.age());
+                known.outage());
     }
 
     private List<ClientConnection> connectionsTo(int port) {
@@ -303,9 +309,9 @@ final class LeaderDuties {
                     }
 
                     @Override
-                    public void share(long epoch, List<ClientConnection> connections) {
+                    public void share(long epoch, List<ClientConnection> connections, Duration stall) {
                         for (PeerMessage part :
-                                KnownConnections.messages(epoch, collections.incrementAndGet(), connections)) {
+                                KnownConnections.messages(epoch, collections.incrementAndGet(), connections, stall)) {
                             cluster.network().broadcast(_ -> part);
                         }
                     }

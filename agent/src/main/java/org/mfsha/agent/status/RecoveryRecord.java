@@ -15,6 +15,7 @@ public record RecoveryRecord(
         Optional<Long> registrationMillis,
         long copiesRegistered,
         long copiesExpected,
+        Optional<Long> proxiedClientsTotal,
         long delayedRequestsTotal,
         int resolvedCreates,
         Optional<String> proxyFailure) {
@@ -26,6 +27,7 @@ public record RecoveryRecord(
                 last.registrationMillis(),
                 last.copiesRegistered(),
                 last.copiesExpected(),
+                Optional.of(last.proxiedClientsTotal()),
                 last.delayedRequestsTotal(),
                 last.resolvedCreates(),
                 last.proxyFailure());

@@ -13,6 +13,7 @@ import java.util.Optional;
  * @param copiesExpected the sum of the goals of all chunks
  * @param remainingMillis estimated time until registration finishes; empty until a rate has been measured
  * @param proxiedClients client sessions that are connected through the proxy now
+ * @param proxiedClientsTotal client connections that have had a session through the proxy
  * @param delayedRequests requests that wait in the proxy now
  * @param delayedRequestsTotal requests that the proxy has delayed or retried
  * @param resolvedCreates resent create requests that the proxy answered with the result of their first execution
@@ -29,6 +30,7 @@ public record RecoveryStatus(
         long copiesExpected,
         Optional<Long> remainingMillis,
         int proxiedClients,
+        long proxiedClientsTotal,
         int delayedRequests,
         long delayedRequestsTotal,
         int resolvedCreates,

@@ -195,8 +195,11 @@ public final class StatusText {
                         : "  mfsmaster never listened");
         takeover.recovery().ifPresent(recovery -> {
             lines.add("  recovery " + outcome(recovery));
-            lines.add("  delayed requests: " + recovery.delayedRequestsTotal() + ", resolved creates: "
-                    + recovery.resolvedCreates());
+            lines.add("  "
+                    + recovery.proxiedClientsTotal()
+                            .map(count -> "proxied clients: " + count + ", ")
+                            .orElse("") + "delayed requests: " + recovery.delayedRequestsTotal()
+                    + ", resolved creates: " + recovery.resolvedCreates());
             recovery.proxyFailure().ifPresent(why -> lines.add("  proxy failed: " + why));
         });
         lines.add("  " + lost(takeover) + (takeover.lost().isEmpty() ? "" : ":"));

@@ -95,7 +95,7 @@ public final class Adoption {
             phases.lap("collect-last-changes");
             requireTime(heldUntil, "this agent was stopped while it held the clients");
             requireTime(lease.getAsLong(), "this node does not lead any more");
-            known.replace(epoch, address.cut());
+            known.replace(epoch, address.cut(), Duration.ZERO);
             master.kill();
             killed = true;
         } finally {

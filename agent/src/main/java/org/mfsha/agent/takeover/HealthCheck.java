@@ -37,6 +37,8 @@ final class HealthCheck implements AutoCloseable {
     private Duration worked = Duration.ZERO;
     private volatile boolean suspended;
     private volatile boolean forgiven;
+    private volatile boolean responsive = true;
+    private volatile long repliedAt = BootClock.nanos();
     private volatile Optional<Duration> busy = Optional.empty();
 
     /**
@@ -82,12 +84,21 @@ final class HealthCheck implements AutoCloseable {
                 + " s, and all clients wait: a snapshot, or a change to a tree of many files, takes so long");
     }
 
+    /** The time since the master's last reply if the latest request failed, for whatever reason; otherwise zero. */
+    Duration unresponsiveFor() {
+        return responsive ? Duration.ZERO : Duration.ofNanos(BootClock.nanos() - repliedAt);
+    }
+
     private void run() {
         Optional<MasterProbe> probe = Optional.empty();
         boolean hung = false;
         try {
             while (!closed.tryAcquire(PAUSE_MILLIS, TimeUnit.MILLISECONDS)) {
                 probe = ask(probe);
+                responsive = probe.isPresent();
+                if (responsive) {
+                    repliedAt = BootClock.nanos();
+                }
                 boolean before = hung;
                 hung = isHung();
                 if (hung) {

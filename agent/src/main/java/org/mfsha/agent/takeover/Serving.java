@@ -118,8 +118,8 @@ public final class Serving implements AutoCloseable {
         /** Until when this node may serve, on the boot clock. */
         long leaseUntilNanos();
 
-        /** Other nodes should know these connections of this epoch's leader. */
-        void share(long epoch, List<ClientConnection> connections);
+        /** Sends the leader's connections to the other nodes, with the time for which its clients may have been retrying. */
+        void share(long epoch, List<ClientConnection> connections, Duration stall);
     }
 
     private Serving(
@@ -475,8 +475,10 @@ public final class Serving implements AutoCloseable {
         }
         long epoch = lineage.epoch();
         List<ClientConnection> expected = recovery.withAwaitedPeers(now);
-        known.replace(epoch, expected);
-        surroundings.share(epoch, expected);
+        // The kernel keeps connections established for a master that does not respond.
+        Duration stall = health.unresponsiveFor().plus(recovery.unresolvedOutage());
+        known.replace(epoch, expected, stall);
+        surroundings.share(epoch, expected, stall);
         if (!now.equals(quietTo)) {
             address.keepQuietTo(now);
             quietTo = now;

@@ -3,6 +3,7 @@ package org.mfsha.agent.address;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -17,15 +18,15 @@ final class KnownConnectionsTest {
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 99, 100, 101, 250, 1000})
     void aCollectionArrivesWhole(int size) {
-        known.replace(0, clients(3));
-        KnownConnections.messages(1, 1, clients(size)).forEach(part -> known.accept(part));
+        known.replace(0, clients(3), Duration.ZERO);
+        messages(1, 1, size).forEach(part -> known.accept(part));
 
         assertThat(known.all()).containsExactlyInAnyOrderElementsOf(clients(size));
     }
 
     @Test
     void partsMayArriveInAnyOrderAndTwice() {
-        List<Connections> parts = KnownConnections.messages(1, 1, clients(250));
+        List<Connections> parts = messages(1, 1, 250);
         known.accept(parts.get(2));
         known.accept(parts.get(0));
         known.accept(parts.get(2));
@@ -37,8 +38,8 @@ final class KnownConnectionsTest {
 
     @Test
     void aCollectionCountsOnlyWhenItsLastPartIsThere() {
-        known.replace(0, clients(3));
-        List<Connections> parts = KnownConnections.messages(1, 1, clients(250));
+        known.replace(0, clients(3), Duration.ZERO);
+        List<Connections> parts = messages(1, 1, 250);
         known.accept(parts.get(0));
         known.accept(parts.get(1));
 
@@ -47,24 +48,24 @@ final class KnownConnectionsTest {
 
     @Test
     void aCollectionWithALostPartIsReplacedByTheNextOne() {
-        known.accept(KnownConnections.messages(1, 1, clients(250)).get(0));
-        KnownConnections.messages(1, 2, clients(120)).forEach(part -> known.accept(part));
+        known.accept(messages(1, 1, 250).get(0));
+        messages(1, 2, 120).forEach(part -> known.accept(part));
 
         assertThat(known.all()).containsExactlyInAnyOrderElementsOf(clients(120));
     }
 
     @Test
     void partsOfTwoCollectionsAreNeverMixed() {
-        known.accept(KnownConnections.messages(1, 1, clients(150)).get(0));
-        known.accept(KnownConnections.messages(1, 2, clients(150)).get(1));
+        known.accept(messages(1, 1, 150).get(0));
+        known.accept(messages(1, 2, 150).get(1));
 
         assertThat(known.all()).isEmpty();
     }
 
     @Test
     void aPartThatWasOvertakenByALaterCollectionChangesNothing() {
-        List<Connections> overtaken = KnownConnections.messages(1, 1, clients(3));
-        KnownConnections.messages(1, 2, clients(5)).forEach(part -> known.accept(part));
+        List<Connections> overtaken = messages(1, 1, 3);
+        messages(1, 2, 5).forEach(part -> known.accept(part));
 
         overtaken.forEach(part -> known.accept(part));
 
@@ -73,16 +74,16 @@ final class KnownConnectionsTest {
 
     @Test
     void aShorterCollectionLeavesNothingOfTheOneBefore() {
-        KnownConnections.messages(1, 1, clients(250)).forEach(part -> known.accept(part));
-        KnownConnections.messages(1, 2, clients(2)).forEach(part -> known.accept(part));
+        messages(1, 1, 250).forEach(part -> known.accept(part));
+        messages(1, 2, 2).forEach(part -> known.accept(part));
 
         assertThat(known.all()).isEqualTo(clients(2));
     }
 
     @Test
     void aNewLeaderCountsItsCollectionsFromTheStart() {
-        KnownConnections.messages(1, 1_000, clients(5)).forEach(known::accept);
-        KnownConnections.messages(2, 1, clients(6)).forEach(known::accept);
+        messages(1, 1_000, 5).forEach(known::accept);
+        messages(2, 1, 6).forEach(known::accept);
 
         assertThat(known.all()).isEqualTo(clients(6));
     }
@@ -90,31 +91,46 @@ final class KnownConnectionsTest {
     /** Even if it is the same node as a leader before, whose agent had counted farther when it ended. */
     @Test
     void soDoesOneThatHasStartedAgainWhileThisNodeLed() {
-        KnownConnections.messages(1, 9, clients(5)).forEach(known::accept);
-        known.replace(2, clients(4));
-        KnownConnections.messages(3, 1, clients(6)).forEach(known::accept);
+        messages(1, 9, 5).forEach(known::accept);
+        known.replace(2, clients(4), Duration.ZERO);
+        messages(3, 1, 6).forEach(known::accept);
 
         assertThat(known.all()).isEqualTo(clients(6));
     }
 
     @Test
     void whatAnEarlierLeaderToldComesTooLateOnceThereIsAnother() {
-        KnownConnections.messages(2, 1, clients(6)).forEach(known::accept);
-        KnownConnections.messages(1, 9, clients(5)).forEach(known::accept);
+        messages(2, 1, 6).forEach(known::accept);
+        messages(1, 9, 5).forEach(known::accept);
         assertThat(known.all()).isEqualTo(clients(6));
 
-        known.replace(3, clients(4));
-        KnownConnections.messages(2, 2, clients(5)).forEach(known::accept);
+        known.replace(3, clients(4), Duration.ZERO);
+        messages(2, 2, 5).forEach(known::accept);
         assertThat(known.all()).isEqualTo(clients(4));
     }
 
     @Test
-    void ageIsUnknownUntilALeaderHasReportedItsConnections() {
-        assertThat(known.age()).isEmpty();
+    void outageIsUnknownUntilALeaderHasReportedItsConnections() {
+        assertThat(known.outage()).isEmpty();
 
-        KnownConnections.messages(2, 1, clients(1)).forEach(known::accept);
+        messages(2, 1, 1).forEach(known::accept);
 
-        assertThat(known.age()).isPresent();
+        assertThat(known.outage()).isPresent();
+    }
+
+    @Test
+    void outageIncludesTheStallThatTheLeaderReported() {
+        Duration stall = Duration.ofHours(1);
+
+        KnownConnections.messages(2, 1, clients(1), stall).forEach(known::accept);
+        assertThat(known.outage().orElseThrow()).isGreaterThanOrEqualTo(stall);
+
+        messages(2, 2, 1).forEach(known::accept);
+        assertThat(known.outage().orElseThrow()).isLessThan(stall);
+    }
+
+    private static List<Connections> messages(long epoch, long count, int clients) {
+        return KnownConnections.messages(epoch, count, clients(clients), Duration.ZERO);
     }
 
     private static List<ClientConnection> clients(int count) {

@@ -3,6 +3,7 @@ package org.mfsha.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -85,7 +86,7 @@ final class InboxTest {
     @Test
     void theLeadersConnectionsAreKept() {
         var client = new ClientConnection(new InetSocketAddress("10.0.0.9", 4_000), 9421);
-        receive(PeerCodec.encode(new PeerMessage.Connections(1, 0, 1, List.of(client))));
+        receive(PeerCodec.encode(new PeerMessage.Connections(1, 0, 1, List.of(client), Duration.ZERO)));
 
         assertThat(connections.all()).containsExactly(client);
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -67,6 +68,14 @@ final class PeerCodecTest {
             assertThat(PeerCodec.supports(PeerCodec.FORMER_VERSION, message))
                     .isEqualTo(!(message instanceof PeerMessage.RecoveryReport));
         }
+    }
+
+    @Test
+    void omitsTheStallOfConnectionsInTheFormerVersion() throws IOException {
+        var stalled = new PeerMessage.Connections(1, 0, 1, List.of(), Duration.ofSeconds(5));
+
+        assertThat(PeerCodec.decode(PeerCodec.encode(stalled, PeerCodec.FORMER_VERSION)))
+                .isEqualTo(new PeerMessage.Connections(1, 0, 1, List.of(), Duration.ZERO));
     }
 
     @Test
@@ -295,7 +304,7 @@ final class PeerCodecTest {
         var connection = new ClientConnection(new java.net.InetSocketAddress("255.255.255.255", 65_535), 65_535);
         var connections = LongStream.range(0, 100).mapToObj(_ -> connection).toList();
 
-        assertThat(PeerCodec.encode(new PeerMessage.Connections(-1, 65_534, 65_535, connections)))
+        assertThat(PeerCodec.encode(new PeerMessage.Connections(-1, 65_534, 65_535, connections, Duration.ZERO)))
                 .hasSizeLessThanOrEqualTo(DatagramTransport.MAX_PAYLOAD_BYTES);
     }
 

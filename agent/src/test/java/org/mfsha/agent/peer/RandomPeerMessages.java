@@ -3,6 +3,7 @@ package org.mfsha.agent.peer;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -151,7 +152,12 @@ final class RandomPeerMessages {
         List<ClientConnection> connections = IntStream.range(0, random.nextInt(101))
                 .mapToObj(_ -> connection())
                 .toList();
-        return new PeerMessage.Connections(anyLong(), random.nextInt(parts), parts, connections);
+        return new PeerMessage.Connections(
+                anyLong(),
+                random.nextInt(parts),
+                parts,
+                connections,
+                Duration.ofMillis(random.nextInt(Integer.MAX_VALUE)));
     }
 
     private ClientConnection connection() {

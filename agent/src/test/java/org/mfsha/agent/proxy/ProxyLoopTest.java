@@ -186,6 +186,7 @@ final class ProxyLoopTest implements Interceptor {
             loop.awaitRelayed(deadline());
         }
         assertThat(listener.isOpen()).isFalse();
+        assertThat(loop.counters().proxiedClientsTotal()).isOne();
         relays(pair.master, pair.client, message(419, 44));
 
         assertThat(pair.client.getInputStream().read()).isEqualTo(-1);
@@ -234,6 +235,18 @@ final class ProxyLoopTest implements Interceptor {
 
         assertThatThrownBy(() -> running.get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS))
                 .hasMessageContaining("cannot connect to mfsmaster");
+        assertThat(listener.isOpen()).isFalse();
+        assertThat(closedVisibly).containsExactly(client.getLocalSocketAddress());
+    }
+
+    @Test
+    void givesWayToDirectConnectionsWhenItsConnectionsAreRefused() throws Exception {
+        master.close();
+
+        Socket client = connect();
+
+        assertThatThrownBy(() -> running.get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS))
+                .hasMessageContaining("refused");
         assertThat(listener.isOpen()).isFalse();
         assertThat(closedVisibly).containsExactly(client.getLocalSocketAddress());
     }

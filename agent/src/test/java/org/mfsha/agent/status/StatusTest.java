@@ -215,7 +215,7 @@ final class StatusTest {
         assertThat(history(StatusExamples.recovered(Optional.of("no nft_tproxy"))))
                 .contains("""
                   recovery completed in 31 s; registration took 26 s, 19,999,999 of 20,000,000 copies (99%)
-                  delayed requests: 250, resolved creates: 2
+                  proxied clients: 14, delayed requests: 250, resolved creates: 2
                   proxy failed: no nft_tproxy
                 """);
         assertThat(history(StatusExamples.registering(9_000)))

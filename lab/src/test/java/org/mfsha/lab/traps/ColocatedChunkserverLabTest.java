@@ -4,6 +4,7 @@ import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.SYNC;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -24,10 +25,12 @@ class ColocatedChunkserverLabTest extends TwoMountsTests {
     /** Any wait for the lost chunkserver would exceed the test's timeout. */
     @Override
     protected Cluster startCluster() throws Exception {
-        return Cluster.start(Cluster.spec(), prepared -> {
-            prepared.setOnCandidates("CHUNKSERVER_WAIT_MILLIS", "60000");
-            prepared.setOnCandidates("REPLICATIONS_DELAY_SECONDS", "600");
-        });
+        return Cluster.start(Cluster.spec(), ColocatedChunkserverLabTest::waitLongForChunkservers);
+    }
+
+    static void waitLongForChunkservers(Cluster cluster) throws IOException {
+        cluster.setOnCandidates("CHUNKSERVER_WAIT_MILLIS", "60000");
+        cluster.setOnCandidates("REPLICATIONS_DELAY_SECONDS", "600");
     }
 
     @Test

@@ -153,6 +153,15 @@ class RecoveryLabTest extends TwoMountsTests {
         assertThat(result(read.getFirst())).isEqualTo(CONTENT);
     }
 
+    @Tag("long")
+    @Test
+    void keepsAnAppendThatWasBufferedWhileTheMasterHung() throws Exception {
+        assertKeepsBufferedAppend("hung.log", () -> {
+            cluster.lab().freeze(leader, ProcessSelector.MFSMASTER);
+            return cluster.awaitLeaderAbove(epoch);
+        });
+    }
+
     private void assertKeepsBufferedAppend(String name, Callable<AgentStatus> takeover) throws Exception {
         try (FileChannel one = FileChannel.open(first.resolve(name), CREATE, APPEND);
                 FileChannel other = FileChannel.open(second.resolve(name), APPEND)) {
@@ -255,14 +264,16 @@ class RecoveryLabTest extends TwoMountsTests {
                 .contains("No such device or address");
     }
 
-    /** The first fault makes nft reject the proxy's table; the second blocks its upstream connections. */
+    /** The first fault makes nft reject the proxy's table; the others block its upstream connections. */
     @Tag("long")
     @ParameterizedTest
     @ValueSource(
             strings = {
                 "add table ip mfsha-proxy-10.77.0.100; add chain ip mfsha-proxy-10.77.0.100 intercept",
                 "add table ip fault; add chain ip fault in { type filter hook input priority 0; };"
-                        + " add rule ip fault in tcp dport 9421 tcp sport 512-1023 drop"
+                        + " add rule ip fault in tcp dport 9421 tcp sport 512-1023 drop",
+                "add table ip fault; add chain ip fault in { type filter hook input priority 0; };"
+                        + " add rule ip fault in tcp dport 9421 tcp sport 512-1023 reject with tcp reset"
             })
     void takesOverAndReportsTheCauseWhenTheProxyDoesNotWork(String fault) throws Exception {
         assertThat(cluster.on(standby, "nft", fault).exit()).isZero();

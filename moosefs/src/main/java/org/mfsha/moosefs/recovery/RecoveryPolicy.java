@@ -53,6 +53,7 @@ public final class RecoveryPolicy {
     private Registration.Progress registration = Registration.Progress.NONE;
     private boolean handingOver;
     private long delayedTotal;
+    private long registeredTotal;
 
     /**
      * Starts when the master listens.
@@ -210,9 +211,12 @@ public final class RecoveryPolicy {
 
     /** Whether a session of the previous master has yet to reconnect, or to end a write that it started there. */
     private boolean awaitsClients(long now) {
-        return !inheritedLocks.isEmpty()
-                || !bufferedWrites.isEmpty()
-                || inherited.sessions().stream().anyMatch(session -> sessions.isPending(session, now));
+        return !inheritedLocks.isEmpty() || !bufferedWrites.isEmpty() || awaitsResends(now);
+    }
+
+    /** Whether a session of the previous master may still be sleeping before it resends a request. */
+    public boolean awaitsResends(long now) {
+        return inherited.sessions().stream().anyMatch(session -> sessions.isPending(session, now));
     }
 
     /** Hands the clients over to direct connections from now on. New connections must no longer reach the proxy. */
@@ -230,6 +234,11 @@ public final class RecoveryPolicy {
         return delayedTotal;
     }
 
+    /** The number of connections for which the master has accepted a session. */
+    public long registeredTotal() {
+        return registeredTotal;
+    }
+
     /** The number of resent CREATE requests whose error was replaced by the result of their first execution. */
     public int resolvedCreates() {
         return resolvedCreates.size();
@@ -238,6 +247,7 @@ public final class RecoveryPolicy {
     private void onUnregisteredReply(Client client, Packet reply, long now) {
         boolean reconnected = client.unregisteredReply(reply);
         client.endpoint.toClient(reply);
+        registeredTotal += client.isRegistered() ? 1 : 0;
         // A mount whose address or exports have changed registers anew and keeps its session (mastercomm.c).
         if (reconnected || (client.isRegistered() && inherited.sessions().contains(client.session()))) {
             client.resumed = true;

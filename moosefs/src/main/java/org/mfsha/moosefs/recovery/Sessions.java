@@ -52,7 +52,7 @@ final class Sessions {
 
     /** The sessions that are still absent had no connection to the previous master either: most are dead mounts. */
     void allConnectionsRestored() {
-        absent.goneAt = waitingSince + STRAGGLER_TIMEOUT;
+        absent.goneAt = Math.min(absent.goneAt, waitingSince + STRAGGLER_TIMEOUT);
     }
 
     /** The client has unmounted. */
@@ -83,11 +83,18 @@ final class Sessions {
 
     /** The master could not be reached for a while: TCP retransmits with a delay of up to that time. */
     void resumed(long suspendedNanos, long now) {
-        absent.goneAt = now + RECONNECT_TIMEOUT;
+        restartTimeout(absent, suspendedNanos, now);
         waitingSince = now;
         for (Session session : sessions.values()) {
-            session.goneAt = absent.goneAt;
+            restartTimeout(session, suspendedNanos, now);
             session.stalledUntil = now + RESEND_WINDOW + Math.min(MAX_SLEEP, suspendedNanos);
+        }
+    }
+
+    /** A session that was presumed dead before the suspension stays so. */
+    private static void restartTimeout(Session session, long suspendedNanos, long now) {
+        if (now - suspendedNanos - session.goneAt < 0) {
+            session.goneAt = now + RECONNECT_TIMEOUT;
         }
     }
 

@@ -341,6 +341,19 @@ final class RecoveryPolicyTest {
         }
 
         @Test
+        void doesNotWaitAgainForADeadSessionAfterASuspension() {
+            var scenario = new Scenario(OPEN_IN_BOTH);
+            Mount appender = scenario.reconnect(2);
+            scenario.advance(16_000);
+            assertThat(scenario.policy.awaitsResends(scenario.now)).isFalse();
+
+            scenario.policy.resumed(Duration.ofMillis(100), scenario.now);
+            scenario.advance(1_000);
+
+            appender.passes(reserve(1, FILE));
+        }
+
+        @Test
         void waitsForASessionWhoseOtherWritesMayOccupyItsCache() {
             var scenario = new Scenario(OPEN_IN_BOTH);
             scenario.registration(NO_CHUNKSERVER);
