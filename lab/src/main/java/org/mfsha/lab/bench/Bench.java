@@ -38,7 +38,7 @@ import picocli.CommandLine.TypeConversionException;
                 + " machine. Goes on where it was broken off.")
 public final class Bench extends Experiment {
     private static final int BROKEN_IN_A_ROW_AT_MOST = 4;
-    private static final Duration START_LIMIT = Duration.ofMinutes(4);
+    static final Duration START_LIMIT = Duration.ofMinutes(4);
 
     /** Threads that work at once where the price of a copy is measured, and that of waiting for it. */
     private static final List<Integer> COPYING = List.of(1, 4, 16);
@@ -100,6 +100,12 @@ public final class Bench extends Experiment {
     @Option(names = "--only-costs", description = "measure the price of being there anew, and keep the rest")
     private boolean onlyCosts;
 
+    @Option(
+            names = "--compare-with",
+            paramLabel = "CHECKOUT",
+            description = "measure only the steady state of this build beside that of another built checkout")
+    private Optional<Path> compareWith = Optional.empty();
+
     @Option(names = "--fresh", description = "begin anew; earlier results are moved aside")
     private boolean fresh;
 
@@ -137,6 +143,10 @@ public final class Bench extends Experiment {
             return tell(publish.orElse(output()));
         }
         Commands.prepare();
+        if (compareWith.isPresent()) {
+            compareBuilds(compareWith.get().toAbsolutePath());
+            return tell(output());
+        }
         boolean complete = true;
         if (!noRecovery && !onlyCosts) {
             complete = measureRecovery();
@@ -201,6 +211,27 @@ public final class Bench extends Experiment {
                         result.getOrDefault("written_chunks_by_copies", "?"));
                 return List.of(result);
             });
+        }
+    }
+
+    /** Replaces {@code comparison.json}. Each run has new clusters, first without and then with synchronous replication. */
+    private void compareBuilds(Path checkout) throws IOException, InterruptedException {
+        Map<String, String> about = About.machine(root);
+        about.put("baseline commit", Commands.run("git", "-C", checkout.toString(), "log", "-1", "--format=%h"));
+        List<Map<String, Object>> entries = new ArrayList<>();
+        for (int run = 1; run <= runs; run++) {
+            for (boolean synchronous : List.of(false, true)) {
+                say("Run %d of %d, SYNCHRONOUS = %s.", run, runs, synchronous ? "on" : "off");
+                Lab.Preparation mode = synchronous ? lab -> replicateSynchronously(lab) : _ -> {};
+                LabSpec other = nextCluster().withAgentProgram(checkout.resolve("bin/mfsha"));
+                try (LabGuard baseline = guard(Lab.up(other, mode), "baseline");
+                        LabGuard current = guard(Lab.up(nextCluster(), mode), "current")) {
+                    entries.add(new BuildComparison(baseline.lab(), current.lab(), synchronous).run());
+                } catch (TimeoutException timeout) {
+                    throw new IOException(timeout.getMessage(), timeout);
+                }
+                write(output().resolve("comparison.json"), Map.of("about", about, "runs", entries));
+            }
         }
     }
 

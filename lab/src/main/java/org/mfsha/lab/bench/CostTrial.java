@@ -78,7 +78,7 @@ record CostTrial(Map<String, Lab> clusters, List<Integer> threads) {
             sides.forEach((copy, side) -> measured.get(copy).add(side.measured()));
             if (clusters.containsKey(MFSHA)) {
                 measured.get(MFSHA).getLast().put("lag", lag(count).toJson());
-            } else {
+            } else if (clusters.containsKey(SYNCHRONOUS)) {
                 requireSynchronous();
             }
         }

@@ -1,0 +1,62 @@
+package org.mfsha.lab.bench;
+
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.mfsha.lab.Lab;
+import org.mfsha.lab.RecoveryWait;
+import org.mfsha.lab.experiment.Footprint;
+
+/**
+ * Compares the steady state of two builds of mfsha. Both clusters run at the same time and work in turns ({@link CostTrial}).
+ *
+ * @param baseline a running cluster of the other build
+ * @param current a running cluster of this build, configured in the same way
+ * @param synchronous whether both have {@code SYNCHRONOUS = on}
+ */
+record BuildComparison(Lab baseline, Lab current, boolean synchronous) {
+    private static final List<Integer> THREADS = List.of(1, 16);
+    private static final long IDLE_SECONDS = 10;
+
+    /** Returns an entry for {@code comparison.json}: for each build, its loads followed by an idle period (0 threads). */
+    Map<String, Object> run() throws IOException, InterruptedException, TimeoutException {
+        awaitSteadyState(baseline);
+        awaitSteadyState(current);
+        Map<String, Lab> clusters = new LinkedHashMap<>();
+        clusters.put("baseline", baseline);
+        clusters.put("current", current);
+        Map<String, List<Map<String, Object>>> loads = new CostTrial(clusters, THREADS).run();
+        Footprint baselineBefore = Footprint.of(baseline);
+        Footprint currentBefore = Footprint.of(current);
+        TimeUnit.SECONDS.sleep(IDLE_SECONDS);
+        loads.get("baseline").add(idle(baseline, baselineBefore));
+        loads.get("current").add(idle(current, currentBefore));
+        // A leader that had dropped its synchronous standby would have been measured without one.
+        for (Lab lab : clusters.values()) {
+            if (synchronous
+                    && lab.agents().stream()
+                            .allMatch(agent -> agent.synchronous().isEmpty())) {
+                throw new IOException("the synchronous standby of " + lab.spec().name() + " did not keep up");
+            }
+        }
+        Map<String, Object> entry = new LinkedHashMap<>(loads);
+        entry.put("synchronous", synchronous);
+        return entry;
+    }
+
+    private void awaitSteadyState(Lab lab) throws IOException, InterruptedException, TimeoutException {
+        lab.awaitHot(lab.besides(Contender.FIRST), Bench.START_LIMIT);
+        RecoveryWait.awaitAgent(lab, Bench.START_LIMIT);
+        if (synchronous) {
+            lab.awaitSynchronous(Bench.START_LIMIT);
+        }
+    }
+
+    private static Map<String, Object> idle(Lab lab, Footprint before) throws IOException {
+        Footprint after = Footprint.of(lab);
+        return CostTrial.load(0, List.of(), after.cpuMilliSince(before), after.residentKib());
+    }
+}
