@@ -24,7 +24,7 @@ import org.mfsha.lab.system.Commands;
  *   <li>mfsmetalogger {@code MASTER_RECONNECTION_DELAY = 1} (5)
  *   <li>everywhere {@code WORKING_USER = root} (mfs), only when the lab lies where the user mfs may not go
  *   <li>mfsmaster {@code CHUNKS_WRITE_REP_LIMIT = 0} and mfschunkserver {@code HDD_TEST_SPEED = 0}, only with generated files:
- *       most of their chunks do not exist on disk ({@link Installation})
+ *       most of their chunks do not exist on disk. See {@link Installation#replicates} for the exception
  * </ul>
  *
  * mfsmaster and mfsmount run with their defaults. The agent adds its own settings to mfsmaster's.
@@ -71,8 +71,11 @@ final class HostFiles {
         Files.copy(lab.generatedMetadata(), metadata, StandardCopyOption.REPLACE_EXISTING);
         for (Host host : spec.hosts()) {
             if (host.kind() == HostKind.CANDIDATE) {
-                // A single value applies to all replication classes in every version (chunks.c, chunk_parse_rep_list).
-                Files.writeString(host.etc("mfsmaster.cfg"), "CHUNKS_WRITE_REP_LIMIT = 0\n", StandardOpenOption.APPEND);
+                if (!spec.installation().replicates()) {
+                    // A single value applies to all classes in every version (chunks.c, chunk_parse_rep_list).
+                    Files.writeString(
+                            host.etc("mfsmaster.cfg"), "CHUNKS_WRITE_REP_LIMIT = 0\n", StandardOpenOption.APPEND);
+                }
                 chown(host.var("mfs"));
             } else if (host.kind() == HostKind.CHUNKSERVER) {
                 Files.writeString(host.etc("mfschunkserver.cfg"), "HDD_TEST_SPEED = 0\n", StandardOpenOption.APPEND);

@@ -9,8 +9,8 @@ import java.util.stream.LongStream;
  *
  * <p>The chunkservers register all copies with the master, so registration takes as long as in production. Only the chunks of
  * the {@linkplain #samples() sample files} exist on disk. The other files support metadata operations, but reading or writing
- * them fails and eventually makes the chunkserver mark its disk as damaged. For the same reason, replication and the chunk tester
- * are disabled in such a lab. Files that are created later are ordinary files.
+ * them fails and eventually makes the chunkserver mark its disk as damaged. For the same reason, the chunk tester is disabled in such
+ * a lab, and usually {@linkplain #replicates() replication}. Files that are created later are ordinary files.
  *
  * <p>Files are numbered from 1, and file {@code n} has the chunk with id {@code n}. Immutable.
  *
@@ -52,6 +52,14 @@ public record Installation(long files, int chunkservers) {
         return LongStream.rangeClosed(1, files / interval)
                 .mapToObj(index -> index * interval)
                 .toList();
+    }
+
+    /**
+     * Returns whether replication stays enabled: if every chunkserver has every generated chunk, none of them is ever copied.
+     * Without replication, MooseFS 4 refuses forever to write a chunk that lacks a copy (chunk_prepare_to_modify in chunks.c).
+     */
+    boolean replicates() {
+        return chunkservers == COPIES;
     }
 
     /** Tests whether a chunkserver, counted from 0, has a copy of a chunk. The two copies are on pseudo-random servers. */

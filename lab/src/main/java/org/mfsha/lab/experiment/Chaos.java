@@ -51,8 +51,7 @@ public final class Chaos extends Experiment {
     @Option(
             names = "--files",
             defaultValue = "0",
-            description =
-                    "start with this many generated files, so that takeovers include chunk registration; disables replication")
+            description = "start with this many generated files, so that takeovers include chunk registration")
     private long files;
 
     /** Runs it and ends the process. */

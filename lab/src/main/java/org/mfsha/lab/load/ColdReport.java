@@ -79,7 +79,7 @@ public record ColdReport(List<ColdOperation> operations) {
 
     /**
      * Queries the master with {@code mfscheckfile} for the copies of every chunk that was written successfully. Call it after
-     * registration has finished. Replication is disabled in a generated installation, so a missing copy has not been repaired.
+     * registration has finished. With more than two chunkservers, replication is disabled and repairs no missing copy.
      *
      * @param client a host with a mount
      * @return the number of chunks by their number of copies; a file that is missing or has no chunk counts as 0 copies
