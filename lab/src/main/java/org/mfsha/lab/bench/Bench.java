@@ -140,12 +140,12 @@ public final class Bench extends Experiment {
     @Override
     public Integer call() throws IOException, InterruptedException {
         if (report || publish.isPresent()) {
-            return tell(publish.orElse(output()));
+            return renderReport(publish.orElse(output()));
         }
         Commands.prepare();
         if (compareWith.isPresent()) {
             compareBuilds(compareWith.get().toAbsolutePath());
-            return tell(output());
+            return renderReport(output());
         }
         boolean complete = true;
         if (!noRecovery && !onlyCosts) {
@@ -159,7 +159,7 @@ public final class Bench extends Experiment {
                     file(),
                     trial -> trial.fault() == Case.COSTS ? costs(trial) : List.of(fault(trial)));
         }
-        tell(output());
+        renderReport(output());
         return complete ? 0 : 1;
     }
 
@@ -235,8 +235,8 @@ public final class Bench extends Experiment {
         }
     }
 
-    /** Has table, charts and document made. */
-    private int tell(Path directory) throws IOException, InterruptedException {
+    /** Renders the tables, charts and document, and returns the exit status of bin/bench-report. */
+    private int renderReport(Path directory) throws IOException, InterruptedException {
         String program = root.resolve("bin").resolve("bench-report").toString();
         return new ProcessBuilder(program, "--bench", output().toString(), directory.toString())
                 .inheritIO()

@@ -32,15 +32,11 @@ record BuildComparison(Lab baseline, Lab current, boolean synchronous) {
         Footprint baselineBefore = Footprint.of(baseline);
         Footprint currentBefore = Footprint.of(current);
         TimeUnit.SECONDS.sleep(IDLE_SECONDS);
-        loads.get("baseline").add(idle(baseline, baselineBefore));
-        loads.get("current").add(idle(current, currentBefore));
-        // A leader that had dropped its synchronous standby would have been measured without one.
-        for (Lab lab : clusters.values()) {
-            if (synchronous
-                    && lab.agents().stream()
-                            .allMatch(agent -> agent.synchronous().isEmpty())) {
-                throw new IOException("the synchronous standby of " + lab.spec().name() + " did not keep up");
-            }
+        loads.get("baseline").add(CostTrial.idleSince(baseline, baselineBefore));
+        loads.get("current").add(CostTrial.idleSince(current, currentBefore));
+        if (synchronous) {
+            CostTrial.requireSynchronous(baseline);
+            CostTrial.requireSynchronous(current);
         }
         Map<String, Object> entry = new LinkedHashMap<>(loads);
         entry.put("synchronous", synchronous);
@@ -53,10 +49,5 @@ record BuildComparison(Lab baseline, Lab current, boolean synchronous) {
         if (synchronous) {
             lab.awaitSynchronous(Bench.START_LIMIT);
         }
-    }
-
-    private static Map<String, Object> idle(Lab lab, Footprint before) throws IOException {
-        Footprint after = Footprint.of(lab);
-        return CostTrial.load(0, List.of(), after.cpuMilliSince(before), after.residentKib());
     }
 }

@@ -79,7 +79,7 @@ record CostTrial(Map<String, Lab> clusters, List<Integer> threads) {
             if (clusters.containsKey(MFSHA)) {
                 measured.get(MFSHA).getLast().put("lag", lag(count).toJson());
             } else if (clusters.containsKey(SYNCHRONOUS)) {
-                requireSynchronous();
+                requireSynchronous(clusters.get(SYNCHRONOUS));
             }
         }
         if (clusters.containsKey(MFSHA)) {
@@ -89,10 +89,9 @@ record CostTrial(Map<String, Lab> clusters, List<Integer> threads) {
     }
 
     /** A leader that gave up its standby under load would have been measured without. */
-    private void requireSynchronous() throws IOException {
-        if (clusters.get(SYNCHRONOUS).agents().stream()
-                .allMatch(agent -> agent.synchronous().isEmpty())) {
-            throw new IOException("the synchronous standby did not keep up");
+    static void requireSynchronous(Lab lab) throws IOException {
+        if (lab.agents().stream().allMatch(agent -> agent.synchronous().isEmpty())) {
+            throw new IOException("the synchronous standby of " + lab.spec().name() + " did not keep up");
         }
     }
 
@@ -104,7 +103,12 @@ record CostTrial(Map<String, Lab> clusters, List<Integer> threads) {
         TimeUnit.MILLISECONDS.sleep(SETTLE_MILLIS);
         Footprint before = Footprint.of(clusters.get(MFSHA));
         TimeUnit.MILLISECONDS.sleep(IDLE_MILLIS);
-        Footprint after = Footprint.of(clusters.get(MFSHA));
+        return idleSince(clusters.get(MFSHA), before);
+    }
+
+    /** Returns the resources that a cluster has used since a footprint was taken, as a load of 0 threads. */
+    static Map<String, Object> idleSince(Lab lab, Footprint before) throws IOException {
+        Footprint after = Footprint.of(lab);
         return load(0, List.of(), after.cpuMilliSince(before), after.residentKib());
     }
 
