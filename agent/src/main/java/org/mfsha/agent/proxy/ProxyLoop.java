@@ -37,6 +37,8 @@ import org.mfsha.moosefs.recovery.Registration;
 final class ProxyLoop {
     private static final Logger LOG = System.getLogger(ProxyLoop.class.getName());
     private static final Duration TICK = Duration.ofMillis(5);
+    private static final Duration REPORT_INTERVAL = Duration.ofSeconds(10);
+    private static final int MAX_REPORTED = 5;
     private static final int READ_BYTES = 16 * 1024;
 
     /** Stays below mfsmaster's listen backlog of 100 (matoclserv.c), where a dropped SYN would cost a second. */
@@ -82,6 +84,7 @@ final class ProxyLoop {
     private boolean evicted;
     private boolean handingOver;
     private long connecting;
+    private long nextReportAt = BootClock.nanos() + REPORT_INTERVAL.toNanos();
 
     /** @param formerClients the address of each client connection of the previous master; empty if they are unknown */
     ProxyLoop(
@@ -258,8 +261,23 @@ final class ProxyLoop {
             if (!handingOver && policy.isRecovered(now)) {
                 startHandover(selector);
             }
+            logPendingWork(now);
         }
         publish();
+    }
+
+    private void logPendingWork(long now) {
+        if (now - nextReportAt >= 0) {
+            nextReportAt = now + REPORT_INTERVAL.toNanos();
+            List<String> pending = policy.pendingWork(now);
+            if (!pending.isEmpty()) {
+                LOG.log(
+                        Level.INFO,
+                        "Recovery is waiting for {0}{1}",
+                        String.join("; ", pending.subList(0, Math.min(pending.size(), MAX_REPORTED))),
+                        pending.size() > MAX_REPORTED ? "; and " + (pending.size() - MAX_REPORTED) + " more" : "");
+            }
+        }
     }
 
     private void failUnlessMasterWasReached(String symptom) throws IOException {

@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.takeover.InheritedState;
 
@@ -116,6 +117,12 @@ final class BufferedWrites {
 
     boolean hasWritesOf(long session) {
         return byInode.values().stream().flatMap(List::stream).anyMatch(write -> write.session == session);
+    }
+
+    Stream<String> describe() {
+        return byInode.entrySet().stream()
+                .flatMap(file -> file.getValue().stream()
+                        .map(write -> "session " + write.session + " to end its write to inode " + file.getKey()));
     }
 
     boolean isEmpty() {

@@ -18,6 +18,9 @@ final class ChunkLocks {
     /** chunks.c, LOCKTIMEOUT. */
     static final long LOCK_TIMEOUT = Duration.ofMinutes(2).toNanos();
 
+    /** Covers two handover attempts of the other clients. */
+    static final long HANDOVER_GRACE = Client.DRAIN_INTERVAL + 3 * Client.DRAIN_TIMEOUT;
+
     private record Owner(long session, long chunkId) {}
 
     private record Lock(Owner owner, long expiresAt) {}
@@ -77,10 +80,13 @@ final class ChunkLocks {
         return slot;
     }
 
-    /** Forgets the locks of a session whose requests no longer pass through the proxy. */
-    void forget(long session) {
-        locks.values().removeIf(lock -> lock.owner.session == session);
-        slots.keySet().removeIf(owner -> owner.session == session);
+    /**
+     * Notes that the proxy will not see the session end its writes. Its locks are kept for {@link #HANDOVER_GRACE}: a request that
+     * waited for one in the master would keep its own client on the proxy until the write ends, which can take a minute.
+     */
+    void handedOver(long session, long now) {
+        locks.replaceAll(
+                (_, lock) -> lock.owner.session == session ? new Lock(lock.owner, now + HANDOVER_GRACE) : lock);
     }
 
     void expire(long now) {

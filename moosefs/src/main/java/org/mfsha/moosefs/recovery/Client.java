@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.Packet;
@@ -189,6 +190,14 @@ public final class Client {
 
     List<Request> requests() {
         return new ArrayList<>(requests.values());
+    }
+
+    Stream<String> describeInFlight(long now) {
+        return requests.values().stream()
+                .filter(request -> request.inFlight)
+                .map(request -> "the reply to a request of session " + session + " (type " + request.packet.type()
+                        + request.slot.map(slot -> ", inode " + slot.inode()).orElse("") + ", sent "
+                        + Duration.ofNanos(now - request.arrivedAt).toMillis() + " ms ago)");
     }
 
     void add(Request request) throws ProtocolException {

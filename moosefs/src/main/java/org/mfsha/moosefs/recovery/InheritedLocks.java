@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.takeover.InheritedState;
 import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
@@ -209,6 +210,12 @@ final class InheritedLocks {
         return byChunk.values().stream()
                 .anyMatch(
                         lock -> !lock.candidates.isEmpty() && (!lock.write.isLocated() || lock.write.inode() == inode));
+    }
+
+    Stream<String> describe() {
+        return byChunk.values().stream()
+                .map(lock -> "one of sessions " + lock.candidates + " to unlock chunk " + lock.write.chunkId()
+                        + " of inode " + lock.write.inode());
     }
 
     boolean isEmpty() {

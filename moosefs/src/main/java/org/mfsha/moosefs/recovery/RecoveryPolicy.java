@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.takeover.InheritedState;
 import org.mfsha.moosefs.wire.Packet;
@@ -217,6 +218,20 @@ public final class RecoveryPolicy {
     /** Whether a session of the previous master may still be sleeping before it resends a request. */
     public boolean awaitsResends(long now) {
         return inherited.sessions().stream().anyMatch(session -> sessions.isPending(session, now));
+    }
+
+    /** Lists, for the log, what keeps clients on the proxy apart from chunk registration. */
+    public List<String> pendingWork(long now) {
+        if (handingOver) {
+            return clients.stream()
+                    .flatMap(client -> client.describeInFlight(now))
+                    .toList();
+        }
+        Stream<String> absent = inherited.sessions().stream()
+                .filter(session -> sessions.isPending(session, now))
+                .map(session -> "session " + session + " to reconnect and resend its requests");
+        return Stream.concat(absent, Stream.concat(inheritedLocks.describe(), bufferedWrites.describe()))
+                .toList();
     }
 
     /** Hands the clients over to direct connections from now on. New connections must no longer reach the proxy. */
@@ -535,7 +550,7 @@ public final class RecoveryPolicy {
     private void advanceHandover(Client client, long now) {
         if (client.advanceHandover(now)) {
             client.requests().forEach(request -> forget(request, now));
-            locks.forget(client.session());
+            locks.handedOver(client.session(), now);
         }
     }
 }

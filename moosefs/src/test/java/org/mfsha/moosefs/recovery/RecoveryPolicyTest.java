@@ -778,6 +778,39 @@ final class RecoveryPolicyTest {
         }
 
         @Test
+        void keepsARequestForTheLockOfAHandedOverClientUntilItsOwnHandover() {
+            Mount waiter = waiterForMountsLock();
+            scenario.policy.startHandover();
+            mount.gets(Packet.empty(Packet.NOP));
+            assertThat(mount.handedOver).isTrue();
+
+            scenario.advance(0);
+
+            waiter.masterReceived();
+            assertThat(waiter.handedOver).isTrue();
+        }
+
+        @Test
+        void forwardsARequestForTheLockOfAHandedOverClientIfItsOwnHandoverIsBlocked() {
+            Mount waiter = waiterForMountsLock();
+            waiter.passes(other(418, 2));
+            start();
+
+            scenario.advance(2_500);
+            waiter.masterReceived();
+            scenario.advance(300);
+            waiter.masterReceived(write(1, FILE));
+        }
+
+        private Mount waiterForMountsLock() {
+            Mount waiter = scenario.reconnect(2);
+            mount.passes(write(1, FILE));
+            mount.gets(located(WRITE, 1, 71, 2));
+            waiter.isDelayed(write(1, FILE));
+            return waiter;
+        }
+
+        @Test
         void withdrawsWaitingLockRequestsWithoutTheClientSeeingIt() {
             mount.passes(Wire.flock(1, 4));
             mount.passes(Wire.posixLock(2, 1));
@@ -842,6 +875,17 @@ final class RecoveryPolicyTest {
 
             assertThat(mount.handedOver).isTrue();
             mount.clientReceived();
+        }
+
+        @Test
+        void reportsTheRequestThatBlocksTheHandover() {
+            mount.passes(write(1, FILE));
+            start();
+            scenario.advance(1_000);
+
+            assertThat(scenario.policy.pendingWork(scenario.now))
+                    .containsExactly(
+                            "the reply to a request of session 1 (type 434, inode " + FILE + ", sent 1000 ms ago)");
         }
 
         @Test
