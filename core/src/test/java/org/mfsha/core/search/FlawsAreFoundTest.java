@@ -2,11 +2,13 @@ package org.mfsha.core.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.mfsha.core.election.Flaw;
 import org.mfsha.core.search.Search.Counterexample;
 
 /** The search would notice if one of the protocol's safeguards were missing; the shortest story of each is logged. */
+@Tag("long")
 final class FlawsAreFoundTest {
     private static final long ENOUGH = 400_000;
     private static final Scenario LEADS = Scenario.whereALeads();

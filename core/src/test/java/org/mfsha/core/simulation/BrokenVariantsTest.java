@@ -7,10 +7,12 @@ import java.util.Optional;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.mfsha.core.simulation.Election.Kind;
 
 /** The simulation would notice if one of the protocol's safeguards were missing. */
+@Tag("long")
 final class BrokenVariantsTest {
     private static final int SEEDS = 3_000;
     private static final String TWO_MASTERS = "S[123].*";

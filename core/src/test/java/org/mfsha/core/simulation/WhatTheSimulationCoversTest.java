@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -12,6 +13,7 @@ import org.mfsha.core.simulation.Settings.Fault;
 import org.mfsha.core.simulation.Tally.Deed;
 
 /** The simulation simulates: over a few fixed seeds everything that it is there for happens. */
+@Tag("long")
 final class WhatTheSimulationCoversTest {
     private static final int SEEDS = 200;
     private static final int SEEDS_PER_BATCH = 10;

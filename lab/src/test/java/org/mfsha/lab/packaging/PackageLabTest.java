@@ -26,6 +26,7 @@ import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.Await;
 
 /** What an administrator does with the package, on three machines with systemd and without any other Java. */
+@Tag("long")
 @RequiresLab
 @Timeout(300)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -137,7 +138,6 @@ class PackageLabTest {
                         == NAMES.size());
     }
 
-    @Tag("long")
     @Test
     void anUpgradeOfOneNodeAfterTheOtherTakesOneHandover() throws Exception {
         AgentStatus before = leader().orElseThrow();
@@ -156,7 +156,6 @@ class PackageLabTest {
         assertThat(leader().orElseThrow().epoch()).isEqualTo(before.epoch() + 1);
     }
 
-    @Tag("long")
     @Test
     void anUpgradeOfAllNodesAtOnceRestartsOneAfterTheOther() throws Exception {
         AgentStatus before = leader().orElseThrow();
@@ -183,7 +182,6 @@ class PackageLabTest {
                 .noneMatch(line -> line.contains("-lost"));
     }
 
-    @Tag("long")
     @Test
     void aFurtherFileSystemHasAgentsOfItsOwnAndThePackageKnowsThem() throws Exception {
         String key = machines.get("m1").run("sh", "-c", "mfsha keygen /root/second.key >&2 && cat /root/second.key");
@@ -213,7 +211,6 @@ class PackageLabTest {
         }
     }
 
-    @Tag("long")
     @Test
     void anAgentThatIsNeededOutlivesAnUpgradeAndNeedsNothingOfWhatIsInstalledNow() throws Exception {
         AgentStatus before = leader().orElseThrow();
@@ -270,7 +267,6 @@ class PackageLabTest {
         witness.run("systemctl", "restart", "mfsha");
     }
 
-    @Tag("long")
     @Test
     void aRemovalEndsTheAgentAndAPurgeKeepsWhatItKnew() throws Exception {
         String key = witness.run("cat", "/etc/mfs/mfsha.key");
