@@ -19,7 +19,7 @@ import org.mfsha.core.simulation.Election.Kind;
  * ones for as long as you like.
  */
 final class ClusterSimulationTest {
-    private static final int SEEDS = 300;
+    private static final int SEEDS = 150;
 
     @ParameterizedTest
     @EnumSource

@@ -74,7 +74,6 @@ class TakeoverLabTest extends SharedClusterTests {
                         .isPresent());
     }
 
-    @Tag("moosefs")
     @Test
     @Order(3)
     void aSwitchoverLosesNothing(@TempDir Path directory) throws Exception {
@@ -123,7 +122,6 @@ class TakeoverLabTest extends SharedClusterTests {
         cluster.awaitHot(leader);
     }
 
-    @Tag("moosefs")
     @Test
     @Order(7)
     void anOpenFileGoesOnAcrossTheLossOfTheHost() throws Exception {

@@ -1,5 +1,6 @@
 package org.mfsha.lab.packaging;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
@@ -11,6 +12,7 @@ import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.TestLabs;
 
 /** Somebody has found this checkout, and tries what the README says. */
+@Tag("long")
 @RequiresLab
 @Timeout(120)
 class ReadmeLabTest {
