@@ -35,6 +35,7 @@ import picocli.CommandLine.Option;
         description = "Shows on a cluster of network namespaces what applications feel when masters fail. Needs root.")
 public final class Demo extends Experiment {
     private static final Duration LIMIT = Duration.ofMinutes(1);
+    private static final Duration HANDOVER_TIMEOUT = Duration.ofSeconds(5);
     private static final int WARM_OPERATIONS = 500;
     private static final int PROGRESS_OPERATIONS = 50;
 
@@ -179,7 +180,7 @@ public final class Demo extends Experiment {
                 lab.awaitHot(scene.standby(), LIMIT);
             }
             registered = RecoveryWait.awaitRegistration(lab, LIMIT).getLast().nanos();
-            RecoveryWait.awaitAgent(lab, LIMIT);
+            awaitHandoverUnderLoad(lab);
             workload.awaitProgress(System.nanoTime(), PROGRESS_OPERATIONS, LIMIT);
             TimeUnit.MILLISECONDS.sleep(AFTERMATH_MILLIS);
             cold = load.stop(LIMIT);
@@ -187,6 +188,7 @@ public final class Demo extends Experiment {
         long end = System.nanoTime();
         Map<String, String> agents = agents(usage, Footprint.of(lab));
         Verified found = workload.verifyAllBut(LIMIT);
+        RecoveryWait.awaitAgent(lab, LIMIT);
         // What a host acknowledged just before it died may not have left it.
         boolean hostLost = step.equals(STEPS.getFirst());
         Result result = Result.of(
@@ -211,6 +213,18 @@ public final class Demo extends Experiment {
         });
         tell(result);
         return result;
+    }
+
+    /**
+     * The data load can keep one write open for over a minute, and the proxy stays until that write ends. The pause for the
+     * verification ends it.
+     */
+    private void awaitHandoverUnderLoad(Lab lab) throws IOException, InterruptedException {
+        try {
+            RecoveryWait.awaitAgent(lab, HANDOVER_TIMEOUT);
+        } catch (TimeoutException _) {
+            say("   The clients still use the recovery proxy; it must end when the applications pause.");
+        }
     }
 
     /** Adds the results of the cold-file load. */
