@@ -11,6 +11,7 @@ package org.mfsha.core;
  * @param staggerNanos head start of each candidate over the next one in rank
  * @param retryNanos pause before an unanswered message is sent again
  * @param bidNanos how long a bid may wait for promises or acceptances before it is given up
+ * @param maxBidNanos upper bound for {@code bidNanos}, which doubles with each vote that does not produce a leader
  * @param catchUpNanos how long a bid may spend on fetching missing changes before it is given up
  * @param handoverNanos how long a planned handover may hold the clients before it is called off
  */
@@ -22,6 +23,7 @@ public record Timing(
         long staggerNanos,
         long retryNanos,
         long bidNanos,
+        long maxBidNanos,
         long catchUpNanos,
         long handoverNanos) {
     public Timing {
@@ -30,10 +32,15 @@ public record Timing(
         require(detectionNanos >= leaseNanos / 2, "detection below half a lease only causes needless bids");
         require(marginNanos > 0, "a margin of zero trusts clocks blindly");
         require(staggerNanos >= 0 && retryNanos > 0 && bidNanos > 0, "pauses must be positive");
+        require(maxBidNanos >= bidNanos, "the maximum election timeout must not be below the initial one");
         require(catchUpNanos > 0 && handoverNanos > 0, "limits must be positive");
     }
 
     private static final long MILLI = 1_000_000L;
+
+    /** A stage of an election takes up to five sequential fsyncs, so this allows 3 s for each. */
+    private static final long MAX_ELECTION_TIMEOUT_MILLIS = 16_000;
+
     private static final int SETTLED_DETECTIONS = 20;
     private static final long LAG_MILLIS = 3_000;
     private static final int PAUSE_DRIFT_PARTS = 16;
@@ -53,6 +60,7 @@ public record Timing(
                 renew * MILLI / 4,
                 renew * MILLI / 2,
                 Math.max(lease, detection) * MILLI,
+                Math.max(Math.max(lease, detection), MAX_ELECTION_TIMEOUT_MILLIS) * MILLI,
                 5_000 * MILLI,
                 2_000 * MILLI);
     }

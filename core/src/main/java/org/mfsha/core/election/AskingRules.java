@@ -18,7 +18,7 @@ final class AskingRules {
         long epoch = Math.max(state.highestSeen, state.voter.promised()) + 1;
         context.seen(epoch);
         state.leadership = state.leadership.map(Leadership::bidding);
-        long deadline = context.now + context.timing.bidNanos();
+        long deadline = context.now + ElectionTimeout.nanos(context);
         var bid = new Bid(
                 epoch,
                 new Rehearsing(),
@@ -52,13 +52,13 @@ final class AskingRules {
      */
     private static void ask(Context context, Bid rehearsed) {
         NodeState state = context.state;
+        Promise own = VoterRules.promise(context, rehearsed.epoch(), false);
         Bid asking = rehearsed
                 .withoutPromises()
                 .withStage(
                         new Asking(),
-                        context.now + context.timing.bidNanos(),
+                        context.now + ElectionTimeout.nanos(context),
                         context.now + context.timing.retryNanos());
-        Promise own = VoterRules.promise(context, asking.epoch(), false);
         context.broadcast(new Propose(asking.epoch(), false, state.self));
         state.bid = Optional.of(asking.withPromise(context.members.self(), new TimedPromise(own, context.now)));
         BidRules.onAnswers(context);

@@ -29,7 +29,7 @@ final class CommittingRules {
         state.inSync = bid.inSync();
         var committing = new Committing(lineage, 0, LeaseTracker.EMPTY);
         Bid next = bid.withStage(
-                committing, context.now + context.timing.bidNanos(), context.now + context.timing.retryNanos());
+                committing, context.now + ElectionTimeout.nanos(context), context.now + context.timing.retryNanos());
         state.bid = Optional.of(next);
         sendAccepts(context, next, committing, roster);
         before.peers().stream() // Who is removed may as well know; its answer does not count.

@@ -40,6 +40,9 @@ final class Context extends Actions {
     void vote(Voter next) {
         Action.Ballot before = state.voter.ballot();
         state.voter = next;
+        if (next.promised() > before.promised()) {
+            ElectionTimeout.voted(this);
+        }
         if (!next.ballot().equals(before)) {
             members = membersOf(next.roster());
             state.self = MasterRules.underKnownNumber(this, state.self);

@@ -185,6 +185,11 @@ public final class Coordinator implements Decider {
         };
     }
 
+    /** The current timeout for one stage of an election, in nanoseconds. It grows while votes do not produce a leader. */
+    public long electionTimeoutNanos() {
+        return ElectionTimeout.nanos(timing, state);
+    }
+
     /** A node in the same state that goes its own way from here: for searches that try every continuation. */
     public Coordinator fork() {
         return new Coordinator(members, timing, state.copy());

@@ -20,7 +20,7 @@ final class FailoverRules {
             context.answer(false, obstacle.get());
             return;
         }
-        long until = context.now + BIDS * context.timing.bidNanos() + context.timing.catchUpNanos();
+        long until = context.now + BIDS * ElectionTimeout.nanos(context) + context.timing.catchUpNanos();
         state.candidacy = state.candidacy.acceptingLoss(until, context.now);
         state.bid = Optional.empty();
         context.note("an administrator accepts a loss: " + request.loss());

@@ -47,6 +47,9 @@ final class FollowerRules {
         if (!state.following.isHandedBack(handback.epoch())) {
             state.following = state.following.released(handback, context.now);
             state.candidacy = state.candidacy.withNewChances();
+            if (handback.epoch() == state.voter.promised()) {
+                ElectionTimeout.decided(context);
+            }
         }
         if (state.following.leader().isPresent() && handback.epoch() >= state.following.epoch()) {
             loseLeader(context);

@@ -54,6 +54,9 @@ final class LeaseRules {
         if (!leadership.holdsLease(context.now)) {
             return;
         }
+        if (context.state.voter.promised() == leadership.epoch() && !leadership.needsNewNumber()) {
+            ElectionTimeout.decided(context);
+        }
         long until = leadership.servesUntil();
         if (leadership.stage() instanceof Stage.Elected) {
             // Else some bidder was told that nothing was served in this epoch. That must stay true: not under this

@@ -31,6 +31,9 @@ final class NodeState {
     /** Whether this node was elected with everything that the clients of a lost leader were told of. */
     boolean vouched;
 
+    /** The epochs that this node has promised since it last saw a leader with a lease; see {@link ElectionTimeout}. */
+    int undecidedVotes;
+
     Optional<Bid> bid = Optional.empty();
 
     Optional<Leadership> leadership = Optional.empty();
@@ -56,6 +59,7 @@ final class NodeState {
         this.inSync = other.inSync;
         this.found = other.found;
         this.vouched = other.vouched;
+        this.undecidedVotes = other.undecidedVotes;
         this.bid = other.bid;
         this.leadership = other.leadership;
         this.stepDownNotice = other.stepDownNotice;

@@ -19,7 +19,8 @@ final class PreparingRules {
 
     static void begin(Context context, Bid bid) {
         Preparing preparing = Preparing.begunAt(context.now);
-        Bid next = bid.withStage(preparing, context.now + context.timing.catchUpNanos(), bid.resendAt());
+        long timeout = Math.max(context.timing.catchUpNanos(), ElectionTimeout.nanos(context));
+        Bid next = bid.withStage(preparing, context.now + timeout, bid.resendAt());
         context.state.bid = Optional.of(next);
         prepare(context, next, preparing);
     }
@@ -87,7 +88,7 @@ final class PreparingRules {
 
     /** Until when a voter that has not answered yet may still turn a hopeless bid into a good one. */
     private static long patientUntil(Context context, Preparing preparing) {
-        return preparing.begunAt() + context.timing.bidNanos();
+        return preparing.begunAt() + ElectionTimeout.nanos(context);
     }
 
     /**

@@ -31,6 +31,9 @@ final class VoterRules {
             return; // Two leaders of one epoch cannot be: somebody is confused, and gets nothing.
         }
         grant(context, renew.epoch());
+        if (renew.leased()) {
+            ElectionTimeout.decided(context);
+        }
         if (renew.inSync().isNewerThan(state.inSync)) {
             state.inSync = renew.inSync();
         }
@@ -78,6 +81,7 @@ final class VoterRules {
         state.bid = Optional.empty();
         if (news) {
             FollowerRules.accept(context, from, accept.lineage());
+            ElectionTimeout.accepted(context);
         } else {
             FollowerRules.hear(context, from, accept.epoch());
         }
@@ -115,8 +119,8 @@ final class VoterRules {
         if (propose.rehearsal()) {
             return promise(context, propose.epoch(), true);
         }
-        yieldTo(context, propose.epoch());
         Promise promise = promise(context, propose.epoch(), false);
+        yieldTo(context, propose.epoch());
         context.vote(state.voter.promisingTo(from));
         return promise;
     }
@@ -125,7 +129,7 @@ final class VoterRules {
     private static void yieldTo(Context context, long epoch) {
         NodeState state = context.state;
         state.bid = state.bid.filter(bid -> bid.epoch() > epoch);
-        state.candidacy = state.candidacy.quietUntil(context.now + context.timing.bidNanos());
+        state.candidacy = state.candidacy.quietUntil(context.now + ElectionTimeout.nanos(context));
     }
 
     /** Promise an epoch, or say how a promise would look. */

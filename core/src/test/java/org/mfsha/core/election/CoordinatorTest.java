@@ -342,7 +342,10 @@ final class CoordinatorTest {
     @Test
     void whatAnOldLeadershipNeededMeansNothingToTheNextOne() {
         Script a = electedAWithoutLease().hears(B, new Propose(2, false, hot(0, 90)));
-        assertThat(a.waits(620).sent(Propose.class)).extracting(Propose::epoch).contains(3L);
+        // Its second vote without a leased leader, so it yields for twice the election timeout.
+        assertThat(a.waits(1_120).sent(Propose.class))
+                .extracting(Propose::epoch)
+                .contains(3L);
         a.hears(B, new Renew(2, 1, cold(0, 90)));
         assertThat(a.did(Action.StopServing.class)).isTrue();
 

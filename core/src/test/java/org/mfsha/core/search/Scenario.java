@@ -75,6 +75,7 @@ record Scenario(
                 stagger * unit,
                 retry * unit,
                 bid * unit,
+                bid * unit, // No backoff: the search bounds the number of timeouts, not their length.
                 catchUp * unit,
                 handover * unit);
     }

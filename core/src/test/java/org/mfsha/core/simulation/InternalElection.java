@@ -147,7 +147,11 @@ final class InternalElection implements Election {
     public long settlingNanos() {
         int candidates =
                 (int) world.nodes().stream().filter(SimNode::isCandidate).count();
-        return new SettlingBound(world.settings(), candidates)
+        long electionTimeout = world.nodes().stream()
+                .mapToLong(SimNode::electionTimeoutNanos)
+                .max()
+                .orElseThrow();
+        return new SettlingBound(world.settings(), candidates, electionTimeout)
                 .nanos(world.administrator().isReplacing());
     }
 }

@@ -40,9 +40,14 @@ final class SettlingBound {
 
     private final Settings settings;
     private final int candidates;
+    private final long electionTimeout;
 
-    /** @param present how many candidates there are now, members or not */
-    SettlingBound(Settings settings, int present) {
+    /**
+     * @param present how many candidates there are now, members or not
+     * @param electionTimeout the longest one of any node; it takes the place of {@code bidNanos} in the pause between two attempts
+     */
+    SettlingBound(Settings settings, int present, long electionTimeout) {
+        this.electionTimeout = electionTimeout;
         this.settings = settings;
         this.candidates = Math.max(present, settings.candidates());
     }
@@ -57,7 +62,7 @@ final class SettlingBound {
         long echo = Network.LONGEST_DELAY_MILLIS * Dice.MILLI;
         long ending = timing.handoverNanos() + timing.leaseNanos() + 3 * timing.detectionNanos();
         long stagger = candidates * timing.staggerNanos();
-        long pause = Math.max((timing.retryNanos() << BACK_OFF_DOUBLINGS) + stagger, timing.bidNanos());
+        long pause = Math.max((timing.retryNanos() << BACK_OFF_DOUBLINGS) + stagger, electionTimeout);
         long round = pause + STAGES * timing.bidNanos() + timing.marginNanos();
         long rounds = (candidates + 1) * round;
         boolean dataMayBeGone = settings.faults().contains(Fault.IMAGE_LOST)

@@ -49,6 +49,7 @@ final class SimNode {
     private boolean frozen;
     private int freezes;
     private boolean writing;
+    private long writeNanos;
     private Optional<Ballot> inFlight = Optional.empty();
     private InSync heardInSync = InSync.UNKNOWN;
     private int wakes;
@@ -161,6 +162,17 @@ final class SimNode {
 
     Optional<Coordinator.View> view() {
         return decider.map(node -> node.view(localNow()));
+    }
+
+    long electionTimeoutNanos() {
+        return decider.orElse(null) instanceof Coordinator node
+                ? node.electionTimeoutNanos()
+                : world.settings().timing().bidNanos();
+    }
+
+    /** From now on every write of the voter state takes this long. */
+    void slowDownDisk(long nanos) {
+        writeNanos = nanos;
     }
 
     private long localNow() {
@@ -442,11 +454,12 @@ final class SimNode {
             strikeSoon(ballot, this::crashAndForgetWhatIsInFlight);
         } else if (world.occurs(Fault.FAILING_DISK) && dice.chance(0.01)) {
             failToWrite(ballot);
-        } else if (world.occurs(Fault.SLOW_DISK) && dice.chance(0.3)) {
+        } else if (writeNanos > 0 || (world.occurs(Fault.SLOW_DISK) && dice.chance(0.3))) {
             world.tally().count(Fault.SLOW_DISK);
             world.troubles().strike(id);
             writing = true;
-            write(ballot, dice.chance(0.1) ? dice.millis(500, 2500) : dice.millis(1, 800), () -> {
+            long nanos = writeNanos > 0 ? writeNanos : dice.chance(0.1) ? dice.millis(500, 2500) : dice.millis(1, 800);
+            write(ballot, nanos, () -> {
                 writing = false;
                 worksSince = time.now();
                 world.troubles().strike(id);

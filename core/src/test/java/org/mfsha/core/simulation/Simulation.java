@@ -4,6 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.mfsha.core.Membership;
@@ -96,6 +97,29 @@ final class Simulation {
         runFor(CALM);
         require(!settled || isSettled(), "L1: the leader was lost without a fault");
         tally.ended(time);
+    }
+
+    /**
+     * Loses the first leader's host in a cluster whose disks have become slow, and has no other fault.
+     *
+     * @param writeNanos the duration of a write of the voter state on each node; 0 for a fast disk
+     * @return whether another leader serves within the timeout, and keeps serving
+     */
+    boolean failsOverWithSlowDisks(LongSupplier writeNanos, long timeoutNanos) {
+        nodes().forEach(SimNode::start);
+        time.in(dice.millis(1, 10), this::clients);
+        election.awaitFirstLeader();
+        runFor(CALM);
+        nodes().forEach(node -> node.slowDownDisk(writeNanos.getAsLong()));
+        SimNode lost = leader().orElseThrow();
+        troubles.strike(lost.id());
+        lost.crashHost(drawClock());
+        for (long end = time.now() + timeoutNanos; time.now() < end && leader().isEmpty(); ) {
+            runFor(LOOK);
+        }
+        Optional<SimNode> successor = leader();
+        runFor(timeoutNanos / 4);
+        return successor.isPresent() && leader().isPresent();
     }
 
     /** Lets time pass until a leader serves and everybody follows it, but no longer than this. */
