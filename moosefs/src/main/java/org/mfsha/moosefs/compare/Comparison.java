@@ -1,5 +1,6 @@
 package org.mfsha.moosefs.compare;
 
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -21,5 +22,18 @@ public record Comparison(long version, List<String> sections, List<String> leftO
     /** Whether both files mean the same, as far as they were compared. */
     public boolean isEqual() {
         return divergences.isEmpty();
+    }
+
+    /** The result if these sections are left out, for the given reason. */
+    public Comparison without(List<String> names, String reason) {
+        List<String> omitted = new ArrayList<>(leftOut);
+        omitted.add(String.join(" and ", names) + " (" + reason + ")");
+        return new Comparison(
+                version,
+                sections.stream().filter(name -> !names.contains(name)).toList(),
+                omitted,
+                divergences.stream()
+                        .filter(divergence -> !names.contains(divergence.section()))
+                        .toList());
     }
 }

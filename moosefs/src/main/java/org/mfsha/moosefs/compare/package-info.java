@@ -4,12 +4,14 @@
  * <p>mfsmaster is deterministic: who loads an older base and applies the changelog up to version V has
  * what the serving master had at V. The two files are still not alike byte for byte. Records of a
  * section stand in the order of hash chains, which loading reverses (seen in OPEN; possible in every
- * section that is a hash table), and three fields change without a line in the changelog of MooseFS 3:
+ * section that is a hash table), and four fields change without a line in the changelog of MooseFS 3:
  *
  * <ul>
  *   <li>SESS, the time of disconnection: a client that comes back sets it to 0 (sessions.c,
  *       sessions_attach_session);
  *   <li>SESS, the counters of operations (sessions.c, sessions_inc_stats): statistics;
+ *   <li>FLCK, whether a lock is exclusive: a non-blocking conversion is not logged, in MooseFS 4 either (flocklocks.c,
+ *       flock_locks_cmd);
  *   <li>CHNK, the time until which a chunk is locked: replication sets and clears it (chunks.c,
  *       chunk_undergoal_replicate and chunk_got_replicate_status), and a time that is over is saved as 0.
  * </ul>

@@ -10,12 +10,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
  * An administrator's {@code mfsmaster.cfg}: {@code KEY = VALUE} lines, {@code #} comments at the start
- * of a line (cfg.c, cfg_reload: the last definition of a key wins, an odd line is skipped). Immutable.
+ * of a line or after a tab (cfg.c, cfg_reload: the last definition of a key wins, an odd line is skipped). Immutable.
  */
 public final class MasterConfigFile {
     /** Read again on SIGHUP (chunks.c, chunk_load_cfg_common): delays replication after the start. */
@@ -39,7 +40,8 @@ public final class MasterConfigFile {
     /** mfsmaster reads a line into 1000 bytes and takes the rest for another line (cfg.c). */
     private static final int MAX_LINE_BYTES = 990;
 
-    private static final Pattern DEFINITION = Pattern.compile("[ \\t]*([!-<>-~]+)[ \\t]*=[ \\t]*(.*?)[ \\t\\r]*");
+    private static final Pattern DEFINITION =
+            Pattern.compile("[ \\t]*([!-<>-~]+)[ \\t]*=[ \\t]*([^\\t\\r]*?) *(?:\\t[ \\t]*(?:#.*)?)?\\r?");
 
     private final List<String> lines;
 
@@ -94,6 +96,35 @@ public final class MasterConfigFile {
         }
         new TreeMap<>(overrides).forEach((key, value) -> changed.add(key + " = " + value));
         return new MasterConfigFile(changed);
+    }
+
+    /** The same text without the lines that define the selected keys. */
+    public MasterConfigFile without(Predicate<String> keys) {
+        return new MasterConfigFile(
+                lines.stream().filter(line -> !defines(line, keys)).toList());
+    }
+
+    /** This text followed by the lines of another file that define the selected keys. */
+    public MasterConfigFile plus(MasterConfigFile other, Predicate<String> keys) {
+        List<String> all = new ArrayList<>(lines);
+        other.lines.stream().filter(line -> defines(line, keys)).forEach(all::add);
+        return new MasterConfigFile(all);
+    }
+
+    private static boolean defines(String line, Predicate<String> keys) {
+        return definition(line).filter(matcher -> keys.test(matcher.group(1))).isPresent();
+    }
+
+    /**
+     * Lowers SYSLOG_MIN_LEVEL to NOTICE if it is higher. In MooseFS 4 it also filters standard error (mfslog.c), where mfsmaster
+     * reports that it is terminating or has rejected a changelog entry.
+     */
+    public MasterConfigFile withWarningsLogged() {
+        return value("SYSLOG_MIN_LEVEL")
+                        .filter(level -> level.matches("(?i)[WE].*"))
+                        .isPresent()
+                ? with(Map.of("SYSLOG_MIN_LEVEL", "NOTICE"))
+                : this;
     }
 
     /** The text to write to a file. */

@@ -15,7 +15,7 @@ import java.util.Optional;
  */
 public final class ChangelogReader implements AutoCloseable {
     private static final int BUFFER_BYTES = 128 * 1024;
-    private static final int MAX_LINE_BYTES = LogLine.MAX_TEXT_CHARS + 32;
+    private static final int MAX_LINE_BYTES = LogLine.MAX_TEXT_CHARS + 40;
 
     private final Path file;
     private final InputStream input;

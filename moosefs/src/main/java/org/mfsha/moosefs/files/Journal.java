@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
 
 /**
  * A changelog file that we write: whole lines only, exactly MooseFS's text, every version once and
@@ -116,6 +117,15 @@ public final class Journal implements AutoCloseable {
      * @throws IllegalArgumentException when they are not the next ones, without a hole
      */
     public void appendAll(List<LogLine> lines) throws IOException {
+        appendAll(lines, LogLine::bytes);
+    }
+
+    /**
+     * Like {@link #appendAll(List)}, for a file that mfsmaster replays.
+     *
+     * @param format returns {@link LogLine#bytes} or {@link LogLine#maskedBytes}; called once for each line, in order
+     */
+    public void appendAll(List<LogLine> lines, Function<LogLine, byte[]> format) throws IOException {
         lock.lock();
         try {
             ByteArrayOutputStream all = new ByteArrayOutputStream();
@@ -125,7 +135,7 @@ public final class Journal implements AutoCloseable {
                     throw new IllegalArgumentException(
                             "expected change " + (nextVersion + lengths.size()) + " but got change " + line.version());
                 }
-                byte[] bytes = line.bytes();
+                byte[] bytes = format.apply(line);
                 lengths.add(bytes.length);
                 all.writeBytes(bytes);
             }

@@ -15,6 +15,9 @@ public record LogLine(long version, String text) {
     /** A longer text cannot come from mfsmaster (changelog.c, MAXLOGLINESIZE). */
     public static final int MAX_TEXT_CHARS = 200_000;
 
+    /** mfsmaster ignores what follows the parenthesis (restore.c, do_idle, 3.0.117 to 4.59.2). */
+    private static final String MASK = "IDLE()#";
+
     private static final long MAX_SECONDS = 0xffff_ffffL;
     private static final int MAX_SECONDS_DIGITS = 10;
 
@@ -32,7 +35,7 @@ public record LogLine(long version, String text) {
     }
 
     /**
-     * Splits a line without its line end.
+     * Splits a line without its line end. A {@linkplain #maskedBytes masked} line yields the original entry.
      *
      * @throws MetadataException saying what is wrong
      */
@@ -56,10 +59,15 @@ public record LogLine(long version, String text) {
             throw new MetadataException("no space after version " + version);
         }
         try {
-            return new LogLine(version, line.substring(colon + 2));
+            return new LogLine(version, unmasked(line.substring(colon + 2)));
         } catch (IllegalArgumentException e) {
             throw new MetadataException(e.getMessage());
         }
+    }
+
+    private static String unmasked(String text) {
+        int start = text.indexOf('|') + 1;
+        return text.startsWith(MASK, start) ? text.substring(0, start) + text.substring(start + MASK.length()) : text;
     }
 
     /**
@@ -142,5 +150,17 @@ public record LogLine(long version, String text) {
     /** The line as it stands in a file, with its line end. */
     public byte[] bytes() {
         return (version + ": " + text + "\n").getBytes(StandardCharsets.ISO_8859_1);
+    }
+
+    /** The line in a form that mfsmaster replays as a no-op, and that {@link #split} turns back into this entry. */
+    public byte[] maskedBytes() {
+        int start = text.indexOf('|') + 1;
+        return (version + ": " + text.substring(0, start) + MASK + text.substring(start) + "\n")
+                .getBytes(StandardCharsets.ISO_8859_1);
+    }
+
+    /** The entry that mfsmaster replays in place of this one if it is masked. */
+    public LogLine asNoOp() {
+        return new LogLine(version, text.substring(0, text.indexOf('|') + 1) + "IDLE()");
     }
 }

@@ -68,7 +68,7 @@ final class ClientLayouts {
         long inode = in.key("inode", 4);
         in.key("owner", 8);
         in.key("session", 4);
-        in.number("kind", 1);
+        in.notReproduced("kind", 1); // A non-blocking conversion is not logged (flocklocks.c, flock_locks_cmd).
         return inode != 0;
     }
 

@@ -40,8 +40,14 @@ final class ChunkLockTracker implements Tracker {
 
     private static final int MAX_RECENT_WRITES = 4_096;
 
+    /** Covers the default of MAX_CLOCK_OFFSET_SECONDS. */
+    private static final long UNLOCK_MEMORY_SECONDS = 35;
+
+    private static final int MAX_UNLOCKS = 50_000;
+
     private final Map<Long, ChunkLock> locks = new LinkedHashMap<>(); // oldest first
     private final LinkedHashMap<RecentWrite, Long> endedAtSeconds = new LinkedHashMap<>(); // oldest first
+    private final LinkedHashMap<Long, Long> unlockedAtSeconds = new LinkedHashMap<>(); // by chunk, oldest first
     private final OpenInodes openInodes = new OpenInodes();
     private boolean opensAreKnown = true;
 
@@ -79,9 +85,12 @@ final class ChunkLockTracker implements Tracker {
         switch (line.operation()) {
             case "WRITE" -> lock(line, ChunkLock.Cause.WRITE);
             case "TRUNC" -> lock(line, ChunkLock.Cause.TRUNCATE);
-            case "UNLOCK" -> ended(locks.remove(line.number(0)), line.timestampSeconds());
-            case "CHUNKDEL" -> locks.remove(line.number(0));
-            case "ROLLBACK" -> locks.remove(line.number(3));
+            case "UNLOCK" -> {
+                ended(locks.remove(line.number(0)), line.timestampSeconds());
+                unlocked(line.number(0), line.timestampSeconds());
+            }
+            case "CHUNKDEL" -> forget(line.number(0));
+            case "ROLLBACK" -> forget(line.number(3));
             case "SNAPSHOT", "APPEND" -> locks.replaceAll((_, lock) -> shared(lock));
             case "LENGTH" -> cut(line.number(0), line.number(1));
             case "REPAIR" -> cut(line.number(0), 0);
@@ -98,7 +107,32 @@ final class ChunkLockTracker implements Tracker {
     @Override
     public void acceptUnknown(LogLine line) {
         locks.replaceAll((_, lock) -> because(ChunkLock.Cause.UNKNOWN, lock));
+        unlockedAtSeconds.clear();
         opensAreKnown = false;
+    }
+
+    private void forget(long chunkId) {
+        locks.remove(chunkId);
+        unlockedAtSeconds.remove(chunkId);
+    }
+
+    private void unlocked(long chunkId, long seconds) {
+        unlockedAtSeconds.putLast(chunkId, seconds);
+        while (unlockedAtSeconds.size() > MAX_UNLOCKS
+                || unlockedAtSeconds.firstEntry().getValue() < seconds - UNLOCK_MEMORY_SECONDS) {
+            unlockedAtSeconds.pollFirstEntry();
+        }
+    }
+
+    /**
+     * The chunks that were unlocked at a time that this host's clock has not reached. MooseFS 4 treats them as locked until then,
+     * because it stores the time of the unlock as the end of the lock (chunks.c, chunk_mr_unlock).
+     */
+    List<Long> unlockedAfter(long nowSeconds) {
+        return unlockedAtSeconds.entrySet().stream()
+                .filter(unlock -> unlock.getValue() > nowSeconds)
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     /** The locks that still hold at {@code nowSeconds}, oldest first. */
@@ -152,7 +186,7 @@ final class ChunkLockTracker implements Tracker {
 
     private void lock(ChangelogLine line, ChunkLock.Cause cause) throws MetadataException {
         long chunkId = line.numericResult();
-        locks.remove(chunkId); // to the end of the order
+        forget(chunkId); // to the end of the order
         long until = line.timestampSeconds() + LOCK_SECONDS;
         locks.put(chunkId, new ChunkLock(chunkId, cause, line.number(0), line.number(1), until));
     }

@@ -29,6 +29,8 @@ final class SessionTracker implements Tracker {
     /** The root inode of each session. */
     private final SortedMap<Long, Long> sessions = new TreeMap<>();
 
+    private boolean complete = true;
+
     private SessionTracker() {}
 
     /** Starts with the sessions of a base; with none when they cannot be read. */
@@ -37,6 +39,7 @@ final class SessionTracker implements Tracker {
         if (!reader.read(
                 base, "SESS", record -> tracker.sessions.put(record.value("session"), record.value("root inode")))) {
             tracker.sessions.clear();
+            tracker.complete = false;
         }
         return tracker;
     }
@@ -62,8 +65,18 @@ final class SessionTracker implements Tracker {
     @Override
     public void acceptUnknown(LogLine line) {
         if (line.operation().orElse(OF_SESSIONS).startsWith(OF_SESSIONS)) {
-            sessions.clear();
+            forget();
         }
+    }
+
+    void forget() {
+        sessions.clear();
+        complete = false;
+    }
+
+    /** Whether the session certainly does not exist. */
+    boolean isAbsent(long session) {
+        return complete && !sessions.containsKey(session);
     }
 
     /** The sessions that exist now, in the order of their ids. */

@@ -124,8 +124,8 @@ public final class TakeoverLines {
     }
 
     /**
-     * The lines to append now. Time never goes back in a history, so a clock behind its last line is
-     * not believed.
+     * The lines to append now. They are not dated before the last entry, except for {@code UNLOCK}, whose time mfsmaster
+     * compares with this host's clock.
      *
      * @param version of the first line to append; must be {@link #nextVersion}
      * @param nowSeconds seconds since 1970
@@ -140,6 +140,7 @@ public final class TakeoverLines {
         long seconds = Math.max(nowSeconds, lastSeconds);
         List<String> entries = new ArrayList<>();
         sessions.existing().forEach(id -> entries.add(seconds + "|SESDISCONNECTED(" + id + ")"));
+        locks.unlockedAfter(nowSeconds).forEach(chunkId -> entries.add(nowSeconds + "|UNLOCK(" + chunkId + ")"));
         List<OpenWrite> writes = new ArrayList<>();
         for (ChunkLock lock : locks.locksAt(seconds)) {
             boolean unlock = switch (lock.cause()) {
@@ -148,7 +149,7 @@ public final class TakeoverLines {
                 case SHARED_WRITE, UNKNOWN -> false;
             };
             if (unlock) {
-                entries.add(seconds + "|UNLOCK(" + lock.chunkId() + ")");
+                entries.add(nowSeconds + "|UNLOCK(" + lock.chunkId() + ")");
             } else {
                 writes.add(openWrite(lock, seconds));
             }

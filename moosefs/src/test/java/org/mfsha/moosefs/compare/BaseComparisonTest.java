@@ -61,7 +61,7 @@ class BaseComparisonTest {
     }
 
     @Test
-    void everyByteOfEverySectionCountsExceptTheThreeFieldsThatAReplayDoesNotReproduce() throws Exception {
+    void everyByteOfEverySectionCountsExceptTheFieldsThatAReplayDoesNotReproduce() throws Exception {
         byte[] bytes = Files.readAllBytes(saved.path());
         Path altered = Files.write(directory.resolve("altered"), bytes);
         try (FileChannel file = FileChannel.open(altered, StandardOpenOption.WRITE)) {
@@ -106,6 +106,11 @@ class BaseComparisonTest {
                 bytes.set(at + 57, at + 61 + counters); // disconnected, and the counters
             }
         }
+        if (section.name().equals("FLCK")) {
+            for (int at = 16; at < section.lengthBytes(); at += 17) {
+                bytes.set(at); // shared or exclusive
+            }
+        }
         if (section.name().equals("CHNK")) {
             int at = 8;
             for (long id = 1; id != 0; ) {
@@ -130,7 +135,7 @@ class BaseComparisonTest {
                     SETACL(3,420,0,1,6,4,4,7,1,1,%00%00%03%EA%00%05%00%00%00d%00%04) | SETACL(3,420,0,1,6,4,4,5,1,1,%00%00%03%EA%00%05%00%00%00d%00%04) | PACL | mask is 05 here, 07 on the leader
                     QUOTA(2,0,19,0,100,1000,1000000,0,0,0,0,0,0) | QUOTA(2,0,19,0,101,1000,1000000,0,0,0,0,0,0) | QUOT | inode 2: inodes (soft) is 101 here, 100 on the leader
                     ACQUIRE(2,3) | ACQUIRE(2,2) | OPEN | session 2, open inode 2 is only here
-                    FLOCK(3,1,99,W) | FLOCK(3,1,99,R) | FLCK | inode 3, owner 99, session 1: kind is
+                    FLOCK(3,1,99,W) | FLOCK(3,1,97,W) | FLCK | inode 3, owner 99, session 1 is only on the leader
                     POSIXLOCK(3,1,98,W,0,50,4711) | POSIXLOCK(3,1,98,W,0,51,4711) | PLCK | end is 51 here, 50 on the leader
                     CSDBOP(0,2130706434,9422,0) | CSDBOP(0,2130706434,9423,0) | CSDB | chunkserver 127.0.0.2, port 9422 is only on the leader
                     SCSET(scA,1,W1,K1,A1,1,0,0,1,0,0,0,1,0,0,0,1,0,0,0):10 | SCSET(scB,1,W1,K1,A1,1,0,0,1,0,0,0,1,0,0,0,1,0,0,0):10 | SCLA | storage class 10: name is 'scB' here, 'scA' on the leader

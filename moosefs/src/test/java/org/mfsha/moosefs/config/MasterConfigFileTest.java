@@ -47,4 +47,19 @@ class MasterConfigFileTest {
         assertThatThrownBy(() -> config.with(Map.of("DATA_PATH", "/a\nWORKING_USER = root")))
                 .isInstanceOf(IllegalArgumentException.class);
     }
+
+    @Test
+    void treatsAHashAsACommentOnlyAfterATab() {
+        MasterConfigFile file = MasterConfigFile.parse("A = 1\t# comment\nB = 2 # part of it\nC = 3\tgarbage\n");
+
+        assertThat(file.values()).isEqualTo(Map.of("A", "1", "B", "2 # part of it"));
+    }
+
+    @Test
+    void lowersALogLevelThatHidesWarnings() {
+        assertThat(MasterConfigFile.parse("SYSLOG_MIN_LEVEL = err")
+                        .withWarningsLogged()
+                        .value("SYSLOG_MIN_LEVEL"))
+                .contains("NOTICE");
+    }
 }

@@ -44,6 +44,19 @@ class TakeoverLinesTest {
     }
 
     @Test
+    void unlocksAgainTheChunksWhoseUnlockIsInThisHostsFuture() throws Exception {
+        TakeoverLines follower = follow(
+                Map.of(),
+                "999|UNLOCK(70)",
+                "1020|UNLOCK(71)",
+                "1020|UNLOCK(72)",
+                "1021|CHUNKDEL(72,1)",
+                "1022|TRUNC(5,0):73");
+
+        assertThat(texts(follower)).containsExactly("1000|UNLOCK(71)", "1000|UNLOCK(73)");
+    }
+
+    @Test
     void anUnfinishedTruncationIsUnlockedWhoeverHasTheFileOpen() throws Exception {
         assertThat(texts(follow(Map.of(), "990|ACQUIRE(1,5)", "990|ACQUIRE(2,5)", "995|TRUNC(5,0):77")))
                 .containsExactly("1000|UNLOCK(77)");

@@ -1,0 +1,244 @@
+package org.mfsha.moosefs.takeover;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Tracks the file locks of one kind in a replaying mfsmaster, and those that the leader has granted where the two differ.
+ *
+ * <p>The leader changes some locks without a changelog entry, so a later grant can conflict with the replayed state. Such a grant
+ * proves what the leader did: it converted an exclusive flock to a shared one (flocklocks.c, FLOCK_TRY_SHARED), or dropped the POSIX
+ * locks of a file whose RELEASE or SESDEL entry is still to come (posixlocks.c, posix_lock_file_closed). The rules for a replay are
+ * those of flock_mr_change and posix_lock_mr_change, 3.0.117 to 4.59.2. Not thread-safe.
+ */
+final class FileLocks {
+    /** The end of a lock on a whole file. Offsets are unsigned. */
+    static final long END_OF_FILE = -1;
+
+    enum Kind {
+        FLOCK,
+        POSIXLOCK
+    }
+
+    record Owner(long session, long id) {}
+
+    /** A lock on the bytes from {@code start} up to, but not including, {@code end}. */
+    record Lock(Owner owner, boolean exclusive, long start, long end, long pid) {
+        private boolean overlaps(Lock other) {
+            return Long.compareUnsigned(end, other.start) > 0 && Long.compareUnsigned(start, other.end) < 0;
+        }
+
+        private boolean conflictsWith(Lock other) {
+            return !owner.equals(other.owner) && (exclusive || other.exclusive) && overlaps(other);
+        }
+
+        private Lock within(long from, long to) {
+            return new Lock(owner, exclusive, from, to, pid);
+        }
+    }
+
+    /** About 10 MiB. Any user can take locks, and must not be able to exhaust the agent's heap. */
+    static final int MAX_LOCKS = 50_000;
+
+    /** Each change takes time in proportion to the locks of its file. */
+    static final int MAX_LOCKS_PER_FILE = 1_000;
+
+    private final Kind kind;
+    private final Map<Long, List<Lock>> replayed = new HashMap<>();
+
+    /** The leader's locks, only of the inodes for which they differ from {@link #replayed}. */
+    private final Map<Long, List<Lock>> granted = new HashMap<>();
+
+    /** Files that had too many locks. Their entries pass unchecked, as all do once {@link #overflowed}. */
+    private final Set<Long> untracked = new HashSet<>();
+
+    private boolean overflowed;
+    private int size;
+
+    FileLocks(Kind kind) {
+        this.kind = kind;
+    }
+
+    /** Adds a lock from a metadata file. */
+    void load(long inode, Lock lock) {
+        if (isTracked(inode)) {
+            replayed.computeIfAbsent(inode, _ -> new ArrayList<>()).add(lock);
+            size++;
+            tidy(inode);
+        }
+    }
+
+    /** A file with a masked entry must be tracked until it has been corrected. */
+    private boolean isTracked(long inode) {
+        return granted.containsKey(inode) || (!overflowed && !untracked.contains(inode));
+    }
+
+    /** Applies a changelog entry, and returns whether mfsmaster can replay it. If not, the caller must mask it. */
+    boolean change(long inode, Lock lock, boolean unlock) {
+        if (!isTracked(inode)) {
+            return true;
+        }
+        List<Lock> present = replayed.getOrDefault(inode, List.of());
+        boolean replays = replays(present, lock, unlock);
+        if (!replays || granted.containsKey(inode)) {
+            List<Lock> leaders = granted.getOrDefault(inode, present);
+            put(granted, inode, applied(unlock ? leaders : withoutConflicts(leaders, lock), lock, unlock));
+        }
+        if (replays) {
+            put(replayed, inode, applied(present, lock, unlock));
+        }
+        tidy(inode);
+        return replays;
+    }
+
+    private boolean replays(List<Lock> present, Lock lock, boolean unlock) {
+        if (kind == Kind.POSIXLOCK) {
+            return unlock ? !present.isEmpty() : present.stream().noneMatch(lock::conflictsWith);
+        }
+        boolean held = present.stream().anyMatch(other -> other.owner.equals(lock.owner));
+        return unlock ? held : !held && present.stream().noneMatch(lock::conflictsWith);
+    }
+
+    private List<Lock> withoutConflicts(List<Lock> locks, Lock grant) {
+        List<Lock> result = new ArrayList<>();
+        for (Lock lock : locks) {
+            if (!lock.conflictsWith(grant)) {
+                result.add(lock);
+            } else if (kind == Kind.FLOCK && !grant.exclusive) {
+                result.add(new Lock(lock.owner, false, lock.start, lock.end, lock.pid));
+            }
+        }
+        return result;
+    }
+
+    private static List<Lock> applied(List<Lock> locks, Lock change, boolean unlock) {
+        List<Lock> result = new ArrayList<>(locks.size() + 1);
+        for (Lock lock : locks) {
+            if (!lock.owner.equals(change.owner) || !lock.overlaps(change)) {
+                result.add(lock);
+                continue;
+            }
+            if (Long.compareUnsigned(lock.start, change.start) < 0) {
+                result.add(lock.within(lock.start, change.start));
+            }
+            if (Long.compareUnsigned(lock.end, change.end) > 0) {
+                result.add(lock.within(change.end, lock.end));
+            }
+        }
+        if (!unlock && Long.compareUnsigned(change.start, change.end) < 0) {
+            addMerged(result, change);
+        }
+        return result;
+    }
+
+    /** Like mfsmaster, joins adjacent ranges of one owner and type (posixlocks.c, posix_lock_apply_range). */
+    private static void addMerged(List<Lock> locks, Lock added) {
+        Lock merged = added;
+        for (var others = locks.iterator(); others.hasNext(); ) {
+            Lock other = others.next();
+            if (other.owner.equals(added.owner)
+                    && other.exclusive == added.exclusive
+                    && (other.end == added.start || other.start == added.end)) {
+                merged = other.end == added.start
+                        ? merged.within(other.start, merged.end)
+                        : merged.within(merged.start, other.end);
+                others.remove();
+            }
+        }
+        locks.add(merged);
+    }
+
+    /** A session has closed a file. */
+    void release(long session, long inode) {
+        Predicate<Lock> kept = lock -> lock.owner.session != session;
+        for (Map<Long, List<Lock>> table : List.of(replayed, granted)) {
+            if (table.containsKey(inode)) {
+                put(table, inode, table.get(inode).stream().filter(kept).toList());
+            }
+        }
+        tidy(inode);
+    }
+
+    /** A session has been deleted. */
+    void release(long session) {
+        List<Long> inodes = new ArrayList<>(replayed.keySet());
+        inodes.addAll(granted.keySet());
+        inodes.forEach(inode -> release(session, inode));
+    }
+
+    private void put(Map<Long, List<Lock>> table, long inode, List<Lock> locks) {
+        List<Lock> previous = table.put(inode, locks);
+        size += locks.size() - (previous == null ? 0 : previous.size());
+    }
+
+    /**
+     * A flock whose holders are correct is left as it is: its sole holder may have made it exclusive again without an entry, and
+     * blocking another reader is the lesser evil.
+     */
+    private void tidy(long inode) {
+        List<Lock> present = replayed.getOrDefault(inode, List.of());
+        List<Lock> leaders = granted.get(inode);
+        if (leaders != null
+                && (kind == Kind.FLOCK
+                        ? owners(leaders).equals(owners(present))
+                        : Set.copyOf(leaders).equals(Set.copyOf(present)))) {
+            size -= granted.remove(inode).size();
+        }
+        if (present.size() > MAX_LOCKS_PER_FILE && !overflowed) {
+            untracked.add(inode);
+        }
+        if (present.isEmpty() || !isTracked(inode)) {
+            replayed.remove(inode);
+            size -= present.size();
+        }
+        if (!overflowed && size + untracked.size() > MAX_LOCKS) {
+            overflowed = true;
+            untracked.clear();
+            replayed.keySet().retainAll(granted.keySet());
+            size = Stream.concat(replayed.values().stream(), granted.values().stream())
+                    .mapToInt(List::size)
+                    .sum();
+        }
+    }
+
+    /** Whether there have been so many locks that only files with masked entries are still tracked. */
+    boolean hasOverflowed() {
+        return overflowed;
+    }
+
+    private static Set<Owner> owners(List<Lock> locks) {
+        return locks.stream().map(Lock::owner).collect(Collectors.toSet());
+    }
+
+    /** The number of locks in memory. */
+    int size() {
+        return size;
+    }
+
+    /** The changelog operations that give the replaying mfsmaster the leader's locks. */
+    List<String> corrections() {
+        List<String> operations = new ArrayList<>();
+        granted.forEach((inode, locks) -> {
+            for (Owner owner : owners(replayed.getOrDefault(inode, List.of()))) {
+                operations.add(format(inode, new Lock(owner, false, 0, END_OF_FILE, 0), 'U'));
+            }
+            locks.forEach(lock -> operations.add(format(inode, lock, lock.exclusive ? 'W' : 'R')));
+        });
+        return operations;
+    }
+
+    private String format(long inode, Lock lock, char command) {
+        String range = kind == Kind.FLOCK
+                ? ""
+                : "," + Long.toUnsignedString(lock.start) + "," + Long.toUnsignedString(lock.end) + "," + lock.pid;
+        return kind + "(" + inode + "," + lock.owner.session + "," + Long.toUnsignedString(lock.owner.id) + ","
+                + command + range + ")";
+    }
+}

@@ -1,0 +1,33 @@
+package org.mfsha.moosefs.takeover;
+
+import org.mfsha.moosefs.files.LogLine;
+
+/**
+ * A changelog entry that mfsmaster has refused to replay.
+ *
+ * @param version its metadata version
+ * @param head its timestamp and operation, such as {@code 1798282800|FLOCK}; empty if mfsmaster did not report them. The arguments
+ *     are omitted because they contain file names, and status is unauthenticated
+ * @param reason mfsmaster's error, such as {@code error: 32 (Data mismatch)}
+ */
+public record RejectedEntry(long version, String head, String reason) {
+    /** Whether this is the given entry, and not another one that has its version in another history. */
+    public boolean matches(LogLine line) {
+        return line.version() == version && line.text().startsWith(head);
+    }
+
+    /**
+     * Whether the entry did not change the leader either. mfsmaster logs the end of a write before it finds that the chunk has been
+     * deleted (filesystem.c, fs_writeend, 3.0.117 to 4.59.2; error 13 is MFS_ERROR_NOCHUNK).
+     */
+    public boolean hadNoEffect() {
+        return head.endsWith("|UNLOCK") && reason.startsWith("error: 13 ");
+    }
+
+    /** One clause for status and logs. */
+    public String describe() {
+        String operation = head.substring(head.indexOf('|') + 1);
+        return "mfsmaster cannot replay changelog entry " + version + " (" + (head.isEmpty() ? "" : operation + ", ")
+                + reason + ")";
+    }
+}

@@ -1,0 +1,199 @@
+package org.mfsha.moosefs.takeover;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.moosefs.files.BaseFile;
+import org.mfsha.moosefs.files.Journal;
+import org.mfsha.moosefs.files.LogLine;
+import org.mfsha.moosefs.testing.TestBases;
+
+final class ReplayFilterTest {
+    private static final String ALL = "0,18446744073709551615";
+
+    @TempDir
+    private Path directory;
+
+    private ReplayFilter filter;
+    private long version = 10;
+
+    /** Sessions 1 and 2 exist, and owner 7 of session 1 has an exclusive flock on inode 9. */
+    @BeforeEach
+    void loadBase() throws IOException {
+        byte[] flocks = ByteBuffer.allocate(34)
+                .putInt(9)
+                .putLong(7)
+                .putInt(1)
+                .put((byte) 1)
+                .array();
+        Path base = TestBases.write(
+                directory.resolve("metadata.mfs.back"),
+                version,
+                1,
+                Map.of("SESS 1.5", TestBases.sessions(1, 2), "FLCK 1.0", flocks));
+        filter = ReplayFilter.from(BaseFile.open(base), line -> line.text().contains("POISON"));
+    }
+
+    /** Returns the entries that are masked. */
+    private List<String> masked(String... operations) {
+        List<String> masked = new ArrayList<>();
+        for (String operation : operations) {
+            if (!filter.accept(new LogLine(version++, "1000|" + operation))) {
+                masked.add(operation);
+            }
+        }
+        return masked;
+    }
+
+    private String[] corrections() {
+        return filter.corrections(version, 1000).stream()
+                .map(line -> line.text().substring("1000|".length()))
+                .toArray(String[]::new);
+    }
+
+    @Test
+    void passesLocksThatDoNotConflict() {
+        assertThat(masked(
+                        "FLOCK(5,1,1,R)",
+                        "FLOCK(5,2,1,R)",
+                        "FLOCK(5,1,1,U)",
+                        "FLOCK(5,2,1,U)",
+                        "FLOCK(5,2,1,W)",
+                        "POSIXLOCK(5,1,1,W,0,100,3)",
+                        "POSIXLOCK(5,1,1,U,40,60,3)",
+                        "POSIXLOCK(5,2,1,W,40,60,4)",
+                        "POSIXLOCK(5,1,1,R,0,10,3)",
+                        "POSIXLOCK(5,2,1,R,5,10,4)",
+                        "RELEASE(1,5)",
+                        "POSIXLOCK(5,2,1,W," + ALL + ",4)"))
+                .isEmpty();
+        assertThat(corrections()).isEmpty();
+    }
+
+    @Test
+    void masksASharedFlockAfterASilentConversionAndGrantsItAtTheTakeover() {
+        assertThat(masked("FLOCK(9,2,8,R)")).hasSize(1);
+
+        assertThat(corrections()).containsExactly("FLOCK(9,1,7,U)", "FLOCK(9,1,7,R)", "FLOCK(9,2,8,R)");
+        assertThat(masked(corrections())).isEmpty();
+        assertThat(filter.lacksLocks()).isFalse();
+    }
+
+    @Test
+    void masksTheUnlockOfAMaskedFlockAndLeavesTheRemainingOneExclusive() {
+        assertThat(masked("FLOCK(9,2,8,R)", "FLOCK(9,2,8,U)")).hasSize(2);
+
+        assertThat(corrections()).isEmpty();
+        assertThat(masked("FLOCK(9,1,7,U)")).isEmpty();
+    }
+
+    @Test
+    void grantsAMaskedFlockThatOutlivesTheConvertedOne() {
+        assertThat(masked("FLOCK(9,2,18446744073709551615,R)", "FLOCK(9,1,7,U)"))
+                .hasSize(1);
+
+        assertThat(corrections()).containsExactly("FLOCK(9,2,18446744073709551615,R)");
+    }
+
+    @Test
+    void masksADuplicateSharedFlock() {
+        assertThat(masked("FLOCK(5,1,1,R)", "FLOCK(5,1,1,R)", "FLOCK(5,1,1,U)", "FLOCK(5,1,1,U)"))
+                .containsExactly("FLOCK(5,1,1,R)", "FLOCK(5,1,1,U)");
+    }
+
+    @Test
+    void masksAPosixLockThatIsLoggedBeforeTheEndOfThePreviousHolder() {
+        assertThat(masked(
+                        "POSIXLOCK(5,1,1,W," + ALL + ",3)",
+                        "POSIXLOCK(5,2,1,W,0,100,4)",
+                        "SESDEL(1)",
+                        "POSIXLOCK(5,2,1,U,0,10,4)"))
+                .containsExactly("POSIXLOCK(5,2,1,W,0,100,4)", "POSIXLOCK(5,2,1,U,0,10,4)");
+
+        assertThat(corrections()).containsExactly("POSIXLOCK(5,2,1,W,10,100,4)");
+    }
+
+    @Test
+    void masksTheEndOfASessionThatTheBaseLacks() {
+        assertThat(masked("SESDISCONNECTED(3)", "SESDEL(3)", "SESADD(#1,1,0):4", "SESDEL(4)", "SESDEL(2)"))
+                .containsExactly("SESDISCONNECTED(3)", "SESDEL(3)");
+    }
+
+    @Test
+    void recognizesASaveWithASessionThatTheBaseLacks() throws IOException {
+        Path saved = TestBases.write(
+                directory.resolve("saved.mfs"), version, 1, Map.of("SESS 1.5", TestBases.sessions(1, 2, 3)));
+
+        assertThat(filter.lacksSessionOf(BaseFile.open(saved))).isTrue();
+        masked("SESADD(#1,1,0):3");
+        assertThat(filter.lacksSessionOf(BaseFile.open(saved))).isFalse();
+    }
+
+    @Test
+    void passesEverythingAfterAnEntryOfAnUnknownFormat() {
+        assertThat(masked("FLOCK(5,1,1,R,0)", "FLOCK(9,2,8,R)", "SESMERGE(1,3)", "SESDEL(3)"))
+                .isEmpty();
+    }
+
+    @Test
+    void masksNoLocksOrSessionsAfterItWasInvalidated() {
+        filter.invalidate();
+
+        assertThat(masked("FLOCK(9,2,8,R)", "SESDEL(3)")).isEmpty();
+        assertThat(filter.isComplete()).isFalse();
+    }
+
+    @Test
+    void stopsTrackingWhenThereAreTooManyLocks() {
+        for (int inode = 100; inode < 100 + FileLocks.MAX_LOCKS; inode++) {
+            masked("FLOCK(" + inode + ",1,1,R)");
+        }
+
+        assertThat(masked("FLOCK(9,2,8,R)")).isEmpty();
+        assertThat(filter.isComplete()).isFalse();
+    }
+
+    @Test
+    void manyRangesOfOneFileDoNotAffectOtherFiles() {
+        for (int start = 0; start < 4 * FileLocks.MAX_LOCKS; start += 2) {
+            masked("POSIXLOCK(5,1,1,W," + start + "," + (start + 1) + ",3)");
+        }
+
+        assertThat(masked("POSIXLOCK(6,1,1,W,0,9,3)", "POSIXLOCK(6,2,1,W,0,9,4)", "FLOCK(9,2,8,R)"))
+                .hasSize(2);
+        assertThat(filter.isComplete()).isTrue();
+    }
+
+    @Test
+    void mergesAdjacentRanges() {
+        masked("POSIXLOCK(5,1,1,W,0,9,3)", "POSIXLOCK(5,2,1,W,0,3,4)", "RELEASE(1,5)");
+        masked("POSIXLOCK(5,2,1,W,6,9,4)", "POSIXLOCK(5,2,1,W,3,6,4)");
+
+        assertThat(corrections()).endsWith("POSIXLOCK(5,2,1,W,0,9,4)").hasSize(2);
+    }
+
+    @Test
+    void masksEntriesInTheFileButNotForItsReaders() throws IOException {
+        Path changelog = Files.writeString(
+                directory.resolve("changelog.0.mfs"), "10: 1|FLOCK(9,2,8,R)\n11: 1|ACCESS(1)\n12: 1|POISON(1)\n");
+        List<String> replayed = new ArrayList<>();
+
+        filter.applyTo(changelog, line -> replayed.add(line.text()));
+
+        assertThat(changelog).hasContent("10: 1|IDLE()#FLOCK(9,2,8,R)\n11: 1|ACCESS(1)\n12: 1|IDLE()#POISON(1)\n");
+        assertThat(replayed).containsExactly("1|IDLE()", "1|ACCESS(1)", "1|IDLE()");
+        try (Journal journal = Journal.open(changelog, 10)) {
+            assertThat(journal.append(new LogLine(10, "1|FLOCK(9,2,8,R)")))
+                    .isInstanceOf(Journal.Outcome.Duplicate.class);
+        }
+    }
+}
