@@ -22,7 +22,7 @@ LAB        = bin/moosefs $(MOOSEFS) "$$JAVA_HOME/bin/java" --enable-native-acces
 # The simulation's seeds in `make test` follow from what is committed of the core: the same commit, the same result.
 FIRST_SEED = $$(( 0x$$(git rev-parse HEAD:core 2>/dev/null | cut -c 1-12 | grep . || echo 0) ))
 
-.PHONY: help build deb packages demo demo-arm64 test test-all bench bench-publish demo-runs losses apps sizes search chaos simulate clean setup guard FORCE
+.PHONY: help build deb packages demo demo-arm64 test test-all bench bench-publish demo-runs losses apps sizes search chaos fuzz simulate clean setup guard FORCE
 
 help: ## Say what can be made here
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -85,6 +85,9 @@ search: build ## Visit every way three nodes can go, much farther than the tests
 chaos: build ## Let faults happen at random and check what must hold (MINUTES=5, SEED=, root)
 	@$(JAVA_ENV) $(LAB) org.mfsha.lab.experiment.Chaos --minutes $(or $(MINUTES),5) \
 	    $(if $(SEED),--seed $(SEED)) $(CHAOS_ARGS)
+
+fuzz: build ## Perform random client operations and compare the standby with the leader (MINUTES=5, SEED=, root)
+	@$(JAVA_ENV) $(LAB) org.mfsha.lab.fuzz.Fuzz --minutes $(or $(MINUTES),5) $(if $(SEED),--seed $(SEED)) $(FUZZ_ARGS)
 
 simulate: setup ## Simulate clusters under faults with fresh seeds (SECONDS=600), or one again (SEED=n)
 	@mkdir -p build

@@ -5,7 +5,7 @@ CFLAGS += -std=gnu11 -ffile-prefix-map=$(CURDIR)=. -pthread -Wall -Wextra -Werro
 LDFLAGS ?= -static -Wl,-z,relro,-z,now
 OUT := ../build/guard
 
-all: $(OUT)/mfsha-guard $(OUT)/mfsha-ask $(OUT)/libmfsha-synchronous.so
+all: $(OUT)/mfsha-guard $(OUT)/mfsha-ask $(OUT)/libmfsha-synchronous.so $(OUT)/liblab-faults.so
 
 $(OUT)/mfsha-guard: main.c keeper.c child.c address.c guard.h
 $(OUT)/mfsha-ask: ask/main.c ask/config.c ask/control.c ask/ask.h
@@ -13,6 +13,10 @@ $(OUT)/mfsha-ask: ask/main.c ask/config.c ask/control.c ask/ask.h
 # The agent loads it.
 $(OUT)/libmfsha-synchronous.so: synchronous/answers.c synchronous/changes.c synchronous/synchronous.h
 $(OUT)/libmfsha-synchronous.so: LDFLAGS = -fPIC -shared -Wl,-z,relro,-z,now
+
+# Only the lab uses it.
+$(OUT)/liblab-faults.so: ../lab/src/main/c/host-faults.c
+$(OUT)/liblab-faults.so: LDFLAGS = -fPIC -shared
 
 $(OUT)/%: Makefile
 	@mkdir -p $(OUT)

@@ -79,3 +79,20 @@ tests:
       exp_annotations:
         summary: "No MooseFS master serves: clients wait"
         command: "mfsha status"
+
+- name: the standby's clock is wrong
+  interval: 15s
+  input_series:
+  - series: 'mfsha_degraded{job="mfsha", instance="m2", cause="clock-offset"}'
+    values: '0x8 1x51'
+  - series: 'mfsha_degraded{job="mfsha", instance="m2", cause="slow-disk"}'
+    values: '0x8 1x4 0x47'
+  alert_rule_test:
+  - { eval_time: 5m, alertname: MfshaNodeDegraded }
+  - eval_time: 8m
+    alertname: MfshaNodeDegraded
+    exp_alerts:
+    - exp_labels: { severity: warning, job: mfsha, instance: m2, cause: clock-offset }
+      exp_annotations:
+        summary: "m2 is degraded (clock-offset): a takeover would be slow or would harm clients"
+        command: "mfsha status"

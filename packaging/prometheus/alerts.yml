@@ -114,6 +114,15 @@ groups:
       summary: "No standby has what clients are told of: the last changes are lost with the leader's host, or clients wait (SYNCHRONOUS = strict)"
       command: "mfsha status"
 
+  - alert: MfshaNodeDegraded
+    expr: mfsha_degraded == 1
+    for: 5m
+    labels:
+      severity: warning
+    annotations:
+      summary: "{{ $labels.instance }} is degraded ({{ $labels.cause }}): a takeover would be slow or would harm clients"
+      command: "mfsha status"
+
   - alert: MfshaWrongKey
     expr: increase(mfsha_messages_rejected_total{reason="undecryptable"}[5m]) > 0
     for: 5m

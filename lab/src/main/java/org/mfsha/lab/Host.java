@@ -77,6 +77,7 @@ public record Host(String lab, HostKind kind, String name, String address, Path 
     long start(String log, String... command) throws IOException {
         // As systemd starts a daemon: whoever starts the lab with nohup ignores SIGHUP, and so would the whole cluster.
         List<String> daemon = new ArrayList<>(List.of("env", "--default-signal"));
+        daemon.addAll(HostFaults.environment(this));
         daemon.addAll(List.of(command));
         return Commands.start(namespace().inside(daemon), logDirectory().resolve(log + ".log"));
     }

@@ -25,6 +25,7 @@ import org.mfsha.linux.net.Firewall;
 import org.mfsha.linux.net.HeldAnswers;
 import org.mfsha.linux.net.HostedNetworks;
 import org.mfsha.linux.net.InterfaceAddresses;
+import org.mfsha.linux.net.Listeners;
 import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.linux.net.TcpTickle;
 import org.mfsha.linux.net.TransparentProxy;
@@ -144,9 +145,11 @@ public final class SharedAddress implements AutoCloseable {
                         + " start: end it (systemctl mask --now moosefs-master)");
     }
 
-    /** Whether somebody listens for clients on this host. */
-    public boolean isListening() throws IOException {
-        return !TcpConnections.listening(Set.of(ports.clients())).isEmpty();
+    /** Whether the given process accepts clients at the virtual IP; see {@link Listeners#mayListen}. */
+    public boolean isListening(long pid) throws IOException {
+        return !TcpConnections.listening(Set.of(ports.clients()), config.address())
+                        .isEmpty()
+                && Listeners.mayListen(pid, ports.clients());
     }
 
     /** Announces now, and again several times in the background; not at all when the address is gone meanwhile. */

@@ -10,6 +10,7 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.mfsha.agent.config.MasterFiles;
 import org.mfsha.agent.master.OfflineRestore;
@@ -20,6 +21,7 @@ import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterUser;
 import org.mfsha.moosefs.files.BaseFile;
 import org.mfsha.moosefs.files.Image;
+import org.mfsha.moosefs.takeover.ReplayFilter;
 
 /**
  * Builds the metadata of one version in an empty directory, with an unmodified mfsmaster. What is damaged is named, and
@@ -31,6 +33,7 @@ public final class Restorer {
     private final MasterFiles master;
     private final Consumer<String> story;
     private final Progress progress;
+    private Set<Long> skipped = Set.of();
 
     /**
      * @param master what to restore with
@@ -41,6 +44,12 @@ public final class Restorer {
         this.master = master;
         this.story = story;
         this.progress = progress;
+    }
+
+    /** Leaves out the changelog entries with these versions, and returns this object. */
+    public Restorer skipping(Set<Long> versions) {
+        skipped = Set.copyOf(versions);
+        return this;
     }
 
     /** Which version is wanted. */
@@ -100,6 +109,8 @@ public final class Restorer {
                     });
                 }
             }
+            ReplayFilter.from(BaseFile.open(work.resolve(Image.BASE_NAME)), line -> skipped.contains(line.version()))
+                    .applyTo(work.resolve(Image.CHANGELOG_NAME), _ -> {});
         } catch (IOException e) {
             Archive.delete(work);
             throw e;

@@ -3,7 +3,9 @@ package org.mfsha.agent.cli;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.ZoneId;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import org.mfsha.agent.archive.Catalogue;
 import org.mfsha.agent.archive.Moment;
@@ -50,6 +52,12 @@ final class RestoreCommand implements Callable<Integer> {
     @Option(names = "--into", required = true, paramLabel = "DIR", description = "where to; empty or not there")
     private Path into;
 
+    @Option(
+            names = "--skip-entry",
+            paramLabel = "V",
+            description = "leave out a changelog entry that mfsmaster cannot replay; may be repeated")
+    private Set<Long> skipped = new HashSet<>();
+
     @Spec
     private CommandSpec spec;
 
@@ -65,7 +73,9 @@ final class RestoreCommand implements Callable<Integer> {
         var progress = new Progress();
         try (Meter meter = Meter.of(spec.commandLine(), progress::inWords)) {
             Timeline timeline = catalogue.ending(past.epoch());
-            advise(new Restorer(master, meter::say, progress).restore(timeline, goal(meter), into), meter);
+            advise(
+                    new Restorer(master, meter::say, progress).skipping(skipped).restore(timeline, goal(meter), into),
+                    meter);
         }
         return ExitStatus.OK;
     }

@@ -33,6 +33,9 @@ final class SwitchoverCommand implements Callable<Integer> {
             description = "only say whether it would be accepted now, who would lead, and what clients would notice")
     private boolean dryRun;
 
+    @Option(names = "--force", description = "switch over even if the successor is degraded")
+    private boolean force;
+
     @Spec
     private CommandSpec spec;
 
@@ -40,6 +43,9 @@ final class SwitchoverCommand implements Callable<Integer> {
     public Integer call() throws CommandException {
         Map<String, Object> arguments = new HashMap<>();
         target.ifPresent(name -> arguments.put("target", name));
+        if (force) {
+            arguments.put("force", true);
+        }
         if (dryRun) {
             arguments.put("dryRun", true);
         }

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -108,8 +109,9 @@ final class WarmUpCommand implements Callable<Integer> {
     }
 
     private static void exchangeCommands(Path socket) throws Exception {
-        Map<String, Object> node =
-                Map.of("name", "a", "kind", "candidate", "role", "leader", "reachable", true, "hot", true, "epoch", 1);
+        Map<String, Object> node = new HashMap<>(
+                Map.of("name", "a", "kind", "candidate", "role", "leader", "reachable", true, "hot", true, "epoch", 1));
+        node.put("degradations", List.of());
         Map<String, Object> told = Map.of(
                 "node",
                 "a",

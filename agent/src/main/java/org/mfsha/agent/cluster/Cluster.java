@@ -8,6 +8,7 @@ import java.util.concurrent.CountDownLatch;
  * @param members the nodes, and what is configured
  * @param network the way to the other nodes
  * @param peers what they said last
+ * @param health the results of all nodes' readiness checks
  * @param events what this node's core has to hear
  * @param view what it believes
  * @param history every takeover that is known
@@ -17,6 +18,7 @@ public record Cluster(
         Members members,
         Network network,
         PeerBoard peers,
+        HealthTable health,
         EventQueue events,
         ViewBoard view,
         History history,

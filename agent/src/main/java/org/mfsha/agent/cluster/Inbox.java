@@ -11,6 +11,7 @@ import org.mfsha.agent.peer.SpokenVersions;
 import org.mfsha.agent.transport.Received;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.protocol.Event;
+import org.mfsha.core.protocol.Message;
 
 /** Hands what other nodes say to whom it concerns. For the thread that receives it, which must not wait here. */
 public final class Inbox implements Consumer<Received> {
@@ -21,6 +22,7 @@ public final class Inbox implements Consumer<Received> {
     private final RecoveryTracker recoveries;
     private final Company company;
     private final PeerBoard strangers = new PeerBoard();
+    private final HealthTable health = new HealthTable();
     private final SpokenVersions versions = new SpokenVersions();
     private volatile Consumer<Event.Received> decisions = _ -> {};
 
@@ -50,6 +52,11 @@ public final class Inbox implements Consumer<Received> {
         return versions;
     }
 
+    /** The health reports that have arrived. */
+    public HealthTable health() {
+        return health;
+    }
+
     /** Nodes with the cluster's key that do not belong to it, or not yet. */
     public PeerBoard strangers() {
         return strangers;
@@ -66,9 +73,14 @@ public final class Inbox implements Consumer<Received> {
         versions.heard(from, PeerCodec.versionOf(received.payload()), System.nanoTime());
         try {
             switch (PeerCodec.decode(received.payload())) {
-                case PeerMessage.Decision(long theirs, var message) -> {
+                case PeerMessage.Decision(long theirs, long configVersion, var message) -> {
                     // Whose majority is another, or whose leases are longer, must neither vote here nor be voted for.
-                    if (company.heeds(from, theirs)) {
+                    // An agent of the former version cannot fetch an applied configuration, so it gets no vote.
+                    boolean outdated = message instanceof Message.Propose
+                            && health.knownConfigVersion() > 0
+                            && PeerCodec.versionOf(received.payload()) == PeerCodec.FORMER_VERSION;
+                    if (company.heeds(from, theirs) && !outdated) {
+                        health.configVersionExists(configVersion); // Before the core can count a vote.
                         decisions.accept(new Event.Received(from, message));
                     }
                 }
@@ -87,6 +99,11 @@ public final class Inbox implements Consumer<Received> {
                 case PeerMessage.RecoveryReport report -> {
                     if (company.contains(from)) {
                         recoveries.accept(report);
+                    }
+                }
+                case PeerMessage.HealthReport report -> {
+                    if (company.contains(from)) {
+                        health.accept(from.name(), report);
                     }
                 }
                 case PeerMessage.Connections message -> connections.accept(message);

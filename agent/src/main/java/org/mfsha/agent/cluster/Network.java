@@ -44,6 +44,7 @@ public final class Network implements AutoCloseable {
     private final Members members;
     private final ElectionPeers rules;
     private final SpokenVersions versions;
+    private final HealthTable health;
     private final List<InetSocketAddress> listening;
 
     /** This candidate's address in the clients' network, if it could keep a majority without that network. */
@@ -61,6 +62,7 @@ public final class Network implements AutoCloseable {
         this.members = members;
         this.rules = rules;
         this.versions = inbox.versions();
+        this.health = inbox.health();
         Node self = members.cluster().self();
         this.listening = members.cluster().agentAddresses(self);
         this.amongClients = members.config()
@@ -75,7 +77,7 @@ public final class Network implements AutoCloseable {
     /** Sends a decision of this node's core. */
     public void send(NodeId to, Message message) {
         meet(message);
-        send(to, new PeerMessage.Decision(rules.towards(to, message), message));
+        send(to, new PeerMessage.Decision(rules.towards(to, message), health.knownConfigVersion(), message));
     }
 
     /**

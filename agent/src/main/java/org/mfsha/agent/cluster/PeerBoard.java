@@ -1,6 +1,5 @@
 package org.mfsha.agent.cluster;
 
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -17,6 +16,7 @@ public final class PeerBoard {
     static final long SILENCE_NANOS = 2_000_000_000L;
 
     private final Map<NodeId, Heard> heard = new HashMap<>();
+    private final Map<NodeId, PeerClock> clocks = new HashMap<>();
     private Optional<PeerStatus> latestLeader = Optional.empty();
 
     /**
@@ -44,8 +44,20 @@ public final class PeerBoard {
         if (newer && status.role().equals(Role.LEADER.word())) {
             latestLeader = Optional.of(status);
         }
+        // Only while it leads: after a reboot its clock may be wrong, and has dated nothing.
+        if (status.role().equals(Role.LEADER.word())) {
+            long bootMillis = BootClock.nanos() / 1_000_000;
+            clocks.computeIfAbsent(node, _ -> new PeerClock(status.wallMillis(), bootMillis))
+                    .sample(status.wallMillis(), bootMillis);
+        }
         long skewMillis = status.wallMillis() - System.currentTimeMillis();
         heard.put(node, new Heard(session, status, BootClock.nanos(), skewMillis, sameRules));
+    }
+
+    /** How far this host's wall clock is ahead of the clock with which a node has led, in milliseconds; empty if unknown. */
+    public synchronized Optional<Long> clockOffsetFrom(NodeId node) {
+        return Optional.ofNullable(clocks.get(node))
+                .map(clock -> System.currentTimeMillis() - clock.wallAt(BootClock.nanos() / 1_000_000));
     }
 
     public synchronized Optional<Heard> of(NodeId node) {
@@ -113,13 +125,6 @@ public final class PeerBoard {
     /** What the latest leader that was ever heard said last as a leader. */
     public synchronized Optional<PeerStatus> latestLeader() {
         return latestLeader;
-    }
-
-    /** Hardware addresses of the cluster's own interfaces. */
-    public synchronized Collection<String> hardwareAddresses() {
-        return heard.values().stream()
-                .map(word -> word.status().hardwareAddress())
-                .toList();
     }
 
     /** The node that has a hardware address; empty when none has told so. */

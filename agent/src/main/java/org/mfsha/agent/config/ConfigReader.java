@@ -1,6 +1,7 @@
 package org.mfsha.agent.config;
 
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -11,6 +12,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -320,6 +322,7 @@ public final class ConfigReader {
                 settings.number(Key.IMAGE_MAX_AGE_HOURS),
                 settings.number(Key.VERIFY_HOURS),
                 settings.number(Key.REPLICATIONS_DELAY_SECONDS),
+                settings.number(Key.MAX_CLOCK_OFFSET_SECONDS),
                 synchronous(settings));
     }
 
@@ -343,7 +346,17 @@ public final class ConfigReader {
                 settings.path(Key.KEY_FILE, defaultPath(Key.KEY_FILE)),
                 dataPath,
                 settings.path(Key.CONTROL_SOCKET, dataPath.resolve("control.sock")),
-                settings.path(Key.GUARD_PROGRAM, guard));
+                settings.path(Key.GUARD_PROGRAM, guard),
+                logLevel(settings));
+    }
+
+    private static Level logLevel(Settings settings) {
+        String text = settings.text(Key.LOG_LEVEL).orElseThrow();
+        if (List.of("debug", "info", "warning", "error").contains(text)) {
+            return Level.valueOf(text.toUpperCase(Locale.ROOT));
+        }
+        settings.report(Key.LOG_LEVEL, "LOG_LEVEL = " + text + " is unknown", "write debug, info, warning or error");
+        return Level.INFO;
     }
 
     private static HttpConfig http(Settings settings, int agentPort) {

@@ -23,6 +23,7 @@ enum Key {
     MASTER_CFG("/etc/mfs/mfsmaster.cfg"),
     MASTER_DATA_PATH("/var/lib/mfs"),
     GUARD_PROGRAM(""),
+    LOG_LEVEL("info", 0, 0, true),
     ELECTION("internal"),
     SETTLE_MILLIS("1200", 0, 60_000, false),
     LEASE_MILLIS("500", 50, 600_000, false),
@@ -37,6 +38,8 @@ enum Key {
     IMAGE_MAX_AGE_HOURS("24", 1, 120, true),
     VERIFY_HOURS("24", 0, 8_760, true),
     REPLICATIONS_DELAY_SECONDS("60", 0, 86_400, true),
+    // A chunk lock lasts 120 s and a write up to 81 s, so a clock that is 30 s ahead ends no lock that is in use.
+    MAX_CLOCK_OFFSET_SECONDS("30", 1, 1_000_000_000, true),
     SYNCHRONOUS("off", 0, 0, true),
     ARCHIVE_KEEP_DAYS("30", 1, 36_500, true),
     ARCHIVE_MAX_SIZE("20GiB", 64L << 20, Long.MAX_VALUE, true),

@@ -17,6 +17,7 @@ import org.mfsha.moosefs.config.MasterPorts;
  * @param imageMaxAgeHours how old a standby's process may grow before it is started afresh
  * @param verifyHours how often a standby's image is compared with what the leader has, 0 = never by itself
  * @param replicationsDelaySeconds how long after a promotion no chunk is replicated while a chunkserver is not back
+ * @param maxClockOffsetSeconds how far the clock may differ from the previous leader's for this node to take over
  * @param synchronous whether clients are told of a change only when the standbys have it
  */
 public record MasterConfig(
@@ -30,4 +31,5 @@ public record MasterConfig(
         long imageMaxAgeHours,
         long verifyHours,
         long replicationsDelaySeconds,
+        long maxClockOffsetSeconds,
         SynchronousStandbys.Mode synchronous) {}

@@ -60,8 +60,8 @@ final class ActionRunner {
             }
             case Action.StartServing(var lineage, long until, boolean complete) -> {
                 lastNote = "";
-                replicaManager.ifPresent(owner -> owner.startServing(new TakeoverStart(
-                        lineage, until, complete, clock.previousLeader(), clock.startedAtMillis(), clock.phases())));
+                replicaManager.ifPresent(owner -> owner.startServing(
+                        new TakeoverStart(lineage, until, complete, clock.startedAtMillis(), clock.phases())));
             }
             default -> {
                 lastNote = "";

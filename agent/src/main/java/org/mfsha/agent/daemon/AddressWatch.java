@@ -5,15 +5,15 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.Inet4Address;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.mfsha.agent.address.SharedAddress;
+import org.mfsha.agent.cluster.HealthTable;
 import org.mfsha.agent.cluster.PeerBoard;
 import org.mfsha.agent.config.AddressConfig;
 import org.mfsha.agent.config.Host;
@@ -49,10 +49,12 @@ final class AddressWatch {
     private final SharedAddress address;
     private final Supplier<Inet4Address> ownAddress;
     private final PeerBoard peers;
+    private final HealthTable health;
     private final LongSupplier leaseUntil;
     private final long leaseNanos;
     private final ExistingMaster existingMaster;
     private volatile String hardwareAddress;
+    private volatile List<String> hardwareAddresses = List.of();
     private volatile Optional<String> stranger = Optional.empty();
     private volatile Optional<String> portsInUse = Optional.empty();
     private volatile Optional<String> unplugged = Optional.empty();
@@ -72,6 +74,7 @@ final class AddressWatch {
             SharedAddress address,
             Supplier<Inet4Address> ownAddress,
             PeerBoard peers,
+            HealthTable health,
             LongSupplier leaseUntil,
             Duration lease,
             ExistingMaster existingMaster) {
@@ -79,6 +82,7 @@ final class AddressWatch {
         this.address = address;
         this.ownAddress = ownAddress;
         this.peers = peers;
+        this.health = health;
         this.leaseUntil = leaseUntil;
         this.leaseNanos = lease.toNanos();
         this.existingMaster = existingMaster;
@@ -92,6 +96,8 @@ final class AddressWatch {
     void look(CountDownLatch end) throws InterruptedException {
         try {
             lookAtLink();
+            hardwareAddresses =
+                    InterfaceAddresses.macs().stream().map(Object::toString).toList();
             Optional<String> seen = foreign(address.claimant(LISTEN));
             if (seen.isPresent() || suspect.isPresent()) {
                 defend(end); // Once more when it has gone: somebody may still believe it.
@@ -169,23 +175,30 @@ final class AddressWatch {
 
     private Optional<String> foreign(Optional<String> claim) {
         hardwareAddress = lookAtHardwareAddress();
-        Set<String> entitled = new HashSet<>(Set.of(hardwareAddress));
-        if (!holdsLease()) {
-            entitled.addAll(peers.hardwareAddresses()); // One of them may be the leader.
-        }
-        return claim.map(owner -> owner.toLowerCase(Locale.ROOT)).filter(owner -> !entitled.contains(owner));
+        return claim.map(owner -> owner.toLowerCase(Locale.ROOT))
+                .filter(owner -> !owner.equals(hardwareAddress) && !hardwareAddresses.contains(owner))
+                .filter(owner -> holdsLease() || nodeWith(owner).isEmpty()); // Otherwise that node may be the leader.
+    }
+
+    private Optional<String> nodeWith(String hardwareAddress) {
+        return peers.nameOf(hardwareAddress).or(() -> health.ownerOf(hardwareAddress));
+    }
+
+    /** The hardware addresses of all interfaces of this host that may answer for the virtual IP. At most some seconds old. */
+    List<String> hardwareAddresses() {
+        return hardwareAddresses;
     }
 
     /** What somebody should do about a node of this cluster that has the address while this one leads. */
     Optional<String> problem() {
-        return stranger.flatMap(peers::nameOf)
+        return stranger.flatMap(this::nodeWith)
                 .map(name -> name + " has the shared address " + config.cidr()
                         + " though it does not lead: start its agent, or take the address away there");
     }
 
     /** What keeps this node from serving at the address, in words; empty when nothing does. */
     Optional<String> obstacle() {
-        return stranger.filter(who -> peers.nameOf(who).isEmpty())
+        return stranger.filter(who -> nodeWith(who).isEmpty())
                 .map(who -> "the shared address " + config.cidr() + " is in use by " + who
                         + ", which is no node of this cluster: take it away there")
                 .or(() -> unplugged)
@@ -212,7 +225,7 @@ final class AddressWatch {
         }
         return suspect.isEmpty()
                 ? Optional.of("it is being looked who has the shared address " + config.cidr())
-                : suspect.filter(who -> !peers.hardwareAddresses().contains(who))
+                : suspect.filter(who -> nodeWith(who).isEmpty())
                         .map(who -> "the shared address " + config.cidr() + " may be in use by " + who
                                 + ", which is being looked at");
     }

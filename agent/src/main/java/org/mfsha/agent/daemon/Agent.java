@@ -67,12 +67,15 @@ import org.mfsha.agent.operations.Relay;
 import org.mfsha.agent.operations.ReloadVerb;
 import org.mfsha.agent.operations.ResumeVerb;
 import org.mfsha.agent.operations.SettingsVerb;
+import org.mfsha.agent.operations.SkipEntryOperation;
 import org.mfsha.agent.operations.Switchover;
 import org.mfsha.agent.operations.VerifyVerb;
 import org.mfsha.agent.peer.PauseNotice;
 import org.mfsha.agent.peer.PeerMessage;
 import org.mfsha.agent.peer.PeerMessage.RecoveryReport;
 import org.mfsha.agent.peer.PeerStatus;
+import org.mfsha.agent.readiness.ClientPathProbe;
+import org.mfsha.agent.readiness.ReadinessMonitor;
 import org.mfsha.agent.replica.ReplicaManager;
 import org.mfsha.agent.security.ClusterKey;
 import org.mfsha.agent.security.KeyException;
@@ -121,10 +124,12 @@ public final class Agent implements AutoCloseable {
     private final InstanceLock lock;
     private final Installation installation = Installation.ofThisProcess();
     private final CountDownLatch failed = new CountDownLatch(1);
+    private final ThreadFailures failures = new ThreadFailures(failed::countDown);
     private final VoterMemory memory;
     private final Inbox inbox;
     private final Cluster cluster;
     private final PauseBoard pauses;
+    private final ReadinessMonitor readiness;
     private final RecoveryTracker recoveries = new RecoveryTracker();
     private final Optional<HookDuty> hooks;
     private final Optional<Candidate> candidate;
@@ -168,17 +173,20 @@ public final class Agent implements AutoCloseable {
                 members,
                 new Network(members, rules, key, session, inbox),
                 peers,
+                inbox.health(),
                 new EventQueue(),
                 view,
                 History.open(dataPath),
                 failed);
 
+        this.readiness = new ReadinessMonitor(cluster, memory::writeTime);
         boolean leads = config.cluster().self().kind() == NodeKind.CANDIDATE;
         this.candidate = leads
                 ? Optional.of(new Candidate(
                         config,
                         cluster,
                         connections,
+                        readiness,
                         ballot.accepted().records().isEmpty()))
                 : Optional.empty();
         this.hooks = candidate.map(this::hooks);
@@ -230,7 +238,8 @@ public final class Agent implements AutoCloseable {
                 this::ownProblems,
                 () -> replica.flatMap(ReplicaManager::waitMicros),
                 this::recovery);
-        this.switchover = new Switchover(self(), cluster.core(), hooks, cluster.history());
+        this.switchover =
+                new Switchover(self(), cluster.core(), hooks, cluster.history(), cluster.health()::degradationsOf);
         this.relay = new Relay(self(), cluster.network()::ask, clusterVerbs(rules));
         this.electorVerbs = new ElectorVerbs(
                 cluster.core(),
@@ -238,10 +247,7 @@ public final class Agent implements AutoCloseable {
                 () -> candidate.filter(own -> own.existingMaster().serves()).isPresent(),
                 Duration.ofMillis(
                         config.cluster().settleMillis() + config.master().startDeadlineMillis()));
-        this.reload = new ReloadVerb(
-                members::config,
-                this::reconfigure,
-                () -> replica.filter(ReplicaManager::reloadMaster).isPresent());
+        this.reload = new ReloadVerb(members::config, this::reconfigure);
         this.web = new WebServer(config, new Figures(status, cluster, candidate, memory)::now);
         members.tell(this::membersChanged);
     }
@@ -275,11 +281,7 @@ public final class Agent implements AutoCloseable {
     /** Everything that this host's administrator can ask for, by name. */
     private Map<String, Verb> verbs() {
         var adopt = new AdoptVerb(
-                config.cluster(),
-                cluster.core(),
-                cluster.peers(),
-                candidate.map(Candidate::existingMaster),
-                this::whyNotHot);
+                config, cluster.core(), cluster.peers(), candidate.map(Candidate::existingMaster), this::whyNotHot);
         Supplier<OptionalLong> lastChange = () ->
                 candidate.map(own -> own.replicaManager().lastChangeSeconds()).orElse(OptionalLong.empty());
         Map<String, Verb> verbs = new HashMap<>(relay.verbs());
@@ -293,10 +295,41 @@ public final class Agent implements AutoCloseable {
                         .map(VerificationLog::all)
                         .orElse(List.of())));
         verbs.put("lost", new LostVerb(self().name(), cluster.history())::run);
-        verbs.put("adopt", config.cluster().isExternal() ? _ -> electorVerbs.promote() : _ -> adopt.run());
+        verbs.put(
+                "adopt",
+                config.cluster().isExternal() ? _ -> electorVerbs.promote() : arguments -> adopt(adopt, arguments));
         verbs.put("failover", new FailoverVerb(self(), cluster.core(), lastChange));
         verbs.put("reload", reload);
+        verbs.put("apply", _ -> applyConfig());
+        verbs.put(
+                "skip-entry",
+                new SkipEntryOperation(candidate.map(own -> own.replicaManager().rejectedEntries())));
         return verbs;
+    }
+
+    /** The unmanaged master may have reloaded files that were edited after this agent had read them. */
+    private String adopt(AdoptVerb adopt, Map<String, Object> arguments) throws VerbException {
+        try {
+            if (candidate.isPresent() && candidate.get().configSync().hasUnappliedEdits()) {
+                throw new VerbException("not adopted: MooseFS's configuration files were edited after this agent had"
+                        + " started; run `mfsha apply` first");
+            }
+        } catch (IOException e) {
+            throw new VerbException("not adopted: " + e.getMessage());
+        }
+        return adopt.run(Boolean.TRUE.equals(arguments.get("force")));
+    }
+
+    private String applyConfig() throws VerbException {
+        Candidate own = candidate.orElseThrow(
+                () -> new VerbException("a witness has no MooseFS configuration: run this on a candidate"));
+        try {
+            return own.configSync().apply();
+        } catch (IOException e) {
+            throw new VerbException(String.valueOf(e.getMessage()));
+        } catch (InterruptedException e) {
+            throw CoreClient.interrupted();
+        }
     }
 
     private static List<Map<String, Object>> told(List<? extends Record> records) {
@@ -427,6 +460,7 @@ public final class Agent implements AutoCloseable {
     }
 
     private void run(ClusterKey key) throws IOException {
+        Thread.setDefaultUncaughtExceptionHandler(failures);
         // What this node has comes first: a vote without it would let the others lead without it.
         if (candidate.isPresent()) {
             candidate.get().start();
@@ -447,14 +481,14 @@ public final class Agent implements AutoCloseable {
             cluster.network().meet(received.message());
             cluster.events().post(received);
         });
-        var _ = timer.scheduleAtFixedRate(this::tellOthers, 0, HEARTBEAT_MILLIS, TimeUnit.MILLISECONDS);
-        var _ = timer.scheduleWithFixedDelay(
-                HeapTrim.ofThisProcess()::look, TRIM_MILLIS, TRIM_MILLIS, TimeUnit.MILLISECONDS);
+        readiness.start(candidate.map(Candidate::configSync));
+        every(HEARTBEAT_MILLIS, this::tellOthers);
+        every(TRIM_MILLIS, HeapTrim.ofThisProcess()::look);
         if (cluster.network().listening().size() > 1) {
-            var _ = timer.scheduleWithFixedDelay(cluster.network()::ping, 0, PING_MILLIS, TimeUnit.MILLISECONDS);
+            every(PING_MILLIS, cluster.network()::ping);
         }
         if (config.cluster().isExternal()) {
-            var _ = timer.scheduleWithFixedDelay(this::lookForAddress, 0, ADDRESS_MILLIS, TimeUnit.MILLISECONDS);
+            every(ADDRESS_MILLIS, this::lookForAddress);
         }
         candidate.ifPresent(
                 own -> Thread.ofPlatform().daemon().name("address-watch").start(() -> watchAddress(own)));
@@ -470,9 +504,23 @@ public final class Agent implements AutoCloseable {
                 config.cluster().nodes());
     }
 
+    /** An executor would silently cancel a task that throws. */
+    private void every(long intervalMillis, Runnable task) {
+        Runnable reported = () -> {
+            try {
+                task.run();
+            } catch (RuntimeException | Error e) {
+                failures.uncaughtException(Thread.currentThread(), e);
+            }
+        };
+        var _ = timer.scheduleWithFixedDelay(reported, 0, intervalMillis, TimeUnit.MILLISECONDS);
+    }
+
     /** What another agent asks for. */
     private void answer(String request, InputStream body, OutputStream response) throws IOException {
-        if (candidate.filter(own -> own.knows(request)).isPresent()) {
+        if (request.equals(ClientPathProbe.REQUEST)) {
+            readiness.respondToProbe(response);
+        } else if (candidate.filter(own -> own.knows(request)).isPresent()) {
             candidate.get().answer(request, body, response);
         } else {
             relay.answer(request, body, response);
@@ -482,6 +530,13 @@ public final class Agent implements AutoCloseable {
     private void tellOthers() {
         try {
             PeerStatus now = heartbeat.now();
+            PeerMessage health = readiness.report(
+                    candidate.map(Candidate::configSync),
+                    candidate.map(own -> own.addressWatch().hardwareAddresses()).orElse(List.of()),
+                    candidate
+                            .flatMap(own -> own.replicaManager().recentTermination())
+                            .orElse(""));
+            cluster.network().broadcast(_ -> health);
             Optional<PauseNotice> pause = pauses.own();
             cluster.network().broadcast(rules -> new PeerMessage.Heartbeat(rules, now));
             pause.ifPresent(notice -> cluster.network().broadcast(rules -> new PeerMessage.PauseNews(rules, notice)));
@@ -534,6 +589,7 @@ public final class Agent implements AutoCloseable {
 
     /** An administrator has changed the configuration. */
     private void reconfigure(Config changed) {
+        Logging.setLevel(changed.local().logLevel());
         cluster.members().reconfigure(changed);
         candidate.ifPresent(own -> own.reconfigure(cluster.members().config()));
         hooks.ifPresent(
@@ -563,6 +619,7 @@ public final class Agent implements AutoCloseable {
                         hooks.stream().flatMap(duty -> duty.problems().stream()),
                         cluster.network().problems().stream(),
                         web.problems().stream(),
+                        failures.problem().stream(),
                         installation.problem().stream(),
                         cluster.members().problems().stream(),
                         memory.problems())
@@ -599,7 +656,9 @@ public final class Agent implements AutoCloseable {
      */
     @Override
     public void close() throws IOException {
+        failures.shuttingDown();
         supervision.ending();
+        readiness.close();
         handOver();
         timer.shutdownNow();
         if (control.isPresent()) {

@@ -20,6 +20,8 @@ import org.mfsha.agent.config.Host;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.operations.Maintenance;
 import org.mfsha.agent.progress.Progress;
+import org.mfsha.agent.readiness.ConfigSync;
+import org.mfsha.agent.readiness.ReadinessMonitor;
 import org.mfsha.agent.replica.ExistingMaster;
 import org.mfsha.agent.replica.Replica;
 import org.mfsha.agent.replica.ReplicaManager;
@@ -37,6 +39,7 @@ final class Candidate implements AutoCloseable {
     private final AddressWatch addressWatch;
     private final Maintenance maintenance;
     private final Replica replica;
+    private final ConfigSync configSync;
     private final VerificationLog verifications;
     private final VerifyDuty verifyDuty;
     private final ArchiveDuty archiveDuty;
@@ -47,7 +50,9 @@ final class Candidate implements AutoCloseable {
      * @param connections the leader's clients, as far as they are known
      * @param newMember whether this node never accepted an epoch
      */
-    Candidate(Config config, Cluster cluster, KnownConnections connections, boolean newMember) throws IOException {
+    Candidate(
+            Config config, Cluster cluster, KnownConnections connections, ReadinessMonitor readiness, boolean newMember)
+            throws IOException {
         Path dataPath = config.local().dataPath();
         AddressConfig shared = config.address().orElseThrow();
         this.address = SharedAddress.open(shared, config.master().ports(), connections);
@@ -60,6 +65,7 @@ final class Candidate implements AutoCloseable {
                 address,
                 launcher::ownAddress,
                 cluster.peers(),
+                cluster.health(),
                 () -> leaseUntil(cluster),
                 Duration.ofMillis(config.timing().leaseMillis()),
                 existingMaster);
@@ -74,7 +80,12 @@ final class Candidate implements AutoCloseable {
                 connections,
                 existingMaster,
                 cluster,
-                () -> maintenance.obstacle().or(addressWatch::obstacle).or(() -> whyCutOff(cluster)));
+                () -> maintenance
+                        .obstacle()
+                        .or(addressWatch::obstacle)
+                        .or(() -> whyCutOff(cluster))
+                        .or(readiness::blocker));
+        this.configSync = new ConfigSync(cluster, launcher, replicaManager()::reloadMaster);
         this.verifications = VerificationLog.open(dataPath.resolve("verifications.jsonl"));
         var progress = new Progress();
         var verifier = new Verifier(store, launcher, progress);
@@ -137,12 +148,20 @@ final class Candidate implements AutoCloseable {
 
     /** Whether another agent asks for this with a request of that name. */
     boolean knows(String request) {
-        return replica.knows(request);
+        return replica.knows(request) || ConfigSync.REQUESTS.contains(request);
     }
 
     /** Answers such a request. */
     void answer(String request, InputStream body, OutputStream response) throws IOException {
-        replica.answer(request, body, response);
+        if (replica.knows(request)) {
+            replica.answer(request, body, response);
+        } else {
+            configSync.handle(request, body, response);
+        }
+    }
+
+    ConfigSync configSync() {
+        return configSync;
     }
 
     void reconfigure(Config changed) {
@@ -163,6 +182,7 @@ final class Candidate implements AutoCloseable {
     List<String> problems() {
         return Stream.of(
                         addressWatch.problem().stream().toList(),
+                        configSync.problem().stream().toList(),
                         replicaManager().problems(),
                         verifyDuty.problems(),
                         archiveDuty.problems())

@@ -19,6 +19,7 @@ public final class DaemonProcess implements Daemon {
 
     @Override
     public int run(Config config) {
+        Logging.install(config.local().logLevel());
         try (Agent agent = started(config)) {
             Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> close(agent)));
             agent.awaitFailure();

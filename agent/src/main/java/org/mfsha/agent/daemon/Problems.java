@@ -31,7 +31,6 @@ import org.mfsha.agent.transport.TransportHealth;
 
 /** What somebody should look at, in sentences that say what to do. */
 final class Problems {
-    private static final long SKEW_LIMIT_MILLIS = 5_000;
     private static final long RECENT_NANOS = 60_000_000_000L;
     private static final long LAG_LIMIT_LINES = 10_000;
     /** MooseFS deletes chunks without a file after seven days (UNUSED_DELETE_TIMEOUT, chunks.c, 3.0.117). */
@@ -136,11 +135,7 @@ final class Problems {
                     node.name() + " is not reachable: `systemctl status mfsha` there tells whether its agent runs; is"
                             + " its network up, and AGENT_PORT open in all firewalls?");
         }
-        long skew = node.clockSkewMillis().orElse(0L);
-        if (node.reachable() && Math.abs(skew) > SKEW_LIMIT_MILLIS) {
-            problems.add("the clock of " + node.name() + " is " + Math.abs(skew) / 1_000 + " s "
-                    + (skew > 0 ? "ahead" : "behind") + ": set it; elections do not depend on it, time stamps do");
-        }
+        node.degradations().forEach(found -> problems.add(node.name() + " is degraded: " + found.message()));
         node.whyNotHot()
                 .filter(_ -> node.reachable())
                 .ifPresent(why -> problems.add(node.name() + " is not hot: " + why));

@@ -86,7 +86,7 @@ final class Rehearsal {
             try {
                 if (nodes.containsKey(sent.to())
                         && PeerCodec.decode(PeerCodec.encode(sent.message()))
-                                instanceof PeerMessage.Decision(long _, var message)) {
+                                instanceof PeerMessage.Decision(long _, long _, var message)) {
                     handle(sent.to(), new Event.Received(sent.from(), message));
                 }
             } catch (IOException e) {

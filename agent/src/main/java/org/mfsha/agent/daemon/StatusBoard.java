@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.HealthTable;
 import org.mfsha.agent.cluster.History;
 import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.PauseBoard;
@@ -36,6 +37,7 @@ final class StatusBoard {
 
     private final Members members;
     private final PeerBoard peers;
+    private final HealthTable health;
     private final Heartbeat heartbeat;
     private final ViewBoard view;
     private final Problems problems;
@@ -59,6 +61,7 @@ final class StatusBoard {
             Function<String, Optional<RecoveryStatus>> recovery) {
         this.members = cluster.members();
         this.peers = cluster.peers();
+        this.health = cluster.health();
         this.heartbeat = heartbeat;
         this.view = cluster.view();
         this.problems = new Problems(members::config, cluster.network()::health, Path.of("/"));
@@ -138,6 +141,11 @@ final class StatusBoard {
         if (isAlone && pause.isEmpty()) { // In a pause nothing is promised.
             all.add(mode() == SynchronousStandbys.Mode.STRICT ? Status.WAITING : Status.NOT_SYNCHRONOUS);
         }
+        health.current().forEach((node, report) -> {
+            if (!report.termination().isEmpty()) {
+                all.add(node + ": " + report.termination());
+            }
+        });
         all.addAll(ownProblems.get());
         return all;
     }
@@ -157,7 +165,8 @@ final class StatusBoard {
                     Optional.empty(),
                     Optional.empty(),
                     Optional.empty(),
-                    Optional.empty());
+                    Optional.empty(),
+                    List.of());
         }
         Heard word = heard.get();
         return describe(
@@ -169,7 +178,7 @@ final class StatusBoard {
                 leaderAt);
     }
 
-    private static NodeStatus describe(
+    private NodeStatus describe(
             Node node,
             PeerStatus status,
             boolean reachable,
@@ -195,7 +204,8 @@ final class StatusBoard {
                         : Optional.empty(),
                 MooseVersion.told(status.masterVersion()).map(MooseVersion::toString),
                 ageMillis,
-                skewMillis);
+                skewMillis,
+                reachable ? health.degradationsOf(node.name()) : List.of());
     }
 
     private Optional<Position> leaderPosition(PeerStatus own) {

@@ -6,6 +6,9 @@ import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Deque;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Semaphore;
@@ -28,6 +31,14 @@ final class VoterMemory {
 
     private static final long LOW_DISK_BYTES = 128L << 20;
 
+    /** A single slow write is normal on a busy host. */
+    private static final int SAMPLES = 3;
+
+    /** Faster writes are not measured again before their time. */
+    private static final Duration SUSPICIOUS_WRITE = Duration.ofMillis(100);
+
+    private final Deque<Duration> writeTimes = new ArrayDeque<>();
+    private volatile Duration writeTime = Duration.ZERO;
     private final Path dataPath;
     private final Duration patience;
     private final InSyncFile file;
@@ -94,7 +105,10 @@ final class VoterMemory {
     private void run() {
         try {
             while (true) {
-                boolean _ = news.tryAcquire(TEST_SECONDS, TimeUnit.SECONDS);
+                boolean unconfirmed = writeTimes.isEmpty()
+                        || (writeTimes.getLast().compareTo(SUSPICIOUS_WRITE) > 0
+                                && writeTime.compareTo(SUSPICIOUS_WRITE) <= 0);
+                boolean _ = news.tryAcquire(unconfirmed ? 1 : TEST_SECONDS, TimeUnit.SECONDS);
                 news.drainPermits();
                 save();
             }
@@ -107,6 +121,7 @@ final class VoterMemory {
         writingSince = OptionalLong.of(System.nanoTime());
         try {
             file.save(latest);
+            measured(Duration.ofNanos(System.nanoTime() - writingSince.getAsLong()));
             warning = lowDisk(dataPath, Files.getFileStore(dataPath).getUsableSpace());
             problem = Optional.empty();
         } catch (IOException e) {
@@ -118,6 +133,19 @@ final class VoterMemory {
         } finally {
             writingSince = OptionalLong.empty();
         }
+    }
+
+    private void measured(Duration time) {
+        writeTimes.addLast(time);
+        if (writeTimes.size() > SAMPLES) {
+            writeTimes.removeFirst();
+        }
+        writeTime = writeTimes.size() < SAMPLES ? Duration.ZERO : Collections.min(writeTimes);
+    }
+
+    /** How long writing a vote takes: the fastest of the last writes, which have the same two fsyncs. */
+    Duration writeTime() {
+        return writeTime;
     }
 
     /** A standby cannot follow on a full disk, and a leader has to hand over. */

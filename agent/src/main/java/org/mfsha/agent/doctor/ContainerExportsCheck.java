@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.mfsha.agent.config.AddressConfig;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.linux.net.HostedNetworks;
 import org.mfsha.linux.net.TcpConnections;
 
@@ -107,7 +108,7 @@ record ContainerExportsCheck(Path file, List<String> entries, List<Inet4Address>
                                 + mount.address().getHostAddress(),
                         "while this node is the leader, the connection is not masqueraded and mfsmaster refuses it",
                         "on every candidate, copy the entries for this host with the address " + mount.network()
-                                + " and run `mfsha reload`, or run the container in the host's network"));
+                                + " and run `mfsha apply`, or run the container in the host's network"));
     }
 
     private boolean isAdmitted(InetAddress client) {

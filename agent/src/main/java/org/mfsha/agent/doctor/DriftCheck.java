@@ -3,6 +3,7 @@ package org.mfsha.agent.doctor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.agent.config.SettingsFile;
 
 /**
  * Whether another candidate's mfsmaster would serve as the present one does.
@@ -33,12 +34,12 @@ public record DriftCheck(String here, NodeFiles model, NodeFiles other) implemen
         if (wanted.equals(found)) {
             return Optional.empty();
         }
-        String where = other.node().equals(here) ? "" : "on " + other.node() + ": ";
+        String where = model.node().equals(here) ? "" : "on " + model.node() + ": ";
         return Optional.of(new Finding(
                 file == SettingsFile.EXPORTS ? Severity.CRITICAL : Severity.WARNING,
                 file.usualName() + " differs between " + model.node() + " and " + other.node(),
                 consequence(file) + "\n" + difference(wanted, found),
-                where + "mfsha pull " + model.node() + " " + file.usualName()));
+                where + "mfsha apply"));
     }
 
     private String consequence(SettingsFile file) {
@@ -52,8 +53,10 @@ public record DriftCheck(String here, NodeFiles model, NodeFiles other) implemen
 
     private String difference(List<String> wanted, List<String> found) {
         List<String> lines = new ArrayList<>();
-        without(wanted, found).forEach(line -> lines.add("only on " + model.node() + ":  " + SettingsFile.shown(line)));
-        without(found, wanted).forEach(line -> lines.add("only on " + other.node() + ":  " + SettingsFile.shown(line)));
+        without(wanted, found)
+                .forEach(line -> lines.add("only on " + model.node() + ":  " + SettingsFile.redacted(line)));
+        without(found, wanted)
+                .forEach(line -> lines.add("only on " + other.node() + ":  " + SettingsFile.redacted(line)));
         if (lines.isEmpty()) {
             return "the same lines, in another order";
         }

@@ -3,6 +3,7 @@ package org.mfsha.agent.doctor;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.mfsha.agent.config.SettingsFile;
 
 /**
  * Whether anybody may mount. Without an entry mfsmaster does not start (exports.c, 3.0.117).

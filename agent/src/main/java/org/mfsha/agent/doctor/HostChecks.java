@@ -7,7 +7,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -119,8 +118,8 @@ public final class HostChecks {
         look("clock", () -> ClockCheck.in(ROOT));
         look("memory", this::memory);
         config.address().ifPresent(this::checkContainerMounts);
-        if (situation.agentRuns() && !situation.leads()) {
-            lookAtStandby();
+        if (situation.beforeFirstLeader()) {
+            checkStrandedPeers();
         }
         if (!situation.agentRuns() && situation.beforeFirstLeader()) {
             boolean first = config.cluster()
@@ -223,19 +222,16 @@ public final class HostChecks {
         return OptionalLong.empty();
     }
 
-    private void lookAtStandby() {
+    /** Listed only if there are any: most hosts have no unmanaged mfsmaster. */
+    private void checkStrandedPeers() {
         try {
-            OptionalLong standby = ownMaster();
-            Optional<Instant> started = standby.isEmpty()
-                    ? Optional.empty()
-                    : ProcessHandle.of(standby.getAsLong())
-                            .flatMap(process -> process.info().startInstant());
-            if (started.isPresent()) {
-                Duration limit = Duration.ofHours(config.master().imageMaxAgeHours());
-                checks.add(StandbyCheck.of(config.master().cfg(), started.get(), limit));
+            StrandedPeersCheck check = StrandedPeersCheck.of(
+                    config.master().ports(), config.address().orElseThrow().address());
+            if (!check.peers().isEmpty()) {
+                checks.add(check);
             }
         } catch (IOException e) {
-            checks.add(new Unseen("the standby's settings", String.valueOf(e.getMessage())));
+            checks.add(new Unseen("connections to the unmanaged mfsmaster", String.valueOf(e.getMessage())));
         }
     }
 

@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import org.mfsha.agent.config.MasterConfig;
+import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.master.MasterProgram;
 
 /**

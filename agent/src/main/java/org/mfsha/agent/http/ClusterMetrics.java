@@ -6,8 +6,11 @@ import static org.mfsha.agent.http.Metric.gauges;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
+import org.mfsha.agent.status.Degradation;
 import org.mfsha.agent.status.NodeStatus;
 import org.mfsha.agent.status.PauseStatus;
+import org.mfsha.agent.status.RecordJson;
 import org.mfsha.agent.status.SynchronousStatus;
 
 /** Who leads, who could, and how far behind: of this node, and of the others as it hears them. */
@@ -25,6 +28,14 @@ final class ClusterMetrics {
                     "mfsha_hot",
                     "1 while this node is a hot standby, which could take over at once.",
                     now -> truth(now.isHotStandby())),
+            gauges(
+                    "mfsha_degraded",
+                    "1 for each cause that would make a takeover by this node, or with its vote, slow or harmful.",
+                    now -> Stream.of(Degradation.Cause.values())
+                            .map(cause -> Sample.of(truth(now.self().degradations().stream()
+                                            .anyMatch(found -> found.cause() == cause)))
+                                    .with("cause", RecordJson.word(cause)))
+                            .toList()),
             gauges(
                     "mfsha_lag_changes",
                     "Changes of the metadata that this node lacks; none while no leader is heard.",

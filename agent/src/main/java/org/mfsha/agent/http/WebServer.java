@@ -1,7 +1,5 @@
 package org.mfsha.agent.http;
 
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -9,17 +7,23 @@ import java.net.Inet4Address;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.StandardProtocolFamily;
 import java.nio.channels.ServerSocketChannel;
-import java.nio.channels.UnsupportedAddressTypeException;
+import java.time.Duration;
 import java.util.HashSet;
-import java.util.HexFormat;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -34,33 +38,23 @@ import org.mfsha.agent.transport.Places;
 import org.mfsha.linux.ProcessProtection;
 
 /**
- * Answers HTTP with the JDK's own server, in threads of ordinary priority: the agent's others come first. Connections, and
- * time and size of requests, are bounded. Thread-safe.
+ * Serves HTTP in threads of ordinary priority, one request for each connection. Thread-safe.
+ *
+ * <p>It does not use the JDK's server, which has one connection limit for all peers, so that any peer could block the health checks.
+ * Here each source address has a quota from the moment of the accept, and the nodes have theirs to themselves.
  */
 public final class WebServer implements AutoCloseable {
     private static final Logger LOG = System.getLogger(WebServer.class.getName());
     private static final int BACKLOG = 64;
     private static final int THREAD_REST_SECONDS = 10;
     private static final int LOOK_SECONDS = 2;
-    /** ::ffff:0.0.0.0 (RFC 4291, 2.5.5.2): a socket of IPv6 that is bound there takes connections of IPv4 only. */
-    private static final String ANY_IPV4 = "00000000000000000000ffff00000000";
-
     /** Browsers leave it out of a page's origin. */
     private static final int USUAL_PORT = 80;
-    /** For answers that are being written: whoever does not read them takes a place for a minute. */
-    private static final int PLACES = 32;
+    /** Concurrent connections of each node, and of all other peers together; one of those gets a quarter. */
+    private static final int PLACES = 64;
 
-    /** Read once by the JDK's server (sun.net.httpserver.ServerConfig): times in seconds, the clock's in ms, sizes in bytes. */
-    private static final Map<String, String> LIMITS = Map.of(
-            "jdk.httpserver.maxConnections", "64",
-            "sun.net.httpserver.maxReqTime", "5",
-            "sun.net.httpserver.maxRspTime", "60",
-            "sun.net.httpserver.idleInterval", "20",
-            "sun.net.httpserver.clockTick", "1000",
-            "sun.net.httpserver.maxReqHeaders", "50",
-            "sun.net.httpserver.maxReqHeaderSize", "16384",
-            "sun.net.httpserver.drainAmount", "1024",
-            "sun.net.httpserver.nodelay", "true");
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(30);
 
     private final HttpConfig config;
     private final Supplier<Snapshot> source;
@@ -68,11 +62,15 @@ public final class WebServer implements AutoCloseable {
     private final Supplier<Optional<Snapshot>> latest;
     private final ScheduledExecutorService looker = Executors.newSingleThreadScheduledExecutor(
             task -> Thread.ofPlatform().daemon().name("http-looker").unstarted(task));
+    private final ScheduledThreadPoolExecutor timeouts = new ScheduledThreadPoolExecutor(
+            1, task -> Thread.ofPlatform().daemon().name("http-timeouts").unstarted(task));
     private final CountDownLatch closed = new CountDownLatch(1);
     private final Places places = new Places(PLACES, this::isNode);
+    private final Set<Socket> admitted = new HashSet<>();
+    private final Set<Socket> idle = new LinkedHashSet<>(); // oldest first
     private volatile Routes routes;
     private volatile ClusterConfig cluster;
-    private volatile Optional<HttpServer> listening = Optional.empty();
+    private volatile Optional<ServerSocket> listening = Optional.empty();
     private volatile List<String> problems = List.of();
 
     /**
@@ -83,6 +81,7 @@ public final class WebServer implements AutoCloseable {
     public WebServer(Config config, Supplier<Snapshot> source) {
         this.config = config.http();
         this.source = source;
+        timeouts.setRemoveOnCancelPolicy(true);
         this.latest = new Latest(source::get, looker, System::nanoTime)::get;
         this.routes = routes(config);
         this.cluster = config.cluster();
@@ -126,7 +125,7 @@ public final class WebServer implements AutoCloseable {
     public void start() {
         if (config.isOn()) {
             var _ = looker.scheduleWithFixedDelay(this::remember, 0, LOOK_SECONDS, TimeUnit.SECONDS);
-            Thread.ofPlatform().daemon().name("http-start").start(this::listen);
+            Thread.ofPlatform().daemon().name("http-accept").start(this::listen);
         }
     }
 
@@ -137,7 +136,7 @@ public final class WebServer implements AutoCloseable {
 
     /** Where it listens; empty while it does not. */
     Optional<InetSocketAddress> address() {
-        return listening.map(HttpServer::getAddress);
+        return listening.map(server -> (InetSocketAddress) server.getLocalSocketAddress());
     }
 
     private void remember() {
@@ -152,7 +151,6 @@ public final class WebServer implements AutoCloseable {
     private void listen() {
         ProcessProtection.ordinaryPriorityOfThread()
                 .ifPresent(refused -> LOG.log(Level.WARNING, "HTTP has the agent''s own priority: {0}", refused));
-        LIMITS.forEach(System::setProperty);
         var address = new InetSocketAddress(config.address(), config.port());
         try {
             do {
@@ -163,56 +161,118 @@ public final class WebServer implements AutoCloseable {
                             + host(config.address()) + ":" + config.port() + " cannot be had ("
                             + e.getMessage() + "): free it, or set another HTTP_PORT and restart this node's agent");
                 }
-            } while (listening.isEmpty() && !closed.await(1, TimeUnit.SECONDS));
+            } while (!closed.await(1, TimeUnit.SECONDS));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
     private void listen(InetSocketAddress address) throws IOException {
-        HttpServer server = HttpServer.create(probe(address), BACKLOG);
-        server.createContext("/", this::answer);
-        server.setExecutor(new ThreadPoolExecutor(
-                0,
-                Integer.MAX_VALUE, // As many as connections.
-                THREAD_REST_SECONDS,
-                TimeUnit.SECONDS,
-                new SynchronousQueue<>(),
-                task -> Thread.ofPlatform().daemon().name("http").unstarted(task)));
-        server.start();
-        problems = List.of();
-        listening = Optional.of(server);
+        try (ServerSocket server = bind(address);
+                ExecutorService workers = new ThreadPoolExecutor(
+                        0,
+                        Integer.MAX_VALUE, // As many as connections.
+                        THREAD_REST_SECONDS,
+                        TimeUnit.SECONDS,
+                        new SynchronousQueue<>(),
+                        task -> Thread.ofPlatform().daemon().name("http").unstarted(task))) {
+            problems = List.of();
+            listening = Optional.of(server);
+            while (closed.getCount() > 0) {
+                Socket socket = server.accept();
+                if (admit(socket)) {
+                    workers.execute(() -> serve(socket));
+                } else {
+                    socket.close();
+                }
+            }
+        } finally {
+            listening = Optional.empty();
+        }
     }
 
-    private void answer(HttpExchange exchange) throws IOException {
-        InetAddress source = exchange.getRemoteAddress().getAddress();
+    /** If there is no room, a connection that has not sent its request makes way: one of the same peer, or else of any but a node. */
+    private synchronized boolean admit(Socket socket) throws IOException {
+        InetAddress source = socket.getInetAddress();
         if (!places.enter(source)) {
-            throw new IOException(
-                    source + " reads too few of its answers"); // The server closes the connection, and tells nobody.
+            Optional<Socket> victim = idle.stream()
+                    .filter(other -> other.getInetAddress().equals(source))
+                    .findFirst()
+                    .or(() -> idle.stream()
+                            .filter(other -> !isNode(other.getInetAddress()))
+                            .findFirst());
+            if (victim.isPresent()) {
+                release(victim.get());
+                victim.get().close();
+            }
+            if (!places.enter(source)) {
+                return false;
+            }
+        }
+        admitted.add(socket);
+        idle.add(socket);
+        return true;
+    }
+
+    private synchronized void noLongerIdle(Socket socket) {
+        idle.remove(socket);
+    }
+
+    private synchronized void release(Socket socket) {
+        idle.remove(socket);
+        if (admitted.remove(socket)) {
+            places.leave(socket.getInetAddress());
+        }
+    }
+
+    private void serve(Socket socket) {
+        try (socket) {
+            Future<?> timeout = closeAfter(socket, REQUEST_TIMEOUT);
+            try {
+                List<String> head = HttpConnection.readHead(socket.getInputStream());
+                noLongerIdle(socket);
+                timeout.cancel(false);
+                timeout = closeAfter(socket, RESPONSE_TIMEOUT);
+                socket.getOutputStream()
+                        .write(HttpConnection.respond(
+                                head, (InetSocketAddress) socket.getLocalSocketAddress(), routes));
+            } finally {
+                timeout.cancel(false);
+            }
+        } catch (IOException | RuntimeException e) {
+            // No unauthenticated peer may fill the log, or end the agent with an uncaught exception.
+            LOG.log(Level.DEBUG, "HTTP connection from {0} failed: {1}", socket.getInetAddress(), e);
+        } finally {
+            release(socket);
+        }
+    }
+
+    private Future<?> closeAfter(Socket socket, Duration timeout) {
+        return timeouts.schedule(
+                () -> {
+                    socket.close();
+                    return null;
+                },
+                timeout.toMillis(),
+                TimeUnit.MILLISECONDS);
+    }
+
+    /** On a socket for IPv6, Java would take 0.0.0.0 for all IPv6 addresses too, and those are often public. */
+    private static ServerSocket bind(InetSocketAddress address) throws IOException {
+        ServerSocketChannel channel;
+        try {
+            channel = ServerSocketChannel.open(
+                    address.getAddress() instanceof Inet4Address
+                            ? StandardProtocolFamily.INET
+                            : StandardProtocolFamily.INET6);
+        } catch (UnsupportedOperationException e) {
+            throw new IOException("this host has no IPv6", e);
         }
         try {
-            new HttpAdapter(routes).handle(exchange);
-        } finally {
-            places.leave(source);
-        }
-    }
-
-    /**
-     * The JDK's server leaves a socket open whenever it cannot bind it; so it is only made when it can.
-     *
-     * @return what to bind. Where there is IPv6 Java takes 0.0.0.0 for all its addresses too, and those are often public.
-     */
-    private static InetSocketAddress probe(InetSocketAddress address) throws IOException {
-        try (ServerSocketChannel socket = ServerSocketChannel.open()) {
-            socket.bind(address, 1);
-            boolean widened = address.getAddress() instanceof Inet4Address
-                    && ((InetSocketAddress) socket.getLocalAddress()).getAddress() instanceof Inet6Address;
-            return widened
-                    ? new InetSocketAddress(
-                            Inet6Address.getByAddress(null, HexFormat.of().parseHex(ANY_IPV4), 0), address.getPort())
-                    : address;
-        } catch (UnsupportedAddressTypeException e) {
-            throw new IOException("this host has no IPv6", e);
+            return channel.bind(address, BACKLOG).socket();
+        } catch (IOException e) {
+            channel.close();
+            throw e;
         }
     }
 
@@ -220,7 +280,15 @@ public final class WebServer implements AutoCloseable {
     @Override
     public void close() {
         closed.countDown();
-        listening.ifPresent(server -> server.stop(0));
+        try {
+            Optional<ServerSocket> server = listening;
+            if (server.isPresent()) {
+                server.get().close();
+            }
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "Failed to close the HTTP listener: {0}", e.getMessage());
+        }
+        timeouts.shutdown();
         looker.shutdownNow();
     }
 }

@@ -21,6 +21,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.mfsha.linux.ProcessEnd;
+import org.mfsha.moosefs.takeover.RejectedEntry;
 
 /**
  * An mfsmaster under its guard. Thread-safe; commands take microseconds and never wait for an answer.
@@ -29,14 +30,8 @@ import org.mfsha.linux.ProcessEnd;
  */
 public final class GuardedMaster implements AutoCloseable {
     private static final Logger LOG = System.getLogger(GuardedMaster.class.getName());
-    /** What mfsmaster says once every module, its sockets included, is up (main.c, 3.0.117). */
-    private static final String INITIALIZED = "daemon initialized properly";
-
-    /**
-     * What it says when it could not save its metadata, or somebody sent it SIGTERM (main.c). It closes its ports then, and saves
-     * once more for as long as that takes.
-     */
-    private static final List<String> LEAVING = List.of("internal terminate request", "terminate signal received");
+    /** The guard exits, which closes mfsmaster's standard error, right after it has reported the end of mfsmaster. */
+    private static final Duration OUTPUT_TIMEOUT = Duration.ofMillis(500);
 
     /** Within the margin that voters wait after a lease (DRIFT_MARGIN_MILLIS, 50 by default). The guard has real-time priority. */
     private static final Duration OBEDIENCE = Duration.ofMillis(40);
@@ -65,8 +60,8 @@ public final class GuardedMaster implements AutoCloseable {
     private volatile List<ProcessHandle> wards = List.of();
     private final Queue<CompletableFuture<Void>> suspended = new ConcurrentLinkedQueue<>();
     private volatile boolean held;
-    private volatile String lastWords = "it said nothing";
-    private volatile String complaint = "";
+    private final MasterOutput output = new MasterOutput();
+    private final CompletableFuture<Void> outputEnded = new CompletableFuture<>();
 
     /** Takes the shared address away when the guard could not. */
     public interface AddressRemover {
@@ -120,9 +115,31 @@ public final class GuardedMaster implements AutoCloseable {
         await(addressHere, limit, "the shared address could not be added");
     }
 
-    /** Waits until mfsmaster listens on all its ports. */
-    public void awaitListening(Duration limit) throws IOException, InterruptedException {
-        await(initialized, limit, "mfsmaster does not listen");
+    /**
+     * Waits until mfsmaster logs that it listens on all its ports, which depends on its log level.
+     *
+     * @return false if it has not done so within the timeout
+     * @throws IOException if it has ended
+     */
+    public boolean awaitInitialized(Duration timeout) throws IOException, InterruptedException {
+        try {
+            initialized.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            return true;
+        } catch (ExecutionException e) {
+            throw new IOException("mfsmaster does not listen: " + e.getCause().getMessage(), e);
+        } catch (TimeoutException _) {
+            return false;
+        }
+    }
+
+    /** The changelog entry that made mfsmaster exit; final once {@link #ended} has completed. */
+    public Optional<RejectedEntry> rejectedEntry() {
+        return output.rejectedEntry();
+    }
+
+    /** The reason, if mfsmaster has decided to terminate. Empty after a signal. */
+    public Optional<String> failure() {
+        return output.hasFailed() ? Optional.of(output.cause(true)) : Optional.empty();
     }
 
     /** Completes, with the reason, when mfsmaster has ended; the shared address is gone by then. */
@@ -316,10 +333,15 @@ public final class GuardedMaster implements AutoCloseable {
         }
     }
 
-    /** When it ends by itself it first says what it cannot do, and goes on talking about other things. */
+    /** The output of a killed process explains nothing, and a takeover must not wait for it. */
     private String cause(String how) {
-        boolean byItself = how.startsWith("code") || LEAVING.stream().anyMatch(lastWords::contains);
-        return byItself && !complaint.isEmpty() ? complaint : lastWords;
+        boolean exited = how.startsWith("code");
+        if (exited) {
+            outputEnded
+                    .completeOnTimeout(null, OUTPUT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                    .join();
+        }
+        return output.cause(exited);
     }
 
     private void onSuspended(String line) {
@@ -351,22 +373,19 @@ public final class GuardedMaster implements AutoCloseable {
     private void readLog(MasterLog log) {
         try (BufferedReader lines = reader(guard.getErrorStream())) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                if (line.contains(INITIALIZED)) {
+                output.accept(line);
+                if (output.isInitialized()) {
                     initialized.complete(null);
                 }
-                if (!line.isBlank()) {
-                    lastWords = line;
-                }
-                if (line.contains("can't ") || line.endsWith("- exiting")) {
-                    complaint = line;
-                }
-                if (LEAVING.stream().anyMatch(line::contains)) {
+                if (output.isTerminating() && !stopped.isDone()) {
                     kill(); // Everything that it acknowledged is in its changelog.
                 }
                 log.add(line);
             }
         } catch (IOException e) {
             LOG.log(Level.WARNING, "mfsmaster's output cannot be read", e);
+        } finally {
+            outputEnded.complete(null);
         }
     }
 

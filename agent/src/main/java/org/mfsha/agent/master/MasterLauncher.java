@@ -10,8 +10,11 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.mfsha.agent.config.AddressConfig;
 import org.mfsha.agent.config.Config;
@@ -24,7 +27,7 @@ import org.mfsha.moosefs.config.MasterUser;
 import org.mfsha.moosefs.config.MetaloggersHost;
 
 /**
- * Starts an mfsmaster with the administrator's own configuration and a few overrides:
+ * Starts an mfsmaster with the configuration of the {@link ConfigStore} and a few overrides:
  *
  * <ul>
  *   <li>{@code DATA_PATH}: the image;
@@ -54,6 +57,14 @@ public final class MasterLauncher {
     private final RunFiles files;
     private final BooleanSupplier isInherited;
     private final MasterProgram program;
+    private final ConfigStore configStore;
+    private final ConfigValidator validator;
+    private final AtomicLong revision = new AtomicLong();
+
+    /** The revision of the configuration that each image's mfsmaster has read, or will read after the signal it was sent. */
+    private final Map<Path, Long> revisionsRead = new ConcurrentHashMap<>();
+
+    private volatile Optional<Path> replicatingImage = Optional.empty();
     private volatile String version = "";
 
     /**
@@ -69,6 +80,35 @@ public final class MasterLauncher {
         this.files = new RunFiles(runDirectory);
         this.isInherited = isInherited;
         this.program = new MasterProgram(config.master().program());
+        this.configStore = new ConfigStore(config.master().cfg(), runDirectory.resolveSibling("moosefs-config"));
+        this.validator =
+                new ConfigValidator(config.master().program(), configStore, runDirectory.resolve("validation"));
+    }
+
+    /** The MooseFS configuration that is in force on this node. */
+    public ConfigStore configStore() {
+        return configStore;
+    }
+
+    /** Validates configurations with this node's mfsmaster. */
+    public ConfigValidator validator() {
+        return validator;
+    }
+
+    /** Notes that the configuration in force, or the accounts that it names, have changed since the running processes read it. */
+    public void configChanged() {
+        revision.incrementAndGet();
+    }
+
+    /**
+     * Has an mfsmaster reload its configuration if that has changed. A standby's does so when its gate opens, before it reads the
+     * first request: the signal waits in a pipe, and a connection is not read in the iteration that accepts it (main.c, mainloop).
+     */
+    public void reloadIfChanged(Path image, GuardedMaster master) throws IOException {
+        if (revisionsRead.getOrDefault(image, -1L) != revision.get()) {
+            writeConfiguration(image);
+            master.reload();
+        }
     }
 
     /** The user and group mfsmaster will run as. */
@@ -99,7 +139,8 @@ public final class MasterLauncher {
         new EmergencySaves(Path.of("/"), user()).hide();
         files.forgetOthersThanIn(image.toAbsolutePath().getParent());
         Path cfg = files.configuration(image);
-        writeConfiguration(cfg, image, Map.of(MasterConfigFile.REPLICATIONS_DELAY_INIT, NEVER_SECONDS));
+        revisionsRead.keySet().removeIf(Files::notExists);
+        writeConfiguration(image);
         version = program.version();
         List<String> command = new ArrayList<>();
         command.add(config.local().guardProgram().toString());
@@ -167,7 +208,7 @@ public final class MasterLauncher {
     private OfflineRestore offlineRestore(OfflineRestore.Pace pace) throws IOException {
         return new OfflineRestore(
                 config.master().program(),
-                MasterConfigFile.read(config.master().cfg()),
+                configStore.masterCfg(configStore.current()),
                 ownership(),
                 runDirectory,
                 pace);
@@ -213,13 +254,18 @@ public final class MasterLauncher {
 
     /** Lets the master replicate chunks from its next reload on, however young its process is. */
     public void allowReplication(Path image) throws IOException {
-        writeConfiguration(files.configuration(image), image, Map.of(MasterConfigFile.REPLICATIONS_DELAY_INIT, "0"));
+        replicatingImage = Optional.of(image);
+        writeConfiguration(image);
     }
 
-    private void writeConfiguration(Path target, Path image, Map<String, String> more) throws IOException {
+    private synchronized void writeConfiguration(Path image) throws IOException {
+        long written = revision.get();
         String address = shared.address().getHostAddress();
-        MasterConfigFile chosen = MasterConfigFile.read(config.master().cfg());
-        Map<String, String> overrides = new HashMap<>(more);
+        MasterConfigFile chosen = configStore.export(configStore.current(), runDirectory);
+        Map<String, String> overrides = new HashMap<>();
+        overrides.put(
+                MasterConfigFile.REPLICATIONS_DELAY_INIT,
+                replicatingImage.equals(Optional.of(image)) ? "0" : NEVER_SECONDS);
         overrides.putAll(config.master().ports().settings());
         overrides.put(MasterConfigFile.DATA_PATH, image.toString());
         MetaloggersHost metaloggers =
@@ -229,7 +275,7 @@ public final class MasterLauncher {
         overrides.put(MasterConfigFile.CHUNKSERVERS_HOST, address);
         overrides.put(MasterConfigFile.CLIENTS_HOST, address);
         MasterConfigFile derived = ChangelogSaveMode.inForeground(chosen.with(overrides));
-        Files.writeString(target, derived.text());
-        ownership().letRead(target); // mfsmaster reads it again, as its own user.
+        ConfigStore.writeForMaster(files.configuration(image), derived.text(), ownership());
+        revisionsRead.put(image, written);
     }
 }

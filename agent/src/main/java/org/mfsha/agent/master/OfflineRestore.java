@@ -38,7 +38,6 @@ public final class OfflineRestore {
     private static final List<String> LOWEST_PRIORITY = List.of("setsid", "nice", "-n", "38", "ionice", "-c", "3");
 
     private static final long LOOK_MILLIS = 500;
-    private static final int LAST_WORDS_LINES = 3;
 
     private final Path program;
     private final MasterConfigFile template;
@@ -95,7 +94,8 @@ public final class OfflineRestore {
         handOver(directory);
         Files.writeString(
                 configuration,
-                template.with(Map.of(MasterConfigFile.DATA_PATH, directory.toString()))
+                template.withWarningsLogged()
+                        .with(Map.of(MasterConfigFile.DATA_PATH, directory.toString()))
                         .text());
         List<String> command = new ArrayList<>();
         if (pace == Pace.BACKGROUND) {
@@ -115,7 +115,7 @@ public final class OfflineRestore {
             restore.destroyForcibly();
         }
         if (restore.exitValue() != 0) {
-            throw new IOException("mfsmaster restore failed (" + restore.exitValue() + "): " + lastWords());
+            throw new IOException("mfsmaster restore failed (" + restore.exitValue() + "): " + cause());
         }
         return directory.resolve(RESULT);
     }
@@ -151,11 +151,9 @@ public final class OfflineRestore {
         }
     }
 
-    private String lastWords() throws IOException {
-        List<String> lines = Files.readAllLines(log, StandardCharsets.ISO_8859_1).stream()
-                .filter(line -> !line.isBlank())
-                .toList();
-        return String.join(" / ", lines.subList(Math.max(0, lines.size() - LAST_WORDS_LINES), lines.size())) + ", see "
-                + log;
+    private String cause() throws IOException {
+        var output = new MasterOutput();
+        Files.readAllLines(log, StandardCharsets.ISO_8859_1).forEach(output::accept);
+        return output.cause(true) + "; see " + log;
     }
 }

@@ -1,5 +1,6 @@
 package org.mfsha.agent.operations;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -7,8 +8,11 @@ import java.util.function.Supplier;
 import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.PeerBoard;
 import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.control.VerbException;
+import org.mfsha.agent.doctor.Finding;
+import org.mfsha.agent.doctor.StrandedPeersCheck;
 import org.mfsha.agent.replica.ExistingMaster;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator.View;
@@ -21,6 +25,7 @@ public final class AdoptVerb {
     /** An election among nodes that are all there, and the adoption itself. */
     private static final Duration LIMIT = Duration.ofSeconds(15);
 
+    private final Config config;
     private final ClusterConfig cluster;
     private final CoreClient core;
     private final PeerBoard peers;
@@ -32,20 +37,25 @@ public final class AdoptVerb {
      * @param whyNotHot why this node could not serve at once, in words; empty when it could
      */
     public AdoptVerb(
-            ClusterConfig cluster,
+            Config config,
             CoreClient core,
             PeerBoard peers,
             Optional<ExistingMaster> existingMaster,
             Supplier<String> whyNotHot) {
-        this.cluster = cluster;
+        this.config = config;
+        this.cluster = config.cluster();
         this.core = core;
         this.peers = peers;
         this.existingMaster = existingMaster;
         this.whyNotHot = whyNotHot;
     }
 
-    /** The verb of the control socket; returns when this node serves. */
-    public String run() throws VerbException {
+    /**
+     * The verb of the control socket; returns when this node serves.
+     *
+     * @param force whether to adopt even if that disconnects clients or chunkservers
+     */
+    public String run(boolean force) throws VerbException {
         View before = core.view();
         if (CoreClient.serves(before)) {
             return "leads epoch " + before.leaderEpoch() + " already";
@@ -58,6 +68,9 @@ public final class AdoptVerb {
                                         + " the old master's host. When that master has ended, its files are adopted without a word"));
         requireEveryNode();
         requireReady(old);
+        if (!force) {
+            requireNoStrandedPeers();
+        }
         try {
             Switchover.awaitGoodMoment();
             old.allow(true);
@@ -85,6 +98,21 @@ public final class AdoptVerb {
                 .toList();
         if (!missing.isEmpty()) {
             throw new VerbException("the first start needs every node once; missing: " + String.join(", ", missing));
+        }
+    }
+
+    private void requireNoStrandedPeers() throws VerbException {
+        try {
+            List<Finding> findings = StrandedPeersCheck.of(
+                            config.master().ports(),
+                            config.address().orElseThrow().address())
+                    .findings();
+            if (!findings.isEmpty()) {
+                throw new VerbException(
+                        "not adopted: " + findings.getFirst().sentence() + ". `mfsha adopt --force` disconnects them");
+            }
+        } catch (IOException e) {
+            throw new VerbException("not adopted: cannot list the old mfsmaster's connections: " + e.getMessage());
         }
     }
 

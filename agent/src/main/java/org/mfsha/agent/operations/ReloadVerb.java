@@ -4,7 +4,6 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.mfsha.agent.config.Config;
@@ -21,18 +20,15 @@ public final class ReloadVerb implements Verb {
     private static final Logger LOG = System.getLogger(ReloadVerb.class.getName());
 
     private final Consumer<Config> apply;
-    private final BooleanSupplier reloadMaster;
     private final Supplier<Config> running;
 
     /**
      * @param running what applies now
      * @param apply gives everybody the new values
-     * @param reloadMaster has the serving mfsmaster read its files again; false when none serves here
      */
-    public ReloadVerb(Supplier<Config> running, Consumer<Config> apply, BooleanSupplier reloadMaster) {
+    public ReloadVerb(Supplier<Config> running, Consumer<Config> apply) {
         this.running = running;
         this.apply = apply;
-        this.reloadMaster = reloadMaster;
     }
 
     @Override
@@ -42,13 +38,9 @@ public final class ReloadVerb implements Verb {
             Config read = new ConfigReader().readAgain(before);
             List<String> changes = ConfigReader.changes(before, read);
             apply.accept(read);
-            String master = reloadMaster.getAsBoolean()
-                    ? "; the serving mfsmaster reads its exports and its topology again"
-                    : "; no mfsmaster serves here that would have files to read again";
-            return (changes.isEmpty()
-                            ? "nothing has changed in " + read.source().file()
-                            : String.join(", ", changes))
-                    + master;
+            return changes.isEmpty()
+                    ? "nothing has changed in " + read.source().file() + "; MooseFS's own files need `mfsha apply`"
+                    : String.join(", ", changes);
         } catch (ConfigException e) {
             throw new VerbException("nothing was changed:\n" + e.getMessage());
         }

@@ -1,14 +1,18 @@
 package org.mfsha.agent.operations;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.History;
 import org.mfsha.agent.control.VerbException;
 import org.mfsha.agent.hooks.HookDuty;
 import org.mfsha.agent.hooks.HookType;
+import org.mfsha.agent.status.Degradation;
+import org.mfsha.agent.status.TakeoverRecord;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.protocol.Event;
@@ -28,20 +32,30 @@ public final class Switchover implements ClusterVerb {
     private static final long LEAD_MILLIS = 350;
 
     private static final Duration OUTCOME_LIMIT = Duration.ofSeconds(10);
-    /** A new leader tells of its takeover every half second. */
-    private static final Duration TOLD_LIMIT = Duration.ofSeconds(2);
+    /** Covers a successor with a slow disk, which then reports its takeover with its next heartbeat. */
+    private static final Duration SERVICE_TIMEOUT = Duration.ofSeconds(20);
 
     private final NodeId self;
     private final CoreClient core;
     private final Optional<HookDuty> hooks;
     private final History history;
+    private final Function<String, List<Degradation>> degradations;
 
-    /** @param hooks that may forbid a handover; a witness, which never leads, has none */
-    public Switchover(NodeId self, CoreClient core, Optional<HookDuty> hooks, History history) {
+    /**
+     * @param hooks that may forbid a handover; a witness, which never leads, has none
+     * @param degradations of a node, by its name
+     */
+    public Switchover(
+            NodeId self,
+            CoreClient core,
+            Optional<HookDuty> hooks,
+            History history,
+            Function<String, List<Degradation>> degradations) {
         this.self = self;
         this.core = core;
         this.hooks = hooks;
         this.history = history;
+        this.degradations = degradations;
     }
 
     @Override
@@ -59,28 +73,29 @@ public final class Switchover implements ClusterVerb {
     @Override
     public Object run(Map<String, Object> arguments, Consumer<String> progress) throws VerbException {
         Optional<NodeId> target = target(arguments);
+        boolean force = Boolean.TRUE.equals(arguments.get("force"));
         if (Boolean.TRUE.equals(arguments.get("dryRun"))) {
-            return rehearse(target, progress);
+            return rehearse(target, force, progress);
         }
-        long before = core.view().leaderEpoch();
-        String outcome = handOver(target, progress);
-        return arguments.containsKey(WATCHED) ? outcome + howFast(before) : outcome;
+        TakeoverRecord takeover = handOver(target, force, progress);
+        long millis = Duration.between(
+                        takeover.startedAt(), takeover.listeningAt().orElseThrow())
+                .toMillis();
+        return describe(takeover)
+                + (arguments.containsKey(WATCHED)
+                        ? "; its mfsmaster served " + millis + " ms after it began to take over"
+                        : "");
     }
 
-    /** For somebody who watches: it is known only a moment after the handover. */
-    private String howFast(long epochBefore) {
-        try {
-            return history.awaitServiceAfter(epochBefore, TOLD_LIMIT)
-                    .map(takeover -> "; its mfsmaster served "
-                            + Duration.between(
-                                            takeover.startedAt(),
-                                            takeover.listeningAt().orElseThrow())
-                                    .toMillis()
-                            + " ms after it began to take over")
-                    .orElse("");
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return "";
+    private static String describe(TakeoverRecord takeover) {
+        return takeover.leader() + " leads epoch " + takeover.epoch();
+    }
+
+    private void refuseIfDegraded(String successor) throws VerbException {
+        List<Degradation> found = degradations.apply(successor);
+        if (!found.isEmpty()) {
+            throw new VerbException("no switchover: " + successor + " is degraded: "
+                    + found.getFirst().message() + ". `mfsha switchover --force` proceeds anyway");
         }
     }
 
@@ -97,23 +112,52 @@ public final class Switchover implements ClusterVerb {
 
     /** Lets somebody else lead, whoever is best, because this node is wanted elsewhere. */
     String awayFromHere(Consumer<String> progress) throws VerbException {
-        return handOver(Optional.empty(), progress);
+        return describe(handOver(Optional.empty(), false, progress));
     }
 
-    private String rehearse(Optional<NodeId> target, Consumer<String> progress) throws VerbException {
+    private String rehearse(Optional<NodeId> target, boolean force, Consumer<String> progress) throws VerbException {
         String successor = core.require(new Event.SwitchoverRehearsed(target), "a switchover would be refused: ");
+        if (!force) {
+            refuseIfDegraded(successor);
+        }
         askHooks(target, progress);
         return self + " would hand over to " + successor + " now";
     }
 
-    private String handOver(Optional<NodeId> target, Consumer<String> progress) throws VerbException {
+    private TakeoverRecord handOver(Optional<NodeId> target, boolean force, Consumer<String> progress)
+            throws VerbException {
+        if (!force && target.isPresent()) {
+            refuseIfDegraded(target.get().name());
+        } else if (!force) {
+            refuseIfDegraded(core.require(new Event.SwitchoverRehearsed(target), "no switchover: "));
+        }
         askHooks(target, progress);
         progress.accept("beginning at the next good moment, within a second");
         awaitGoodMoment();
         long epoch = core.view().leaderEpoch();
         String intention = core.require(new Event.SwitchoverRequested(target), "no switchover: ");
         progress.accept(intention + ": clients wait while it gets the last changes");
-        return outcome(epoch, intention, progress);
+        awaitElection(epoch, intention, progress);
+        return awaitService(epoch, target);
+    }
+
+    /** An election alone is no success: the successor's mfsmaster can still fail to start, and another node can win instead. */
+    TakeoverRecord awaitService(long previousEpoch, Optional<NodeId> target) throws VerbException {
+        try {
+            TakeoverRecord takeover = history.awaitServiceAfter(previousEpoch, SERVICE_TIMEOUT)
+                    .orElseThrow(() -> new VerbException("the switchover failed: " + self
+                            + " has stopped serving, and no mfsmaster serves " + SERVICE_TIMEOUT.toSeconds()
+                            + " s later. See `mfsha status`"));
+            if (takeover.leader().equals(self.name())
+                    || target.filter(wanted -> !wanted.name().equals(takeover.leader()))
+                            .isPresent()) {
+                throw new VerbException("the switchover failed: the successor did not take over, and "
+                        + describe(takeover) + " instead. The successor's log has the reason");
+            }
+            return takeover;
+        } catch (InterruptedException e) {
+            throw CoreClient.interrupted();
+        }
     }
 
     /** Whether a handover is possible at all the core knows better: where this node does not serve it is asked at once. */
@@ -150,7 +194,7 @@ public final class Switchover implements ClusterVerb {
     }
 
     /** Waits until somebody leads a later epoch, or this node leads on. */
-    private String outcome(long epoch, String intention, Consumer<String> progress) throws VerbException {
+    private void awaitElection(long epoch, String intention, Consumer<String> progress) throws VerbException {
         core.await(seen -> seen.leading().isEmpty() || CoreClient.serves(seen), OUTCOME_LIMIT);
         if (core.view().leading().isEmpty()) {
             progress.accept(self + " has stopped serving, its successor takes over");
@@ -165,7 +209,6 @@ public final class Switchover implements ClusterVerb {
         if (seen.leaderEpoch() == epoch) {
             throw new VerbException("called off, " + self + " leads on: its log says why");
         }
-        return seen.leader().orElse(self) + " leads epoch " + seen.leaderEpoch();
     }
 
     /** A clock's second is no event: it must be slept for, less than one. */

@@ -10,13 +10,16 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import org.mfsha.agent.peer.PeerMessage.Connections;
 import org.mfsha.agent.peer.PeerMessage.Decision;
+import org.mfsha.agent.peer.PeerMessage.HealthReport;
 import org.mfsha.agent.peer.PeerMessage.Heartbeat;
 import org.mfsha.agent.peer.PeerMessage.PauseNews;
 import org.mfsha.agent.peer.PeerMessage.RecoveryReport;
+import org.mfsha.agent.status.Degradation;
 import org.mfsha.agent.status.RecoveryStatus;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.PauseView;
@@ -31,7 +34,8 @@ public final class PeerCodec {
     /** The version that agents of this kind speak to each other. */
     public static final int VERSION = 8;
 
-    /** The previous version, which this agent also supports. It lacks only {@link RecoveryReport} and {@link Connections#stall}. */
+    /** The previous version, which this agent also supports. It lacks {@link RecoveryReport}, {@link HealthReport}, {@link
+     * Decision#configVersion} and {@link Connections#stall}. */
     public static final int FORMER_VERSION = 7;
 
     private static final int DECISION = 1;
@@ -39,6 +43,10 @@ public final class PeerCodec {
     private static final int CONNECTIONS = 3;
     private static final int PAUSE = 4;
     private static final int RECOVERY = 5;
+    private static final int HEALTH = 6;
+    private static final int DECISION_WITH_CONFIG = 7;
+    private static final HexFormat MAC = HexFormat.ofDelimiter(":");
+    private static final int MAC_BYTES = 6;
     private static final int IPV4_BYTES = 4;
     /** Longest reason, in bytes as written; with the longest takeover a message still fits into a datagram. */
     private static final int MAX_REASON_BYTES = 225;
@@ -49,7 +57,7 @@ public final class PeerCodec {
 
     /** Whether a protocol version has this kind of message. An agent logs a warning for each message of an unknown kind. */
     public static boolean supports(int version, PeerMessage message) {
-        return version == VERSION || !(message instanceof RecoveryReport);
+        return version == VERSION || !(message instanceof RecoveryReport || message instanceof HealthReport);
     }
 
     /** The bytes of a message in the latest version. */
@@ -63,9 +71,17 @@ public final class PeerCodec {
         try (var out = new DataOutputStream(bytes)) {
             out.writeByte(version);
             switch (message) {
-                case Decision(long rules, var decision) -> {
-                    out.writeByte(DECISION);
+                case HealthReport report -> {
+                    out.writeByte(HEALTH);
+                    writeHealth(out, report);
+                }
+                case Decision(long rules, long configVersion, var decision) -> {
+                    boolean withConfig = configVersion != 0 && version != FORMER_VERSION;
+                    out.writeByte(withConfig ? DECISION_WITH_CONFIG : DECISION);
                     out.writeLong(rules);
+                    if (withConfig) {
+                        out.writeLong(configVersion);
+                    }
                     MessageCodec.write(out, decision);
                 }
                 case Heartbeat(long rules, PeerStatus status) -> {
@@ -114,6 +130,8 @@ public final class PeerCodec {
             int kind = in.readUnsignedByte();
             PeerMessage message = switch (kind) {
                 case DECISION -> new Decision(in.readLong(), MessageCodec.read(in));
+                case DECISION_WITH_CONFIG -> new Decision(in.readLong(), in.readLong(), MessageCodec.read(in));
+                case HEALTH -> readHealth(in);
                 case HEARTBEAT -> new Heartbeat(in.readLong(), readStatus(in));
                 case CONNECTIONS -> readConnections(in, version);
                 case PAUSE -> new PauseNews(in.readLong(), readNotice(in));
@@ -158,6 +176,43 @@ public final class PeerCodec {
         out.writeUTF(status.takeover()
                 .filter(json -> fitting(json, MAX_TAKEOVER_BYTES) == json.length())
                 .orElse(""));
+    }
+
+    private static void writeHealth(DataOutputStream out, HealthReport report) throws IOException {
+        out.writeLong(report.knownConfigVersion());
+        out.writeLong(report.configVersion());
+        out.writeLong(report.configDigest());
+        out.writeLong(report.accountsDigest());
+        out.writeByte(report.hardwareAddresses().size());
+        for (String address : report.hardwareAddresses()) {
+            out.write(MAC.parseHex(address));
+        }
+        out.writeByte(report.degradations().size());
+        for (Degradation degradation : report.degradations()) {
+            out.writeUTF(degradation.node());
+            out.writeUTF(degradation.cause().name());
+            out.writeUTF(shortened(degradation.message()));
+        }
+        out.writeUTF(shortened(report.termination()));
+    }
+
+    private static HealthReport readHealth(DataInputStream in) throws IOException {
+        long knownConfigVersion = in.readLong();
+        long configVersion = in.readLong();
+        long configDigest = in.readLong();
+        long accountsDigest = in.readLong();
+        List<String> addresses = new ArrayList<>();
+        for (int left = in.readUnsignedByte(); left > 0; left--) {
+            byte[] address = new byte[MAC_BYTES];
+            in.readFully(address);
+            addresses.add(MAC.formatHex(address));
+        }
+        List<Degradation> degradations = new ArrayList<>();
+        for (int left = in.readUnsignedByte(); left > 0; left--) {
+            degradations.add(new Degradation(in.readUTF(), Degradation.Cause.valueOf(in.readUTF()), in.readUTF()));
+        }
+        return new HealthReport(
+                knownConfigVersion, configVersion, configDigest, accountsDigest, addresses, degradations, in.readUTF());
     }
 
     private static void writeRecovery(DataOutputStream out, RecoveryStatus status) throws IOException {

@@ -3,6 +3,7 @@ package org.mfsha.agent.proxy;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.nio.channels.Selector;
 import java.time.Duration;
@@ -18,10 +19,12 @@ import org.mfsha.agent.peer.ClientConnection;
 import org.mfsha.agent.status.RecoveryStatus;
 import org.mfsha.agent.status.RecoveryStatus.Phase;
 import org.mfsha.linux.BootClock;
+import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.linux.net.TransparentProxy;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.Registration;
 import org.mfsha.moosefs.takeover.InheritedState;
+import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
  * Runs the recovery of one promoted master: it proxies the clients, follows chunk registration, and enables replication.
@@ -71,6 +74,7 @@ public final class Recovery implements AutoCloseable {
     private final List<ClientConnection> formerClients;
     private final Registration.Expectation expectation;
     private final Duration outage;
+    private final AbsentPeers absentPeers;
     private final Optional<Interceptor> interceptor;
     private final Set<Pause> pauses = EnumSet.noneOf(Pause.class);
     private final CountDownLatch closed = new CountDownLatch(1);
@@ -92,7 +96,33 @@ public final class Recovery implements AutoCloseable {
                 Duration.ofMillis(config.chunkserverWaitMillis()),
                 Duration.ofSeconds(config.replicationsDelaySeconds()));
         this.outage = predecessor.outage().orElse(UNKNOWN_OUTAGE);
+        this.absentPeers = new AbsentPeers(
+                Stream.concat(
+                                names("chunkserver", awaitedChunkservers, Set.of()),
+                                names("client", formerClients, predecessor.lostHost()))
+                        .toList(),
+                () -> connectedPeers(config.ports().chunkservers()));
         this.interceptor = intercept();
+    }
+
+    private static Stream<String> names(String kind, List<ClientConnection> connections, Set<String> excluded) {
+        return connections.stream()
+                .map(connection -> connection.client().getAddress().getHostAddress())
+                .filter(address -> !excluded.contains(address))
+                .map(address -> kind + " " + address);
+    }
+
+    /** A client that the exports refuse keeps connecting, so only a session counts. */
+    private List<String> connectedPeers(int chunkserverPort) throws IOException {
+        try (MasterProbe probe = MasterProbe.connectLocally(master, STOP_TIMEOUT)) {
+            return Stream.concat(
+                            probe.clients().clients().stream().map(client -> "client " + client.address()),
+                            TcpConnections.established((Inet4Address) master.getAddress(), Set.of(chunkserverPort))
+                                    .stream()
+                                    .map(connection -> "chunkserver "
+                                            + connection.remote().getAddress().getHostAddress()))
+                    .toList();
+        }
     }
 
     /** Starts to intercept connections to the master's client port. They wait until {@link #start}. */
@@ -143,6 +173,7 @@ public final class Recovery implements AutoCloseable {
         Thread thread = Thread.ofPlatform().daemon().name("recovery-proxy").unstarted(() -> run(loop, polling, now));
         running = Optional.of(new Running(now, monitor, loop, thread));
         thread.start();
+        Thread.ofVirtual().name("absent-peers").start(() -> absentPeers.run(closed));
     }
 
     private void run(Optional<ProxyLoop> loop, Thread polling, long startedAt) {
@@ -229,7 +260,9 @@ public final class Recovery implements AutoCloseable {
                                         + "). Clients may have stalled, and concurrent appends may have overwritten each other."
                                         + " Run `mfsha doctor` on this host")
                                 .stream(),
-                        running.flatMap(current -> current.monitor().problem()).stream())
+                        Stream.concat(
+                                running.flatMap(current -> current.monitor().problem()).stream(),
+                                absentPeers.problem().stream()))
                 .toList();
     }
 

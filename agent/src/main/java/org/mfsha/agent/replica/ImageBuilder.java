@@ -27,6 +27,10 @@ import org.mfsha.moosefs.wire.BaseDownload;
 /** Makes a clean image and primes a standby on it. Slow; never call it from a thread that decides. */
 final class ImageBuilder {
     private static final Logger LOG = System.getLogger(ImageBuilder.class.getName());
+
+    /** A longer save continues, and the next attempt uses it. */
+    private static final Duration SAVE_TIMEOUT = Duration.ofMinutes(1);
+
     private static final Duration DOWNLOAD_STEP = Duration.ofSeconds(10);
 
     private final ImageStore store;
@@ -89,6 +93,7 @@ final class ImageBuilder {
         Path download = store.run().resolve("download");
         emptied(download);
         peers.requireLogOf(leader.id(), leader.epoch());
+        requireUsableBase(following.master());
         BaseDownload.Result result = download(download, following.master());
         if (!(result instanceof BaseDownload.Result.Complete)) {
             throw new IOException("the leader has no metadata to give: " + result);
@@ -97,6 +102,20 @@ final class ImageBuilder {
         Standby standby = prime(ImageSource.scan(download), leader.lineage(), OptionalLong.empty());
         emptied(download);
         return standby;
+    }
+
+    /** Makes the master save its metadata if its last save would need an entry that cannot be replayed. */
+    private void requireUsableBase(InetSocketAddress master) throws IOException, InterruptedException {
+        long minVersion = store.rejectedEntries().minBaseVersion();
+        long preferredVersion = store.rejectedEntries().preferredBaseVersion();
+        long deadline = System.nanoTime() + SAVE_TIMEOUT.toNanos();
+        if (preferredVersion > 1
+                && launcher.saveRequest()
+                        .await(preferredVersion, master, () -> System.nanoTime() - deadline < 0)
+                        .filter(saved -> saved.version() >= minVersion)
+                        .isEmpty()) {
+            throw new IOException("waiting for the master to save its metadata; MooseFS 3 does so only on the hour");
+        }
     }
 
     /**
@@ -109,6 +128,7 @@ final class ImageBuilder {
         Path download = store.run().resolve("download");
         emptied(download);
         launcher.saveRequest().await(1, master, () -> true);
+        requireUsableBase(master);
         if (!(download(download, master) instanceof BaseDownload.Result.Complete(var base))) {
             throw new IOException(
                     "it has never saved its metadata, so there is none to begin with: it saves on the next"

@@ -42,6 +42,7 @@ import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.replica.SynchronousStandbys;
+import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.ConfirmationKey;
 
 /** Turns a standby into the serving master, and watches over it. */
@@ -49,6 +50,8 @@ final class LeaderDuties {
     private static final Logger LOG = System.getLogger(LeaderDuties.class.getName());
     /** In the history, why an epoch began in which an mfsmaster that mfsha did not start was relieved. */
     private static final String ADOPTION = "adoption";
+
+    private static final Duration TERMINATION_REPORTED = Duration.ofDays(1);
 
     private volatile Config config;
     private final ImageStore store;
@@ -60,6 +63,7 @@ final class LeaderDuties {
     private final ServingLease servingLease = new ServingLease();
     private volatile Optional<GuardedMaster> process = Optional.empty();
     private volatile boolean armed;
+    private volatile Optional<Termination> termination = Optional.empty();
     private final AtomicLong collections = new AtomicLong();
     private volatile CompletableFuture<Void> lastStop = CompletableFuture.completedFuture(null);
 
@@ -145,6 +149,7 @@ final class LeaderDuties {
         Recovery recovery = Recovery.prepare(address.forClients(), predecessor(start), settings);
         start.phases().lap("prepare-proxy");
         try {
+            launcher.reloadIfChanged(standby.image().directory(), master);
             if (config.cluster().isExternal() && !adopting) {
                 prepareFirewall();
             }
@@ -192,12 +197,7 @@ final class LeaderDuties {
     private Recovery.Predecessor predecessor(TakeoverStart start) {
         EpochRecord.Reason reason = start.lineage().beginning().orElseThrow().reason();
         boolean hostMayBeDown = reason == EpochRecord.Reason.LEASE_LOST || reason == EpochRecord.Reason.FORCED;
-        // From the lineage, because with external election this node may not have run an election of its own.
-        String previous = start.lineage()
-                .beforeLatestLog()
-                .last()
-                .map(epoch -> epoch.leader().name())
-                .orElse("");
+        String previous = start.previousLeader().orElse("");
         Set<String> lostHost = config.cluster().candidates().stream()
                 .filter(node -> hostMayBeDown && node.name().equals(previous))
                 .filter(node -> !node.equals(config.cluster().self()))
@@ -327,7 +327,28 @@ final class LeaderDuties {
         }
     }
 
+    Optional<String> whyConfigIsOutdated() {
+        return cluster.health().whyConfigIsOutdated();
+    }
+
+    void reloadIfChanged(Serving serving) throws IOException {
+        launcher.reloadIfChanged(serving.directory(), serving.master());
+    }
+
+    Optional<String> recentTermination() {
+        return termination
+                .filter(last -> BootClock.nanos() - last.atNanos() < TERMINATION_REPORTED.toNanos())
+                .map(Termination::message);
+    }
+
+    private record Termination(long atNanos, String message) {}
+
     private void lost(GuardedMaster master, long epoch, String why) {
+        master.failure().ifPresent(cause -> {
+            termination = Optional.of(
+                    new Termination(BootClock.nanos(), "its mfsmaster terminated in epoch " + epoch + ": " + cause));
+            LOG.log(Level.ERROR, "mfsmaster terminated: {0}", cause);
+        });
         if (process.filter(current -> current == master).isPresent()) {
             events.post(new Event.MasterLost(epoch, why));
         }
@@ -340,7 +361,7 @@ final class LeaderDuties {
         return new TakeoverRecord(
                 epoch.epoch(),
                 epoch.leader().name(),
-                Optional.of(start.previousLeader()).filter(name -> !name.isEmpty()),
+                start.previousLeader(),
                 adopting ? ADOPTION : reason,
                 Instant.ofEpochMilli(start.startedAtMillis()),
                 Optional.of(Instant.ofEpochMilli(listeningAt)),

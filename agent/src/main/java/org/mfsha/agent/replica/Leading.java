@@ -82,6 +82,10 @@ final class Leading {
         if (!duties.isToServe(start.lineage().epoch())) {
             return Optional.of("this node did not get round to it in time"); // Its image is still good.
         }
+        Optional<String> outdated = duties.whyConfigIsOutdated(); // It may have learned that from the votes.
+        if (outdated.isPresent()) {
+            return outdated;
+        }
         replication.abandon();
         Optional<Standby> standby = shared.state.ifHot();
         boolean adopting = standby.flatMap(existingMaster::sourceOf).isPresent();
@@ -99,11 +103,22 @@ final class Leading {
             backoff.passed();
             return Optional.empty();
         } catch (IOException | RuntimeException e) {
+            rethrowIfPossiblyServed(e, standby.get().wasGateOpened());
             LOG.log(Level.ERROR, "takeover failed", e);
             takeBackEpoch(standby.get(), start.lineage(), String.valueOf(e.getMessage()));
             Duration pause = backoff.failed(String.valueOf(e.getMessage()));
             thread.runAfter(pause, events::selfChanged);
             return Optional.of(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /**
+     * Returns only if the epoch may be rolled back. An {@link IOException} guarantees that nothing was served. After any other
+     * failure behind the open gate, the epoch must stay: the agent exits, and finds the data at its next start.
+     */
+    static void rethrowIfPossiblyServed(Exception failure, boolean gateOpened) {
+        if (gateOpened && failure instanceof RuntimeException unexpected) {
+            throw unexpected;
         }
     }
 
@@ -129,6 +144,7 @@ final class Leading {
      * before them becomes an image again.
      */
     private void takeBackEpoch(Standby standby, Lineage lineage, String why) {
+        replication.noteRejectedEntry(standby);
         Lineage before = lineage.beforeLatestLog();
         long end = lineage.firstVersionOf(lineage.epoch());
         shared.whyNotHot = "making a new image: it could not serve: " + why;

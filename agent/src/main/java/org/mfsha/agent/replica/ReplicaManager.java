@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -21,6 +22,7 @@ import org.mfsha.agent.peer.PeerMessage.RecoveryReport;
 import org.mfsha.agent.standby.Standby;
 import org.mfsha.agent.status.RecoveryStatus;
 import org.mfsha.agent.store.ImageStore;
+import org.mfsha.agent.store.RejectedEntries;
 import org.mfsha.agent.takeover.Serving;
 import org.mfsha.agent.verify.Subject;
 import org.mfsha.agent.verify.VerifyDuty;
@@ -191,9 +193,18 @@ public final class ReplicaManager implements VerifyDuty.Charge, ArchiveDuty.Char
             case ReplicaState.Hot _ -> readiness.whyNot().orElse("");
             case ReplicaState.Led _ -> "";
             default ->
-                shared.whyNotHot
+                store.rejectedEntries()
+                                .blocking()
+                                .map(entry -> entry.describe() + ", see `mfsha skip-entry --help`; ")
+                                .orElse("")
+                        + shared.whyNotHot
                         + builder.progress().map(far -> " (" + far + ")").orElse("");
         };
+    }
+
+    /** The entries that this node's mfsmaster cannot replay. */
+    public RejectedEntries rejectedEntries() {
+        return store.rejectedEntries();
     }
 
     /** Times that an administrator has changed count from now on, or from the next takeover on. */
@@ -219,11 +230,25 @@ public final class ReplicaManager implements VerifyDuty.Charge, ArchiveDuty.Char
         return shared.state.ifServing().map(serving -> new RecoveryReport(serving.takeoverEpoch(), serving.recovery()));
     }
 
-    /** The serving mfsmaster reads its own files again: exports, topology. Returns whether there is one. */
-    public boolean reloadMaster() {
-        Optional<Serving> serving = shared.state.ifServing();
-        serving.ifPresent(master -> master.master().reload());
-        return serving.isPresent();
+    /**
+     * Has the serving mfsmaster, if there is one, reload a changed configuration. A takeover in progress finishes first.
+     *
+     * @return completes when the signal has been sent
+     */
+    public CompletableFuture<Void> reloadMaster() {
+        var done = new CompletableFuture<Void>();
+        thread.run("reload mfsmaster's configuration", () -> {
+            try {
+                Optional<Serving> serving = shared.state.ifServing();
+                if (serving.isPresent()) {
+                    duties.reloadIfChanged(serving.get());
+                }
+                done.complete(null);
+            } catch (IOException e) {
+                done.completeExceptionally(e);
+            }
+        });
+        return done;
     }
 
     /** When the last change that this node has was made, seconds since 1970; empty when that is not known. */
@@ -265,6 +290,11 @@ public final class ReplicaManager implements VerifyDuty.Charge, ArchiveDuty.Char
         return now.ifServing()
                 .map(Serving::problems)
                 .orElseGet(() -> now.ifHot().flatMap(Standby::problem).stream().toList());
+    }
+
+    /** Why this node's serving mfsmaster has terminated, if it did so within the last day and was not killed. */
+    public Optional<String> recentTermination() {
+        return duties.recentTermination();
     }
 
     /** Tells a leader which of its changes this standby has. */

@@ -122,6 +122,7 @@ final class Replication {
                 duties.takeAddressFrom(stranger.get());
             }
             readiness.begin();
+            store.rejectedEntries().clear();
             reconsider();
         });
     }
@@ -431,6 +432,7 @@ final class Replication {
         ReplicaState before = shared.state;
         Optional<Step.Lost> unnamed = lostChanges().filter(lost -> !named.equals(Optional.of(lost)));
         coordinator.imageMade();
+        store.rejectedEntries().clear();
         shared.state = new ReplicaState.Hot(standby);
         letGoOf(before); // Not earlier: others may be about to use it.
         shared.whyNotHot = "";
@@ -524,10 +526,16 @@ final class Replication {
     void standbyEnded(Standby standby, String why) throws IOException {
         boolean current = shared.state instanceof ReplicaState.Hot(Standby hot) && hot == standby;
         if (current && !closed) {
+            noteRejectedEntry(standby);
             giveUp(standby, why);
             coordinator.standbyFailed();
             reconsider();
         }
+    }
+
+    /** Remembers the entry, if any, at which a standby's mfsmaster has exited. */
+    void noteRejectedEntry(Standby standby) {
+        standby.master().rejectedEntry().ifPresent(store.rejectedEntries()::rejected);
     }
 
     /** Metadata is never deleted: what is not used any more is set aside. */

@@ -5,20 +5,24 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.store.ImageStore;
+import org.mfsha.agent.store.RejectedEntries;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.linux.gate.ReadGate;
 import org.mfsha.moosefs.files.BaseFile;
-import org.mfsha.moosefs.files.ChangelogReader;
 import org.mfsha.moosefs.files.Image;
 import org.mfsha.moosefs.files.Journal;
 import org.mfsha.moosefs.files.LogLine;
+import org.mfsha.moosefs.takeover.ReplayFilter;
 import org.mfsha.moosefs.takeover.TakeoverLines;
 
 /**
@@ -39,13 +43,16 @@ public final class Standby implements ChangeSink, AutoCloseable {
     private final Image image;
     private final ImageStore store;
     private final Journal journal;
+    private final ReplayFilter filter;
     private final TakeoverLines takeoverLines;
     private final ReadGate gate;
     private final GuardedMaster master;
     private final long pid;
     private final Instant primedAt = Instant.now();
+    private final Map<Long, Filtered> unwritten = new HashMap<>();
     private Lineage lineage;
     private volatile Position position;
+    private volatile boolean gateOpened;
     private long letOnNanos = System.nanoTime();
 
     private Standby(
@@ -53,6 +60,7 @@ public final class Standby implements ChangeSink, AutoCloseable {
             ImageStore store,
             Lineage lineage,
             Journal journal,
+            ReplayFilter filter,
             TakeoverLines takeoverLines,
             ReadGate gate,
             GuardedMaster master,
@@ -61,6 +69,7 @@ public final class Standby implements ChangeSink, AutoCloseable {
         this.store = store;
         this.lineage = lineage;
         this.journal = journal;
+        this.filter = filter;
         this.takeoverLines = takeoverLines;
         this.gate = gate;
         this.master = master;
@@ -76,10 +85,11 @@ public final class Standby implements ChangeSink, AutoCloseable {
      */
     public static Standby prime(Image image, Lineage lineage, ImageStore store, MasterLauncher launcher)
             throws IOException, InterruptedException {
+        BaseFile base = BaseFile.open(image.base());
+        TakeoverLines lines = TakeoverLines.from(base, Instant.now().getEpochSecond());
+        ReplayFilter filter = ReplayFilter.from(base, store.rejectedEntries()::isSkipped);
+        filter.applyTo(image.changelog(), lines::accept);
         store.handToMaster(image.directory());
-        TakeoverLines lines =
-                TakeoverLines.from(BaseFile.open(image.base()), Instant.now().getEpochSecond());
-        readChangelog(image, lines);
         Journal journal = Journal.open(image.changelog(), image.baseVersion());
         ReadGate gate = null;
         GuardedMaster master = null;
@@ -89,9 +99,9 @@ public final class Standby implements ChangeSink, AutoCloseable {
             master = launcher.launchStandby(image.directory());
             long pid = master.awaitPid(START_LIMIT);
             gate.hold(pid);
-            awaitHeld(gate, master);
+            awaitHeld(gate, master, image, store.rejectedEntries());
             primed = true;
-            return new Standby(image, store, lineage, journal, lines, gate, master, pid);
+            return new Standby(image, store, lineage, journal, filter, lines, gate, master, pid);
         } finally {
             if (!primed) {
                 journal.close();
@@ -105,19 +115,17 @@ public final class Standby implements ChangeSink, AutoCloseable {
         }
     }
 
-    private static void awaitHeld(ReadGate gate, GuardedMaster master) throws IOException, InterruptedException {
+    private static void awaitHeld(ReadGate gate, GuardedMaster master, Image image, RejectedEntries failures)
+            throws IOException, InterruptedException {
         while (!gate.awaitHeld(CHECK_PAUSE)) {
             if (master.ended().isDone()) {
-                throw new IOException(
-                        "mfsmaster did not load the image: " + master.ended().join());
-            }
-        }
-    }
-
-    private static void readChangelog(Image image, TakeoverLines lines) throws IOException {
-        try (ChangelogReader reader = ChangelogReader.open(image.changelog())) {
-            for (var line = reader.next(); line.isPresent(); line = reader.next()) {
-                lines.accept(line.get());
+                String cause = master.ended().join();
+                master.rejectedEntry().ifPresent(failures::rejected);
+                // Saved while a closed session still held a lock (flocklocks.c, flock_load; posixlocks.c).
+                if (cause.contains("lock on closed file")) {
+                    failures.unloadable(image.baseVersion());
+                }
+                throw new IOException("mfsmaster did not load the image: " + cause);
             }
         }
     }
@@ -129,23 +137,11 @@ public final class Standby implements ChangeSink, AutoCloseable {
 
     @Override
     public synchronized Journal.Outcome append(LogLine line) throws IOException {
-        Journal.Outcome outcome = write(line);
-        if (outcome instanceof Journal.Outcome.Appended) {
-            position = new Position(lineage.epoch(), line.version() + 1);
+        if (line.version() != journal.nextVersion()) {
+            return journal.append(line); // Compares it; nothing is written.
         }
-        return outcome;
-    }
-
-    private Journal.Outcome write(LogLine line) throws IOException {
-        boolean first = journal.sizeBytes() == 0;
-        Journal.Outcome outcome = journal.append(line);
-        if (outcome instanceof Journal.Outcome.Appended) {
-            takeoverLines.accept(line);
-            if (first) {
-                awaitProbe();
-            }
-        }
-        return outcome;
+        appendNext(List.of(line));
+        return new Journal.Outcome.Appended();
     }
 
     @Override
@@ -155,14 +151,41 @@ public final class Standby implements ChangeSink, AutoCloseable {
     }
 
     private void write(List<LogLine> lines) throws IOException {
-        List<LogLine> left = lines;
         if (journal.sizeBytes() == 0 && !lines.isEmpty()) {
-            write(lines.getFirst()); // on which the empty file is probed again
-            left = lines.subList(1, lines.size());
+            writeFiltered(lines.subList(0, 1));
+            awaitProbe();
+            writeFiltered(lines.subList(1, lines.size()));
+        } else {
+            writeFiltered(lines);
         }
-        journal.appendAll(left);
-        for (LogLine line : left) {
+    }
+
+    /** A write that failed may be repeated, for example when the disk has space again. The filter sees each entry only once. */
+    private void writeFiltered(List<LogLine> lines) throws IOException {
+        List<LogLine> replayed = new ArrayList<>(lines.size());
+        journal.appendAll(lines, line -> {
+            if (unwritten.containsKey(line.version())
+                    && !unwritten.get(line.version()).line().equals(line)) {
+                abandonUnwritten();
+            }
+            boolean replays = unwritten
+                    .computeIfAbsent(line.version(), _ -> new Filtered(line, filter.accept(line)))
+                    .replays();
+            replayed.add(replays ? line : ReplayFilter.effectOfMasked(line));
+            return replays ? line.bytes() : line.maskedBytes();
+        });
+        unwritten.keySet().removeIf(version -> version < journal.nextVersion());
+        for (LogLine line : replayed) {
             takeoverLines.accept(line);
+        }
+    }
+
+    private record Filtered(LogLine line, boolean replays) {}
+
+    private void abandonUnwritten() {
+        if (!unwritten.isEmpty()) {
+            unwritten.clear();
+            filter.invalidate();
         }
     }
 
@@ -209,6 +232,11 @@ public final class Standby implements ChangeSink, AutoCloseable {
     /** What a takeover by this standby may cost clients, and why; never waits. */
     public Optional<String> problem() {
         List<String> notUnderstood = takeoverLines.notUnderstood();
+        if (notUnderstood.isEmpty() && !filter.isComplete()) {
+            return Optional.of(
+                    "this standby has stopped tracking file locks, probably because there were too many, so a"
+                            + " flock conversion can force a rebuild of it: restart this node's agent");
+        }
         return notUnderstood.isEmpty()
                 ? Optional.empty()
                 : Optional.of("this node's MooseFS is newer than its mfsha, which does not understand "
@@ -280,8 +308,10 @@ public final class Standby implements ChangeSink, AutoCloseable {
      */
     public synchronized TakeoverLines.Plan appendTakeoverLines(
             long nowSeconds, boolean endMayBeMissing, boolean proxied) throws IOException {
+        abandonUnwritten();
         TakeoverLines.Plan plan = takeoverLines.at(journal.nextVersion(), nowSeconds, endMayBeMissing, proxied);
         write(plan.lines()); // a thousand writes, one by one, would take longer than all the rest
+        write(filter.corrections(journal.nextVersion(), nowSeconds));
         LOG.log(Level.INFO, "appended {0} takeover lines", plan.lines().size());
         if (!plan.numbersAreSafe()) {
             LOG.log(
@@ -300,7 +330,13 @@ public final class Standby implements ChangeSink, AutoCloseable {
 
     /** Opens the gate: mfsmaster meets the end of the file and goes on to listen. */
     public void openGate() throws IOException {
+        gateOpened = true;
         gate.release();
+    }
+
+    /** Whether {@link #openGate} has been called, after which mfsmaster may have served clients. */
+    public boolean wasGateOpened() {
+        return gateOpened;
     }
 
     /** The gate is not needed any more; the process and the changelog live on. */

@@ -1,5 +1,6 @@
 package org.mfsha.agent.status;
 
+import java.util.List;
 import java.util.Optional;
 import org.mfsha.core.history.Position;
 
@@ -17,6 +18,7 @@ import org.mfsha.core.history.Position;
  * @param lastHeardMillis how long ago it was heard; empty for the answering node and for one never heard
  * @param moosefs the version of the mfsmaster that runs there, such as {@code 4.57.5}
  * @param clockSkewMillis by how much its wall clock is ahead of the answering node's, as far as known
+ * @param degradations why a takeover by this node, or with its vote, would be slow or harm clients
  */
 public record NodeStatus(
         String name,
@@ -30,4 +32,10 @@ public record NodeStatus(
         Optional<Long> lagLines,
         Optional<String> moosefs,
         Optional<Long> lastHeardMillis,
-        Optional<Long> clockSkewMillis) {}
+        Optional<Long> clockSkewMillis,
+        List<Degradation> degradations) {
+    /** Copies the list. */
+    public NodeStatus {
+        degradations = List.copyOf(degradations);
+    }
+}

@@ -151,6 +151,9 @@ public final class StatusText {
     }
 
     private String hot(NodeStatus node) {
+        if (node.hot() && !node.degradations().isEmpty()) {
+            return paint.unusual("degraded");
+        }
         return node.hot() ? paint.good("yes") : node.whyNotHot().isPresent() ? paint.bad("NO") : "-";
     }
 

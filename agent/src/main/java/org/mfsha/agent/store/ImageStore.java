@@ -30,6 +30,7 @@ public final class ImageStore {
 
     private final Path root;
     private final Ownership ownership;
+    private final RejectedEntries rejectedEntries;
 
     /**
      * Makes the directories, and keeps other users out: they hold the names of all files.
@@ -44,6 +45,12 @@ public final class ImageStore {
             ownership.keepOthersOut(Files.createDirectories(root.resolve(name)));
         }
         ownership.shareWhatIsMadeIn(run());
+        this.rejectedEntries = new RejectedEntries(root.resolve("skipped-entries"));
+    }
+
+    /** The changelog entries that mfsmaster cannot replay. */
+    public RejectedEntries rejectedEntries() {
+        return rejectedEntries;
     }
 
     /** Where what does not outlive a start is kept: derived configurations, logs. */

@@ -1,6 +1,7 @@
 package org.mfsha.agent.takeover;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
@@ -19,6 +20,7 @@ import org.mfsha.moosefs.takeover.TakeoverLines;
 public final class Takeover {
     private static final Logger LOG = System.getLogger(Takeover.class.getName());
     private static final long MILLIS = 1_000;
+    private static final Duration LISTEN_POLL_INTERVAL = Duration.ofMillis(10);
     private static final Duration ADDRESS_LIMIT = Duration.ofSeconds(1);
 
     private final SharedAddress address;
@@ -127,18 +129,22 @@ public final class Takeover {
         }
     }
 
-    /**
-     * Whoever listens may have told a client that something is done, whatever was heard of it: that is no epoch to take
-     * back. A master that does not answer is noticed soon enough.
-     */
+    /** The log line only shortens the wait. The client port is the last one that mfsmaster opens (init.h, 3.0.117 to 4.59.2). */
     private void awaitListening(Standby standby) throws IOException, InterruptedException {
-        try {
-            standby.master().awaitListening(startLimit);
-        } catch (IOException e) {
-            if (standby.ended().isDone() || !address.isListening()) {
-                throw e;
+        long deadline = BootClock.nanos() + startLimit.toNanos();
+        while (!standby.master().awaitInitialized(LISTEN_POLL_INTERVAL) && !isListening(standby)) {
+            if (BootClock.nanos() - deadline >= 0) {
+                throw new IOException("mfsmaster does not listen within " + startLimit.toMillis() + " ms");
             }
-            LOG.log(Level.WARNING, "mfsmaster listens, though it has not said so: {0}", e.getMessage());
+        }
+    }
+
+    /** An IOException would report that nothing was served, which is not known if this fails. */
+    private boolean isListening(Standby standby) {
+        try {
+            return address.isListening(standby.pid());
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot determine whether mfsmaster listens", e);
         }
     }
 }

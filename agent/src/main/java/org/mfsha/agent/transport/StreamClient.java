@@ -28,7 +28,7 @@ public final class StreamClient implements AutoCloseable {
      * @param server name of the asked node
      * @param link the way to it
      * @param request name of the request, at most 128 characters
-     * @param body at most 64 KiB
+     * @param body at most {@link StreamServer#MAX_BODY_BYTES}
      * @return the answer; its end means that the answer is complete. Reading throws {@link RemoteException} if the other
      *     agent could not fulfil the request, {@link SocketTimeoutException} past a limit, and IOException when cut off
      * @throws IOException if the other agent cannot be reached or does not have the same key

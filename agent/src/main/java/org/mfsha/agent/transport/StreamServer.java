@@ -25,8 +25,8 @@ import org.mfsha.agent.security.Rejection;
  * when it breaks. Thread-safe.
  */
 public final class StreamServer implements AutoCloseable {
-    /** Longest body of a request. */
-    public static final int MAX_BODY_BYTES = 64 * 1024;
+    /** Longest body of a request; the MooseFS configuration must fit. */
+    public static final int MAX_BODY_BYTES = 6 << 20;
 
     private static final System.Logger LOG = System.getLogger(StreamServer.class.getName());
     private static final int BACKLOG = 32;

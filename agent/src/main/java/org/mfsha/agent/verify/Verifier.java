@@ -31,6 +31,7 @@ import org.mfsha.moosefs.files.BaseFile;
 import org.mfsha.moosefs.files.Image;
 import org.mfsha.moosefs.files.ImageAssembler;
 import org.mfsha.moosefs.files.ImageSource;
+import org.mfsha.moosefs.takeover.ReplayFilter;
 import org.mfsha.moosefs.wire.BaseDownload;
 import org.mfsha.moosefs.wire.MasterProbe;
 import org.mfsha.moosefs.wire.MooseVersion;
@@ -38,6 +39,8 @@ import org.mfsha.moosefs.wire.MooseVersion;
 /** Proves one image at a time; the image itself is only read. Slow. Not thread-safe. */
 public final class Verifier {
     private static final Logger LOG = System.getLogger(Verifier.class.getName());
+    private static final List<String> LOCK_SECTIONS = List.of("FLCK", "PLCK");
+    private static final List<String> SESSION_SECTIONS = List.of("SESS", "OPEN");
     private static final String WORK = "verify-";
     private static final Duration DOWNLOAD_STEP = Duration.ofSeconds(10);
     /** Loading 100 million inodes takes minutes, at the lowest priority a multiple of that. */
@@ -120,9 +123,20 @@ public final class Verifier {
                     () -> FilesRead.sizeOfAll(fetched));
             BaseFile leader = fetch(subject, () -> BaseDownload.baseInto(fetched, subject.master(), DOWNLOAD_STEP));
             checkVersion(subject, leader.version(), present); // It may have saved again meanwhile.
-            BaseFile rebuilt = rebuilt(subject, leader.version(), work.resolve("rebuilt"), wanted);
+            Image image = ImageAssembler.assemble(
+                    ImageSource.scan(subject.image()), work.resolve("rebuilt"), OptionalLong.of(leader.version()));
+            ReplayFilter filter = ReplayFilter.from(BaseFile.open(image.base()), store.rejectedEntries()::isSkipped);
+            filter.applyTo(image.changelog(), _ -> {});
+            OfflineRestore.tell(progress, "rebuilding the image", image.directory());
+            BaseFile rebuilt = BaseFile.open(launcher.offlineRestore().run(image.directory(), RESTORE_LIMIT, wanted));
             progress.begin("comparing", FilesRead.here(List.of(leader.path())));
             Comparison comparison = BaseComparison.of(leader, rebuilt);
+            if (filter.lacksLocks()) {
+                comparison = comparison.without(LOCK_SECTIONS, "the standby gets some locks only at a takeover");
+            }
+            if (filter.lacksSessionOf(leader)) {
+                comparison = comparison.without(SESSION_SECTIONS, "the leader still has a closed session");
+            }
             keep = !comparison.isEqual();
             return keep ? different(subject, comparison, work, begun) : equal(subject, comparison, begun);
         } finally {
@@ -194,13 +208,6 @@ public final class Verifier {
         Instant hour = Instant.now().truncatedTo(ChronoUnit.HOURS).plus(1, ChronoUnit.HOURS);
         return "; MooseFS saves on whole hours, next at " + CLOCK.format(hour)
                 + " UTC unless METADATA_SAVE_FREQ is above 1";
-    }
-
-    private BaseFile rebuilt(Subject subject, long version, Path directory, BooleanSupplier wanted)
-            throws IOException, InterruptedException {
-        Image image = ImageAssembler.assemble(ImageSource.scan(subject.image()), directory, OptionalLong.of(version));
-        OfflineRestore.tell(progress, "rebuilding the image", image.directory());
-        return BaseFile.open(launcher.offlineRestore().run(directory, RESTORE_LIMIT, wanted));
     }
 
     private static Verification equal(Subject subject, Comparison comparison, long begun) {

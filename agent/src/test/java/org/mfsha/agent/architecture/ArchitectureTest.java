@@ -93,6 +93,8 @@ final class ArchitectureTest {
                 .definedBy("org.mfsha.agent.cli")
                 .layer("operations")
                 .definedBy("org.mfsha.agent.operations")
+                .layer("readiness")
+                .definedBy("org.mfsha.agent.readiness")
                 .layer("cluster")
                 .definedBy("org.mfsha.agent.cluster")
                 .layer("setup")
@@ -127,8 +129,10 @@ final class ArchitectureTest {
                 .mayOnlyBeAccessedByLayers("main")
                 .whereLayer("operations")
                 .mayOnlyBeAccessedByLayers("daemon")
+                .whereLayer("readiness")
+                .mayOnlyBeAccessedByLayers("daemon")
                 .whereLayer("cluster")
-                .mayOnlyBeAccessedByLayers("replica", "operations", "daemon")
+                .mayOnlyBeAccessedByLayers("readiness", "replica", "operations", "daemon")
                 .whereLayer("setup")
                 .mayOnlyBeAccessedByLayers("commands")
                 .whereLayer("doctor")
@@ -151,10 +155,11 @@ final class ArchitectureTest {
                 .mayOnlyBeAccessedByLayers("cluster", "takeover", "replica", "daemon")
                 .whereLayer("master")
                 .mayOnlyBeAccessedByLayers(
-                        "standby", "takeover", "verify", "archive", "replica", "daemon", "doctor", "setup")
+                        "standby", "takeover", "verify", "archive", "replica", "daemon", "doctor", "setup", "readiness")
                 .whereLayer("store")
                 .mayOnlyBeAccessedByLayers(
                         "master",
+                        "readiness",
                         "cluster",
                         "standby",
                         "takeover",
@@ -164,7 +169,8 @@ final class ArchitectureTest {
                         "operations",
                         "daemon")
                 .whereLayer("peer")
-                .mayOnlyBeAccessedByLayers("proxy", "address", "cluster", "takeover", "replica", "operations", "daemon")
+                .mayOnlyBeAccessedByLayers(
+                        "readiness", "proxy", "address", "cluster", "takeover", "replica", "operations", "daemon")
                 .check(ALL);
     }
 

@@ -73,7 +73,7 @@ final class CliTest {
                         "invite",
                         "join",
                         "doctor",
-                        "pull",
+                        "apply",
                         "maintenance",
                         "failover",
                         "promote",

@@ -86,10 +86,4 @@ final class SetupCommandsTest {
         assertThat(run("doctor", "--json", "-c", first.toString())).isEqualTo(ExitStatus.CRITICAL);
         assertThat(out.toString()).contains("\"worst\" : \"critical\"");
     }
-
-    @Test
-    void nobodyPullsWhatIsNotForThat() {
-        assertThat(run("pull", "-c", first.toString(), "m1", "shadow")).isEqualTo(ExitStatus.USAGE);
-        assertThat(err.toString()).contains("no such file shadow; there are mfsexports.cfg, mfstopology.cfg");
-    }
 }

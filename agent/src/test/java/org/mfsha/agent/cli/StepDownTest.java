@@ -89,7 +89,8 @@ final class StepDownTest {
                 none,
                 Optional.empty(),
                 none,
-                none);
+                none,
+                List.of());
     }
 
     @ParameterizedTest

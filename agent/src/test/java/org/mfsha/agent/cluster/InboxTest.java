@@ -20,6 +20,7 @@ import org.mfsha.core.election.PauseView;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.Message;
+import org.mfsha.core.protocol.Report;
 
 final class InboxTest {
     private static final PeerMessage REFUSAL = new PeerMessage.Decision(7, new Message.Refusal(1, 2));
@@ -104,5 +105,30 @@ final class InboxTest {
 
     private void receive(byte[] payload) {
         inbox.accept(new Received("b", 1, payload, System.nanoTime()));
+    }
+
+    @Test
+    void aVoteRevealsANewerConfigurationBeforeTheCoreCountsIt() {
+        List<Boolean> outdatedAtVote = new ArrayList<>();
+        inbox.decisionsGoTo(
+                _ -> outdatedAtVote.add(inbox.health().whyConfigIsOutdated().isPresent()));
+
+        receive(PeerCodec.encode(REFUSAL));
+        receive(PeerCodec.encode(new PeerMessage.Decision(7, 1 << 24, new Message.Refusal(1, 2))));
+
+        assertThat(outdatedAtVote).containsExactly(false, true);
+    }
+
+    @Test
+    void proposalOfTheFormerProtocolVersionIsDroppedOnceAConfigurationWasApplied() {
+        byte[] proposal = PeerCodec.encode(
+                new PeerMessage.Decision(7, new Message.Propose(5, false, Report.EMPTY)), PeerCodec.FORMER_VERSION);
+        receive(proposal);
+        assertThat(decisions).hasSize(1);
+
+        inbox.health().configVersionExists(1 << 24);
+        receive(proposal);
+
+        assertThat(decisions).hasSize(1);
     }
 }

@@ -78,6 +78,6 @@ final class PeerBoardTest {
         board.accept(A, 1, PeerStatuses.full(Role.STANDBY, AT, 0, "02:00:00:00:00:01", Optional.empty()), true);
         board.accept(B, 1, PeerStatuses.full(Role.STANDBY, AT, 0, "02:00:00:00:00:02", Optional.empty()), true);
 
-        assertThat(board.hardwareAddresses()).containsExactlyInAnyOrder("02:00:00:00:00:01", "02:00:00:00:00:02");
+        assertThat(board.nameOf("02:00:00:00:00:02")).contains(B.name());
     }
 }

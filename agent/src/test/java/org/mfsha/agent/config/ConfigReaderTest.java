@@ -64,13 +64,15 @@ final class ConfigReaderTest {
                         24,
                         24,
                         60,
+                        30,
                         SynchronousStandbys.Mode.OFF));
         assertThat(config.local())
                 .isEqualTo(new LocalConfig(
                         Path.of("/etc/mfs/mfsha.key"),
                         Path.of("/var/lib/mfsha"),
                         Path.of("/var/lib/mfsha/control.sock"),
-                        Path.of("/usr/lib/mfsha/mfsha-guard")));
+                        Path.of("/usr/lib/mfsha/mfsha-guard"),
+                        System.Logger.Level.INFO));
         assertThat(config.archive()).isEqualTo(new ArchiveConfig(30, 20L << 30, 24, 60));
         assertThat(config.hooks()).isEqualTo(new HooksConfig(Path.of("/etc/mfs/mfsha.d"), 20));
         assertThat(config.cluster().agentPort()).isEqualTo(9430);

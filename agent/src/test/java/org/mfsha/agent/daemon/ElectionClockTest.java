@@ -31,31 +31,13 @@ final class ElectionClockTest {
     }
 
     @Test
-    void thePreviousLeaderIsTheOneThatWasFollowedLast() {
+    void startsWhenAnExternalPromotionPassesThroughNoStage() {
         clock.observe(Views.following("old"));
-        clock.observe(Views.following("older-no-more"));
-        clock.observe(Views.idle(Views.HOT));
-        clock.observe(Views.bidding("Preparing"));
+        long before = System.currentTimeMillis();
+
         clock.observe(Views.leading(LeaderStage.STARTING));
 
-        assertThat(clock.previousLeader()).isEqualTo("older-no-more");
-    }
-
-    @Test
-    void aNodeThatLedBeforeTakesOverFromItself() {
-        clock.observe(Views.leading(LeaderStage.SERVING));
-        clock.observe(Views.idle(Views.HOT));
-        clock.observe(Views.bidding("Preparing"));
-
-        assertThat(clock.previousLeader()).isEqualTo("self");
-    }
-
-    @Test
-    void atTheFirstStartThereIsNoPreviousLeader() {
-        clock.observe(Views.bidding("Preparing"));
-        clock.observe(Views.leading(LeaderStage.STARTING));
-
-        assertThat(clock.previousLeader()).isEmpty();
+        assertThat(clock.startedAtMillis()).isBetween(before, System.currentTimeMillis());
     }
 
     @Test

@@ -36,6 +36,7 @@ import org.mfsha.agent.config.TimingConfig;
 import org.mfsha.agent.security.ClusterKey;
 import org.mfsha.agent.security.DatagramSecurity;
 import org.mfsha.agent.security.Rejection;
+import org.mfsha.agent.status.Degradation;
 import org.mfsha.agent.status.NodeStatus;
 import org.mfsha.agent.status.TakeoverRecord;
 import org.mfsha.agent.transport.DatagramTransport;
@@ -131,13 +132,25 @@ final class ProblemsTest {
     }
 
     @Test
-    void aClockIsAProblemBeyondFiveSeconds() {
-        List<NodeStatus> nodes = List.of(leader("a"), withSkew("b", 5_000), withSkew("c", -61_000));
+    void listsEachDegradationOfANode() {
+        var slow = new Degradation("w", Degradation.Cause.SLOW_DISK, "its disk is slow");
+        var witness = new NodeStatus(
+                "w",
+                "witness",
+                "witness",
+                true,
+                false,
+                Optional.empty(),
+                1,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                List.of(slow));
 
-        assertThat(problems.list(nodes, List.of(), Optional.empty()))
-                .singleElement()
-                .asString()
-                .contains("c is 61 s behind");
+        assertThat(problems.list(List.of(witness), List.of(), Optional.empty()))
+                .containsExactly("w is degraded: its disk is slow");
     }
 
     @Test
@@ -275,7 +288,8 @@ final class ProblemsTest {
                 Optional.of(lag),
                 Optional.empty(),
                 Optional.of(1L),
-                Optional.of(skewMillis));
+                Optional.of(skewMillis),
+                List.of());
     }
 
     private static ClusterConfig cluster() throws UnknownHostException {
@@ -292,8 +306,19 @@ final class ProblemsTest {
                 Optional.empty(),
                 new TimingConfig(500, 100, 500, 50),
                 new MasterConfig(
-                        NOWHERE, masterCfg, MasterPorts.USUAL, NOWHERE, 1, 1, 1, 1, 1, 1, SynchronousStandbys.Mode.OFF),
-                new LocalConfig(NOWHERE, directory, NOWHERE, NOWHERE),
+                        NOWHERE,
+                        masterCfg,
+                        MasterPorts.USUAL,
+                        NOWHERE,
+                        1,
+                        1,
+                        1,
+                        1,
+                        1,
+                        1,
+                        30,
+                        SynchronousStandbys.Mode.OFF),
+                new LocalConfig(NOWHERE, directory, NOWHERE, NOWHERE, System.Logger.Level.INFO),
                 new HttpConfig(Inet4Address.ofLiteral("127.0.0.1"), 0),
                 new ArchiveConfig(1, 1, 1, 1),
                 new HooksConfig(NOWHERE, 1),

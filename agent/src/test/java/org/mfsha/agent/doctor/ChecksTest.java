@@ -4,11 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.net.Inet4Address;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.config.Problem;
 import org.mfsha.agent.master.MemoryNeed;
 import org.mfsha.linux.net.Listeners.Listener;
+import org.mfsha.linux.net.TcpConnections.Connection;
+import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
 import org.mfsha.moosefs.wire.ClientList;
@@ -356,23 +357,27 @@ final class ChecksTest {
     }
 
     @Nested
-    final class Standby {
-        private static final Duration DAY = Duration.ofHours(24);
-
-        @TempDir
-        private Path directory;
+    final class StrandedPeers {
+        private static Connection connection(String local, int port, String remote) {
+            return new Connection(new InetSocketAddress(local, port), new InetSocketAddress(remote, 40_000));
+        }
 
         @Test
-        void settingsThatWereChangedSinceItStartedAreNotInForceYet() throws Exception {
-            Path exports = Files.writeString(directory.resolve("mfsexports.cfg"), "* / rw\n");
-            Path cfg = Files.writeString(directory.resolve("mfsmaster.cfg"), "EXPORTS_FILENAME = " + exports + "\n");
-            Instant written = Files.getLastModifiedTime(exports).toInstant();
-            Files.setLastModifiedTime(cfg, FileTime.from(written.minusSeconds(100)));
+        void listsClientsAndChunkserversThatUseAnotherAddress() {
+            var check = StrandedPeersCheck.of(
+                    List.of(
+                            connection("10.0.0.100", 9421, "10.0.0.7"),
+                            connection("127.0.0.1", 9421, "127.0.0.1"),
+                            connection("127.0.0.1", 9421, "127.0.0.1"),
+                            connection("10.0.0.1", 9420, "10.0.0.8"),
+                            connection("10.0.0.1", 22, "10.0.0.9")),
+                    MasterPorts.USUAL,
+                    Inet4Address.ofLiteral("10.0.0.100"));
 
-            assertThat(StandbyCheck.of(cfg, written.plusSeconds(1), DAY).findings())
-                    .isEmpty();
-            assertThat(only(StandbyCheck.of(cfg, written.minusSeconds(1), DAY)).what())
-                    .startsWith(exports.toString());
+            assertThat(check.peers())
+                    .containsExactly(
+                            "chunkserver 10.0.0.8 connects to 10.0.0.1",
+                            "client 127.0.0.1 connects to 127.0.0.1 (2 times)");
         }
     }
 

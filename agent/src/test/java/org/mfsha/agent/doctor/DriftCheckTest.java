@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.mfsha.agent.config.SettingsFile;
 
 /** The settings of two candidates beside each other. */
 final class DriftCheckTest {
@@ -31,7 +32,7 @@ final class DriftCheckTest {
                     assertThat(finding.severity()).isEqualTo(Severity.CRITICAL);
                     assertThat(finding.why()).contains("only on m1:  * / rw", "only on m2:  * / ro");
                     assertThat(finding.why()).doesNotContain("* . rw");
-                    assertThat(finding.mend()).isEqualTo("on m2: mfsha pull m1 mfsexports.cfg");
+                    assertThat(finding.mend()).isEqualTo("mfsha apply");
                 });
     }
 
@@ -43,7 +44,7 @@ final class DriftCheckTest {
                 new NodeFiles("m2", "version: 3.0.117-1", Map.of()));
         assertThat(check.findings())
                 .singleElement()
-                .returns("mfsha pull m1 mfstopology.cfg", Finding::mend)
+                .returns("on m1: mfsha apply", Finding::mend)
                 .returns(Severity.WARNING, Finding::severity);
     }
 

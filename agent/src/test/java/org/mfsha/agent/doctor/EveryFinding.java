@@ -2,12 +2,12 @@ package org.mfsha.agent.doctor;
 
 import java.net.Inet4Address;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.master.MemoryNeed;
 import org.mfsha.agent.status.Status;
 import org.mfsha.agent.status.StatusExamples;
@@ -91,7 +91,8 @@ public final class EveryFinding {
                         List.of(),
                         false),
                 serving(List.of(), List.of(new Client("10.77.0.41", OLD)), false),
-                new StandbyCheck(Duration.ofHours(2), Duration.ofHours(24), List.of(CFG)),
+                new StrandedPeersCheck(
+                        List.of("client 127.0.0.1 connects to 127.0.0.1"), Inet4Address.ofLiteral("10.0.0.100")),
                 new UnitsCheck(Optional.of("moosefs-master"), true, "mfsha", true, false),
                 VersionsCheck.ofHost("m1", "version: 5.0.1-1 ; build: 1"),
                 new VersionsCheck(Optional.of("m1"), Map.of("m1", NEW), Map.of("m1", NEW, "m2", OLD)),

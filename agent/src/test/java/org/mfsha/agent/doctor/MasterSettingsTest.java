@@ -29,7 +29,18 @@ final class MasterSettingsTest {
     private MasterSettings settings() {
         return MasterSettings.of(
                 new MasterConfig(
-                        directory, cfg, MasterPorts.USUAL, directory, 1, 1, 1, 1, 1, 1, SynchronousStandbys.Mode.OFF),
+                        directory,
+                        cfg,
+                        MasterPorts.USUAL,
+                        directory,
+                        1,
+                        1,
+                        1,
+                        1,
+                        1,
+                        1,
+                        30,
+                        SynchronousStandbys.Mode.OFF),
                 OWN);
     }
 

@@ -48,7 +48,8 @@ final class Snapshots {
                 candidate ? Optional.of(behind) : Optional.empty(),
                 candidate ? Optional.of("4.57.5") : Optional.empty(),
                 Optional.of(40L),
-                Optional.of(-3L));
+                Optional.of(-3L),
+                List.of());
     }
 
     /** All is well. */

@@ -51,8 +51,19 @@ final class WebServerTest {
                 Optional.empty(),
                 new TimingConfig(500, 100, 500, 50),
                 new MasterConfig(
-                        NOWHERE, NOWHERE, MasterPorts.USUAL, NOWHERE, 1, 1, 1, 1, 1, 1, SynchronousStandbys.Mode.OFF),
-                new LocalConfig(NOWHERE, NOWHERE, NOWHERE, NOWHERE),
+                        NOWHERE,
+                        NOWHERE,
+                        MasterPorts.USUAL,
+                        NOWHERE,
+                        1,
+                        1,
+                        1,
+                        1,
+                        1,
+                        1,
+                        30,
+                        SynchronousStandbys.Mode.OFF),
+                new LocalConfig(NOWHERE, NOWHERE, NOWHERE, NOWHERE, System.Logger.Level.INFO),
                 new HttpConfig(LOOPBACK, port),
                 new ArchiveConfig(1, 1, 1, 1),
                 new HooksConfig(NOWHERE, 1),
@@ -155,6 +166,29 @@ final class WebServerTest {
             await(() -> isHealthy(port));
         } finally {
             for (Socket socket : deaf) {
+                socket.close();
+            }
+        }
+    }
+
+    @Test
+    void answersImmediatelyWhileOtherPeersHoldManyIdleConnections() throws Exception {
+        int port = freePort();
+        WebServer started = start(port);
+        await(() -> started.address().isPresent());
+        List<Socket> idle = new ArrayList<>();
+        try {
+            for (int i = 0; i < 200; i++) {
+                idle.add(new Socket(LOOPBACK, port, InetAddress.getByName("127.0.0." + (2 + i % 10)), 0));
+            }
+
+            try (var monitor = new Socket(LOOPBACK, port, InetAddress.getByName("127.0.0.99"), 0)) {
+                monitor.getOutputStream().write("GET /leader HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+                assertThat(new String(monitor.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+                        .startsWith("HTTP/1.1 200");
+            }
+        } finally {
+            for (Socket socket : idle) {
                 socket.close();
             }
         }

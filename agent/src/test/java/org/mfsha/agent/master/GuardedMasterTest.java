@@ -44,7 +44,7 @@ class GuardedMasterTest {
     void aFullDiskUnderTheLogDoesNotKeepTheAgentFromHearingThatMfsmasterServes() throws Exception {
         try (GuardedMaster master =
                 start("echo loading >&2; echo daemon initialized properly >&2; read kill", Path.of("/dev/full"))) {
-            master.awaitListening(Duration.ofSeconds(30));
+            assertThat(master.awaitInitialized(Duration.ofSeconds(30))).isTrue();
         }
     }
 

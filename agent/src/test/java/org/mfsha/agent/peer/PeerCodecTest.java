@@ -62,11 +62,12 @@ final class PeerCodecTest {
     }
 
     @Test
-    void theFormerVersionLacksOnlyRecoveryReports() {
+    void theFormerVersionLacksOnlyRecoveryAndHealthReports() {
         for (PeerMessage message : new RandomPeerMessages(7).oneOfEach()) {
             assertThat(PeerCodec.supports(PeerCodec.VERSION, message)).isTrue();
             assertThat(PeerCodec.supports(PeerCodec.FORMER_VERSION, message))
-                    .isEqualTo(!(message instanceof PeerMessage.RecoveryReport));
+                    .isEqualTo(!(message instanceof PeerMessage.RecoveryReport
+                            || message instanceof PeerMessage.HealthReport));
         }
     }
 
@@ -137,7 +138,7 @@ final class PeerCodecTest {
             message[1] = (byte) kind;
             byte[] decision = bytes.clone();
             decision[2 + Long.BYTES] = (byte) kind;
-            if (kind == 0 || kind > 5) {
+            if (kind == 0 || kind > 7) {
                 assertThatThrownBy(() -> PeerCodec.decode(message))
                         .isInstanceOf(IOException.class)
                         .hasMessageContaining("unknown kind");

@@ -5,12 +5,14 @@ import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.mfsha.agent.status.Degradation;
 import org.mfsha.agent.status.StatusExamples;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.Roster;
@@ -41,6 +43,17 @@ final class RandomPeerMessages {
     List<PeerMessage> oneOfEach() {
         List<PeerMessage> all = new ArrayList<>();
         decisions().forEach(message -> all.add(new PeerMessage.Decision(anyLong(), message)));
+        all.add(new PeerMessage.Decision(anyLong(), 1 << 24, decisions().getFirst()));
+        all.add(new PeerMessage.HealthReport(
+                anyLong(),
+                anyLong(),
+                anyLong(),
+                anyLong(),
+                Collections.nCopies(PeerMessage.HealthReport.MAX_ADDRESSES, "02:00:00:00:00:fe"),
+                Collections.nCopies(
+                        PeerMessage.HealthReport.MAX_DEGRADATIONS,
+                        new Degradation("n".repeat(32), Degradation.Cause.CONFIG_WARNING, "m".repeat(225))),
+                "t".repeat(225)));
         all.add(heartbeat());
         all.add(connections());
         all.add(pauseNews());

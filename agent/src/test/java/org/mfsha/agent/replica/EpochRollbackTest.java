@@ -1,7 +1,10 @@
 package org.mfsha.agent.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -38,5 +41,15 @@ final class EpochRollbackTest {
 
         assertThat(store.lineage(image)).isEqualTo(BEFORE);
         assertThat(EvidenceNote.of(image)).contains(NOTE);
+    }
+
+    @Test
+    void unexpectedFailureBehindTheOpenGatePreventsTheRollback() {
+        var unexpected = new IllegalStateException();
+
+        assertThatThrownBy(() -> Leading.rethrowIfPossiblyServed(unexpected, true))
+                .isSameAs(unexpected);
+        assertThatNoException().isThrownBy(() -> Leading.rethrowIfPossiblyServed(unexpected, false));
+        assertThatNoException().isThrownBy(() -> Leading.rethrowIfPossiblyServed(new IOException(), true));
     }
 }

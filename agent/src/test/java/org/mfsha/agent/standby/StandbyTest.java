@@ -252,7 +252,7 @@ final class StandbyTest {
 
             standby.openGate();
 
-            assertThatThrownBy(() -> standby.master().awaitListening(Duration.ofSeconds(10)))
+            assertThatThrownBy(() -> standby.master().awaitInitialized(Duration.ofSeconds(10)))
                     .isInstanceOf(IOException.class);
             assertThat(standby.ended().get(10, TimeUnit.SECONDS)).contains("mfsmaster ended");
         });

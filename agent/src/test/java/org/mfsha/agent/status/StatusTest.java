@@ -25,7 +25,8 @@ final class StatusTest {
             Optional.of(0L),
             Optional.of("4.57.5"),
             Optional.empty(),
-            Optional.empty());
+            Optional.empty(),
+            List.of());
     private static final NodeStatus STANDBY = new NodeStatus(
             "m2",
             "candidate",
@@ -38,7 +39,8 @@ final class StatusTest {
             Optional.of(4567L),
             Optional.empty(),
             Optional.of(85L),
-            Optional.of(-3L));
+            Optional.of(-3L),
+            List.of());
     private static final TakeoverRecord TAKEOVER = new TakeoverRecord(
             4,
             "m1",

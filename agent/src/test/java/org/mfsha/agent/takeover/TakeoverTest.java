@@ -77,9 +77,11 @@ final class TakeoverTest {
     void theStandbyServesEveryChangeAtTheSharedAddress() throws Exception {
         host.run(() -> {
             Standby standby = prime(CREATE);
+            assertThat(standby.wasGateOpened()).isFalse();
 
             takeOver(standby, address(), lease(20_000));
 
+            assertThat(standby.wasGateOpened()).isTrue();
             try (MasterProbe probe = MasterProbe.connect(clients(), LIMIT)) {
                 assertThat(probe.info().metaVersion()).isGreaterThanOrEqualTo(standby.nextVersion());
             }

@@ -123,7 +123,7 @@ final class StreamTest {
         InetSocketAddress address = serve((_, in, out) ->
                 out.write(Integer.toString(in.readAllBytes().length).getBytes(StandardCharsets.UTF_8)));
         assertThat(new String(ask(address, "size", body), StandardCharsets.UTF_8))
-                .isEqualTo("65536");
+                .isEqualTo(Integer.toString(body.length));
     }
 
     @Test

@@ -130,7 +130,7 @@ final class Mfsha implements Contender {
             return Optional.empty(); // It serves all the same; only the parts of the takeover are not known.
         }
         Map<String, Long> phases = new LinkedHashMap<>();
-        phases.put("notice", Math.max(0, takeover.startedAtEpochMillis() - event.epochMillis()) * 1000);
+        phases.put("notice", (takeover.startedAtEpochMillis() - event.epochMillis()) * 1000);
         phases.putAll(takeover.phaseMicros());
         return Optional.of(new Trace(takeover.listeningAtEpochMillis() - event.epochMillis(), phases));
     }

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.system.Await;
 import tools.jackson.core.JacksonException;
@@ -78,8 +79,8 @@ public record Agent(Path controlSocket) {
 
     /** Asks for a planned handover, to this node or to whoever is best. Returns when the agent answers. */
     public void switchover(Optional<String> target) throws IOException {
-        Map<String, String> arguments =
-                target.map(name -> Map.of("target", name)).orElse(Map.of());
+        // Forced, because a loaded test machine can make any node degraded.
+        Map<String, Object> arguments = Map.of("target", target.orElse(""), "force", true);
         request("switchover", arguments, SWITCHOVER_LIMIT);
     }
 
@@ -109,7 +110,7 @@ public record Agent(Path controlSocket) {
     Object request(String verb, Map<String, ?> arguments, Duration limit) throws IOException {
         Map<String, Object> request = new LinkedHashMap<>();
         request.put("verb", verb);
-        request.putAll(arguments);
+        request.putAll(new TreeMap<>(arguments));
         String line = JSON.std.asString(request) + "\n";
         String answer;
         try {

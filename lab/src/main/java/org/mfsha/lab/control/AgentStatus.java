@@ -41,6 +41,7 @@ public record AgentStatus(
      * @param kind candidate or witness
      * @param role what it does at present: leader, standby, witness and the like
      * @param whyNotHot empty when it is hot
+     * @param degradations their causes, such as {@code slow-disk}
      * @param moosefs the version of its mfsmaster; empty when none runs
      */
     public record Node(
@@ -53,7 +54,8 @@ public record AgentStatus(
             String moosefs,
             long positionEpoch,
             long positionVersion,
-            long lagLines) {}
+            long lagLines,
+            List<String> degradations) {}
 
     /** Whether the agent that answered leads. */
     public boolean leads() {
@@ -97,6 +99,9 @@ public record AgentStatus(
                 fields.text("moosefs").orElse(""),
                 fields.object("position").number("epoch"),
                 fields.object("position").number("version"),
-                fields.number("lagLines"));
+                fields.number("lagLines"),
+                fields.objects("degradations").stream()
+                        .flatMap(found -> found.text("cause").stream())
+                        .toList());
     }
 }

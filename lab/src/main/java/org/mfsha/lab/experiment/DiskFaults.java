@@ -8,6 +8,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import org.mfsha.lab.Host;
+import org.mfsha.lab.HostFaults;
 import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabException;
@@ -45,6 +46,7 @@ final class DiskFaults {
 
     /** Mounts the disks in a lab in which nothing runs yet. The lab's removal takes them away. */
     static void mount(Lab lab) throws IOException, InterruptedException {
+        HostFaults.enable(lab);
         for (Host host : lab.hosts()) {
             if (host.hasAgent()) {
                 String image = host.directory().resolve("disk").toString();
@@ -93,6 +95,13 @@ final class DiskFaults {
                     }
                     scene.lab().start(scene.name(role));
                 });
+    }
+
+    static Fault slow(Role role, long fsyncMillis) {
+        return new Fault(
+                "each fsync on " + role + " takes " + fsyncMillis + " ms",
+                scene -> HostFaults.delayFsync(scene.host(role), Duration.ofMillis(fsyncMillis)),
+                scene -> HostFaults.delayFsync(scene.host(role), Duration.ZERO));
     }
 
     /** The disk answers no write any more, as storage does that is lost behind a network. */

@@ -19,12 +19,14 @@ import static org.mfsha.lab.experiment.Scene.Role.STANDBY;
 import static org.mfsha.lab.experiment.Scene.Role.STRANGER;
 import static org.mfsha.lab.experiment.Scene.Role.WITNESS;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Random;
 import java.util.SplittableRandom;
+import org.mfsha.lab.HostFaults;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.ProcessSelector.Named;
 import org.mfsha.lab.experiment.Scene.Role;
@@ -69,6 +71,10 @@ enum Kind {
     SWITCHOVER(LEADER, false, NOTHING, TAKEOVER, 500, 1500, _ -> Fault.switchover()),
     CHUNKSERVER_LATE(LEADER, false, NOTHING, TAKEOVER, 1500, 6000, Kind::late),
     SECOND_TAKEOVER(LEADER, false, NOTHING, TWO_TAKEOVERS, 500, 3000, Kind::secondTakeover),
+    MASTER_KILLED_WITH_SLOW_DISKS(LEADER, false, NOTHING, TWO_TAKEOVERS, 1500, 3000, Kind::slowElection),
+    MASTER_KILLED_WITH_WRONG_CLOCK(LEADER, false, NOTHING, TAKEOVER, 1500, 3000, Kind::wrongClock),
+    STANDBY_DISK_SLOW(STANDBY, true, NOTHING, NONE, 2000, 5000, Kind::slowDisk),
+    WITNESS_DISK_SLOW(WITNESS, true, NOTHING, NONE, 2000, 5000, Kind::slowDisk),
     STANDBY_MASTER_KILLED(STANDBY, false, NOTHING, NONE, 500, 1500, kill(MFSMASTER)),
     STANDBY_AGENT_KILLED(STANDBY, true, NOTHING, NONE, 1000, 3000, kill(AGENT)),
     STANDBY_MASTER_FROZEN(STANDBY, false, NOTHING, NONE, 800, 4000, freeze(MFSMASTER)),
@@ -213,6 +219,25 @@ enum Kind {
 
     private static Make freeze(ProcessSelector... selectors) {
         return role -> Fault.freeze(role, selectors);
+    }
+
+    private static Fault slowDisk(Role role, SplittableRandom random) {
+        return DiskFaults.slow(role, random.nextLong(100, 1_000));
+    }
+
+    /** A vote takes longer than the first election timeout. */
+    private static Fault slowElection(Role role) {
+        return DiskFaults.slow(WITNESS, 300).and(Fault.kill(role, MFSMASTER));
+    }
+
+    /** Within the offset with which a standby may take over. */
+    private static Fault wrongClock(Role role, SplittableRandom random) {
+        Duration offset = Duration.ofSeconds(-random.nextLong(3, 25));
+        return new Fault(
+                        "the clock of " + STANDBY + " is " + -offset.toSeconds() + " s behind",
+                        scene -> HostFaults.shiftClock(scene.host(STANDBY), offset),
+                        scene -> HostFaults.shiftClock(scene.host(STANDBY), Duration.ZERO))
+                .and(Fault.kill(role, MFSMASTER));
     }
 
     private static Fault allAgents(Role role) {

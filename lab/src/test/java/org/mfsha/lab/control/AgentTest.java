@@ -81,7 +81,8 @@ class AgentTest {
 
         new Agent(path).switchover(Optional.of("m2"));
 
-        assertThat(requests.poll(5, TimeUnit.SECONDS)).isEqualTo("{\"verb\":\"switchover\",\"target\":\"m2\"}");
+        assertThat(requests.poll(5, TimeUnit.SECONDS))
+                .isEqualTo("{\"verb\":\"switchover\",\"force\":true,\"target\":\"m2\"}");
     }
 
     @Test

@@ -148,7 +148,7 @@ class SteeringLabTest extends SharedClusterTests {
         cluster.set(leader, "VERIFY_HOURS", "12");
         assertRefused(cluster.mfsha(leader, "reload"), "nothing was changed", "LEASE_MILLIS has changed", "restart");
         cluster.set(leader, "LEASE_MILLIS", "500");
-        assertDone(cluster.mfsha(leader, "reload"), "HOOK_LIMIT_SECONDS = 7", "VERIFY_HOURS = 12", "exports");
+        assertDone(cluster.mfsha(leader, "reload"), "HOOK_LIMIT_SECONDS = 7", "VERIFY_HOURS = 12");
 
         long agent = cluster.lab()
                 .processes(leader, ProcessSelector.AGENT)

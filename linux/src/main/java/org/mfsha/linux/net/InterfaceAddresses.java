@@ -3,12 +3,18 @@ package org.mfsha.linux.net;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.NetworkInterface;
+import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** What this host's interfaces are and have, at the moment of the call. */
 public final class InterfaceAddresses {
+    private static final int ETHERNET_ADDRESS_BYTES = 6;
+
     private InterfaceAddresses() {}
 
     /** Whether the interface exists and has the address. */
@@ -38,6 +44,27 @@ public final class InterfaceAddresses {
         return found.isPresent()
                 ? Optional.ofNullable(found.get().getHardwareAddress()).map(MacAddress::of)
                 : Optional.empty();
+    }
+
+    /**
+     * The Ethernet addresses of the interfaces that are up, first those with an IPv4 address. By default Linux answers an ARP
+     * request for any local address on any of them (ip-sysctl.rst, arp_ignore).
+     */
+    public static List<MacAddress> macs() throws IOException {
+        List<MacAddress> withAddress = new ArrayList<>();
+        List<MacAddress> others = new ArrayList<>();
+        for (NetworkInterface each : NetworkInterface.networkInterfaces().toList()) {
+            try {
+                byte[] address = each.getHardwareAddress();
+                if (address != null && address.length == ETHERNET_ADDRESS_BYTES && each.isUp()) {
+                    (each.inetAddresses().anyMatch(Inet4Address.class::isInstance) ? withAddress : others)
+                            .add(MacAddress.of(address));
+                }
+            } catch (SocketException _) {
+                // The interface has been removed since it was listed.
+            }
+        }
+        return Stream.concat(withAddress.stream(), others.stream()).distinct().toList();
     }
 
     /**

@@ -2,9 +2,11 @@ package org.mfsha.linux.net;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -51,6 +53,34 @@ public final class Listeners {
             }
         }
         return List.copyOf(found.values());
+    }
+
+    /**
+     * Whether a process may be the one that listens on a TCP port over IPv4.
+     *
+     * @return also true if the caller is not permitted to read the process's descriptors; false if the process has exited
+     */
+    public static boolean mayListen(long pid, int port) throws IOException {
+        Set<String> sockets =
+                sockets(Path.of("/proc/thread-self/net/tcp"), Set.of(port)).keySet();
+        try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(Path.of("/proc/" + pid + "/fd"))) {
+            for (Path descriptor : descriptors) {
+                try {
+                    if (sockets.contains(Files.readSymbolicLink(descriptor).toString())) {
+                        return true;
+                    }
+                } catch (NoSuchFileException _) {
+                    // The descriptor has been closed since.
+                }
+            }
+            return false;
+        } catch (AccessDeniedException _) {
+            return true;
+        } catch (NoSuchFileException _) {
+            return false;
+        } catch (DirectoryIteratorException e) {
+            throw e.getCause();
+        }
     }
 
     /** The inodes of the sockets that have the ports, as a descriptor's link names them. */

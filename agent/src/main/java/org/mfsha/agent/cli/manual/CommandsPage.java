@@ -79,6 +79,10 @@ public final class CommandsPage {
                 .item("DATA_PATH/journals", "the leader's second copy of the changes that its mfsmaster makes")
                 .item("DATA_PATH/archive", "former metadata and all changes, for `mfsha restore`")
                 .item("DATA_PATH/history.jsonl, lost", "takeovers, and the changes that were lost with them")
+                .item(
+                        "DATA_PATH/moosefs-config, moosefs-config-version",
+                        "the MooseFS configuration that `mfsha apply` has distributed, and the latest version known to exist")
+                .item("DATA_PATH/skipped-entries", "the changelog entries that this node's standby skips")
                 .item("DATA_PATH/verifications.jsonl", "results of `mfsha verify`")
                 .item(
                         "DATA_PATH/run",

@@ -1,0 +1,122 @@
+package org.mfsha.agent.master;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.mfsha.agent.config.SharedConfig;
+import org.mfsha.agent.store.Ownership;
+import org.mfsha.moosefs.config.MasterConfigFile;
+import org.mfsha.moosefs.config.MasterUser;
+
+/**
+ * Validates a configuration with this host's own mfsmaster, users and groups.
+ *
+ * <p>mfsmaster is started on an empty data directory. It parses its files, fails to find metadata, and exits before it opens a port
+ * (init.h, 3.0.117 to 4.59.2). It does not report unknown keys of mfsmaster.cfg, nor values that it reads only after the metadata.
+ * Thread-safe.
+ */
+public final class ConfigValidator {
+    private static final long TIMEOUT_SECONDS = 20;
+
+    /** exports.c, topology.c, csipmap.c, multilan.c, cfg.c, main.c and chunks.c. mfsmaster ignores most of the lines concerned and continues. */
+    private static final Pattern WARNING = Pattern.compile(
+            "^mfs(exports|topology|\\w*ipmap)[:/]|^bad definition|^config: |^no exports|DANGEROUS|parse error"
+                    + "|^error parsing|^wrong value for");
+
+    private static final Pattern COMPLETE =
+            Pattern.compile("^can't (find|open) metadata|^init: metadata manager failed");
+
+    /** These messages repeat the offending text, which may be a password. */
+    private static final Pattern QUOTED_TEXT =
+            Pattern.compile("(?<=unknown option|definition)( '.*'| \\(.*\\))|(?<=^bad definition in config file) '.*");
+
+    private final Path program;
+    private final ConfigStore store;
+    private final Path directory;
+
+    /** @param directory is created for each validation, and deleted afterwards */
+    ConfigValidator(Path program, ConfigStore store, Path directory) {
+        this.program = program;
+        this.store = store;
+        this.directory = directory;
+    }
+
+    /**
+     * Returns mfsmaster's complaints, without secrets; empty if the configuration is valid.
+     *
+     * @throws IOException if mfsmaster could not be asked
+     */
+    public synchronized List<String> warnings(SharedConfig config) throws IOException, InterruptedException {
+        delete();
+        try {
+            Ownership ownership = Ownership.of(MasterUser.of(store.masterCfg(config)));
+            ownership.keepOthersOut(Files.createDirectory(directory));
+            Path data = Files.createDirectory(directory.resolve("data"));
+            ownership.apply(data);
+            MasterConfigFile settings = store.export(config, directory)
+                    .with(Map.of(
+                            MasterConfigFile.DATA_PATH,
+                            data.toString(),
+                            "LOCK_MEMORY",
+                            "0",
+                            "NICE_LEVEL",
+                            "0",
+                            "SYSLOG_IDENT",
+                            "mfsha-validation"));
+            Path cfg = directory.resolve("mfsmaster.cfg");
+            ConfigStore.writeForMaster(cfg, settings.text(), ownership);
+            return warningsIn(run(cfg));
+        } finally {
+            delete();
+        }
+    }
+
+    private List<String> run(Path cfg) throws IOException, InterruptedException {
+        Path log = directory.resolve("output");
+        Process process = MasterProgram.process(List.of(program.toString(), "-f", "-c", cfg.toString(), "start"))
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
+        try {
+            if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+                throw new IOException(program + " did not finish the validation within " + TIMEOUT_SECONDS + " s");
+            }
+        } finally {
+            process.destroyForcibly();
+        }
+        return Files.readAllLines(log, StandardCharsets.ISO_8859_1);
+    }
+
+    static List<String> warningsIn(List<String> output) throws IOException {
+        List<String> messages = output.stream().map(MasterOutput::message).toList();
+        List<String> warnings = messages.stream()
+                .filter(message -> WARNING.matcher(message).find() && !message.contains("is deprecated"))
+                .map(message -> QUOTED_TEXT.matcher(message).replaceAll(""))
+                .distinct()
+                .toList();
+        if (warnings.isEmpty() && messages.stream().noneMatch(COMPLETE.asPredicate())) {
+            var failure = new MasterOutput();
+            output.forEach(failure::accept);
+            throw new IOException("mfsmaster ended before it had read the configuration: " + failure.cause(true));
+        }
+        return warnings;
+    }
+
+    private void delete() throws IOException {
+        if (Files.exists(directory)) {
+            Ownership.takeBack(directory);
+            try (Stream<Path> files = Files.walk(directory)) {
+                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                    Files.deleteIfExists(file);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,70 @@
+package org.mfsha.agent.master;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.mfsha.agent.config.SettingsFile;
+import org.mfsha.agent.config.SharedConfig;
+
+/** Resolves the users and groups that the exports name, as mfsmaster does on this host (exports.c, exports_parseuidgid). */
+public final class ExportAccounts {
+    private static final Pattern MAPPING = Pattern.compile("(?:^|[ ,])map(?:root|all)=([^,: ]+)(?::([^, ]+))?");
+    private static final long TIMEOUT_SECONDS = 10;
+
+    /** getent(1): the key is not in the database. */
+    private static final int NOT_FOUND = 2;
+
+    private ExportAccounts() {}
+
+    /**
+     * Returns the ids by account, such as {@code user upload} to {@code 1001:1001}; {@code unknown} for an account that does not exist.
+     *
+     * @throws IOException if the name service does not reply
+     */
+    public static SortedMap<String, String> resolve(SharedConfig config) throws IOException, InterruptedException {
+        SortedMap<String, String> ids = new TreeMap<>();
+        for (String line : SettingsFile.EXPORTS.essence(config.text(SettingsFile.EXPORTS))) {
+            for (Matcher mapping = MAPPING.matcher(line); mapping.find(); ) {
+                String user = mapping.group(1);
+                String group = mapping.group(2);
+                // Without a group, the user's primary group applies, even if the user is a number.
+                if ((group == null || !isNumber(user)) && !ids.containsKey("user " + user)) {
+                    ids.put("user " + user, lookUp("passwd", user, 2));
+                }
+                if (group != null && !isNumber(group) && !ids.containsKey("group " + group)) {
+                    ids.put("group " + group, lookUp("group", group, 1));
+                }
+            }
+        }
+        return ids;
+    }
+
+    private static boolean isNumber(String name) {
+        return name.matches("[0-9]+");
+    }
+
+    /** @param count how many ids follow the name and the password in the database's lines */
+    private static String lookUp(String database, String name, int count) throws IOException, InterruptedException {
+        // Through cut, because the members of a group could fill the pipe.
+        List<Process> pipeline = ProcessBuilder.startPipeline(List.of(
+                new ProcessBuilder("getent", "--", database, name).redirectError(ProcessBuilder.Redirect.DISCARD),
+                new ProcessBuilder("cut", "-d:", "-f3-" + (2 + count))));
+        try {
+            for (Process process : pipeline) {
+                if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+                    throw new IOException("`getent " + database + " " + name + "` timed out");
+                }
+            }
+            return pipeline.getFirst().exitValue() == NOT_FOUND
+                    ? "unknown"
+                    : new String(pipeline.getLast().getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+        } finally {
+            pipeline.forEach(Process::destroyForcibly);
+        }
+    }
+}

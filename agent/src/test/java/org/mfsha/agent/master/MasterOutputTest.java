@@ -1,0 +1,60 @@
+package org.mfsha.agent.master;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.mfsha.moosefs.takeover.RejectedEntry;
+
+final class MasterOutputTest {
+    private static final String STARTED = "mfsmaster daemon initialized properly";
+
+    private static MasterOutput of(String... lines) {
+        var output = new MasterOutput();
+        List.of(lines).forEach(output::accept);
+        return output;
+    }
+
+    @Test
+    void namesTheRejectedEntryWithoutItsArguments() {
+        MasterOutput output = of(
+                "mfsmaster[12]: changelog.0.mfs:57: operation (1798|UNLINK(1,secret):9",
+                ") error: 32 (Data mismatch)",
+                "error applying changelogs - fix changelogs manually or use '-i' flag",
+                "error occurred during initialization - exiting");
+
+        assertThat(output.rejectedEntry()).contains(new RejectedEntry(57, "1798|UNLINK", "error: 32 (Data mismatch)"));
+        assertThat(output.cause(true))
+                .isEqualTo("mfsmaster cannot replay changelog entry 57 (UNLINK, error: 32 (Data mismatch))");
+    }
+
+    @Test
+    void reportsTheReasonOfAFailedStartAndNotItsConsequences() {
+        MasterOutput output = of(
+                "no exports defined !!!",
+                "init: exports manager failed !!!",
+                "error occurred during initialization - exiting",
+                "process exited successfully (status:1)");
+
+        assertThat(output.cause(true)).isEqualTo("no exports defined !!!");
+    }
+
+    @Test
+    void ignoresMessagesInFileNames() {
+        MasterOutput output = of(
+                STARTED,
+                "* currently unavailable file 7: /terminate signal received",
+                "changelog.0.mfs:1: version mismatch");
+
+        assertThat(output.isTerminating()).isFalse();
+        assertThat(output.rejectedEntry()).isEmpty();
+    }
+
+    @Test
+    void explainsAFailedHourlySave() {
+        MasterOutput output = of(STARTED, "can't store metadata - exiting", "internal terminate request");
+
+        assertThat(output.hasFailed()).isTrue();
+        assertThat(output.cause(false)).contains("cannot fork", "vm.overcommit_memory");
+    }
+}

@@ -1,0 +1,133 @@
+package org.mfsha.agent.master;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.config.SettingsFile;
+import org.mfsha.agent.config.SharedConfig;
+
+/** Storing, validating and resolving the MooseFS configuration. */
+final class SharedConfigurationTest {
+    private static final Path MFSMASTER =
+            Path.of(System.getenv().getOrDefault("MFSHA_MOOSEFS", "/"), "usr/sbin/mfsmaster");
+
+    @TempDir
+    private Path root;
+
+    private ConfigStore store;
+
+    @BeforeEach
+    void createHost() throws IOException {
+        store = host("m1", "* / rw,maproot=0:0\n", "");
+    }
+
+    private ConfigStore host(String name, String exports, String settings) throws IOException {
+        Path etc = Files.createDirectories(root.resolve(name));
+        Files.writeString(etc.resolve("exports"), exports);
+        Path cfg = Files.writeString(
+                etc.resolve("mfsmaster.cfg"),
+                "WORKING_USER = root\nWORKING_GROUP = root\nEXPORTS_FILENAME = " + etc
+                        + "/exports\nTOPOLOGY_FILENAME = " + etc + "/topology\nMULTILAN_IPMAP_FILENAME = " + etc
+                        + "/ipmap\n" + settings);
+        return new ConfigStore(cfg, etc.resolve("applied"));
+    }
+
+    private List<String> warnings(String exports, String settings) throws Exception {
+        assumeTrue(
+                Files.isExecutable(MFSMASTER) && System.getProperty("user.name").equals("root"));
+        return new ConfigValidator(MFSMASTER, store, root.resolve("validation"))
+                .warnings(host("m2", exports, settings).edited());
+    }
+
+    @Test
+    void installKeepsHostSpecificSettingsAndThePreviousFiles() throws IOException {
+        SharedConfig applied = host("m2", "10.0.0.1 / ro\n", "NICE_LEVEL = 3\nBACK_LOGS = 7\n")
+                .edited()
+                .after(0);
+
+        assertThat(store.install(applied)).isTrue();
+        store.updateOperatorFiles();
+
+        assertThat(root.resolve("m1/exports")).hasContent("10.0.0.1 / ro");
+        assertThat(root.resolve("m1/exports.old")).hasContent("* / rw,maproot=0:0");
+        assertThat(root.resolve("m1/mfsmaster.cfg"))
+                .content()
+                .contains("BACK_LOGS = 7", "m1/exports")
+                .doesNotContain("NICE_LEVEL", "m2/");
+        assertThat(store.edited().digest()).isEqualTo(applied.digest());
+    }
+
+    @Test
+    void appliedConfigurationSurvivesARestartAndIgnoresEditsAndOlderVersions() throws IOException {
+        SharedConfig first = store.edited().after(0);
+        SharedConfig second = first.after(first.version());
+        store.install(second);
+
+        ConfigStore restarted = host("m1", "edited", "");
+
+        assertThat(restarted.install(first)).isFalse();
+        assertThat(restarted.current()).isEqualTo(second);
+        assertThat(SharedConfig.generation(second.version())).isEqualTo(2);
+    }
+
+    @Test
+    void installDoesNotWriteThroughASymbolicLinkAtTheTemporaryName() throws IOException {
+        Path victim = Files.writeString(root.resolve("victim"), "unchanged");
+        Files.createSymbolicLink(root.resolve("m1/exports.new"), victim);
+        Files.createSymbolicLink(root.resolve("m1/exports.old"), victim);
+
+        store.install(host("m2", "10.0.0.1 / ro\n", "").edited().after(0));
+        store.updateOperatorFiles();
+
+        assertThat(victim).hasContent("unchanged");
+        assertThat(root.resolve("m1/exports")).hasContent("10.0.0.1 / ro");
+    }
+
+    @Tag("moosefs")
+    @Test
+    void validFilesHaveNoWarnings() throws Exception {
+        assertThat(warnings("* / rw,alldirs,maproot=root,mingoal=2\n* . rw\n", "SYSLOG_MIN_LEVEL = ERROR\n"))
+                .isEmpty();
+    }
+
+    @Tag("moosefs")
+    @Test
+    void reportsEachInvalidLineWithoutSecrets() throws Exception {
+        List<String> warnings = warnings(
+                "* / rw,mapall=no-such-user\n* / rw,pasword=hunter2\n* / md5pass=hunter2\nhost / rw\n",
+                "AUTH_CODE hunter2\n");
+
+        assertThat(warnings).hasSize(5).noneMatch(warning -> warning.contains("hunter2"));
+        assertThat(warnings).anyMatch(warning -> warning.contains("no-such-user"));
+    }
+
+    @Tag("moosefs")
+    @Test
+    void rejectsEmptyExports() throws Exception {
+        assertThat(warnings("# none\n", "")).containsExactly("no exports defined !!!");
+    }
+
+    @Test
+    void resolvesTheAccountsThatDependOnTheHost() throws Exception {
+        SharedConfig config = host("m2", "* / rw,maproot=5:5\n* /a maproot=0,mapall=root:no-such-group\n", "")
+                .edited();
+
+        assertThat(ExportAccounts.resolve(config).toString())
+                .isEqualTo("{group no-such-group=unknown, user 0=0:0, user root=0:0}");
+    }
+
+    @Test
+    void redactsPasswordsAndAuthenticationCodes() {
+        assertThat(SettingsFile.redacted("* / rw,password=hunter2,md5pass=0123,alldirs"))
+                .isEqualTo("* / rw,password=(not shown),md5pass=(not shown),alldirs");
+        assertThat(SettingsFile.redacted("AUTH_CODE = hunter2")).isEqualTo("AUTH_CODE = (not shown)");
+    }
+}

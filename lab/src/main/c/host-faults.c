@@ -1,0 +1,69 @@
+/*
+ * Slows down fsync and shifts the wall clock for the processes of one lab host (LD_PRELOAD); see HostFaults.java.
+ *
+ * MFSHA_LAB_FAULTS names a file with a struct faults in this machine's byte order. It is mapped, so changes apply immediately.
+ */
+#define _GNU_SOURCE
+#include <dlfcn.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/time.h>
+#include <time.h>
+#include <unistd.h>
+
+struct faults {
+    int64_t fsync_millis;
+    int64_t clock_seconds;
+};
+
+static const struct faults none;
+static const volatile struct faults *faults = &none;
+
+__attribute__((constructor)) static void map_faults(void) {
+    const char *path = getenv("MFSHA_LAB_FAULTS");
+    int fd = path == NULL ? -1 : open(path, O_RDONLY | O_CLOEXEC);
+    if (fd >= 0) {
+        void *mapped = mmap(NULL, sizeof(struct faults), PROT_READ, MAP_SHARED, fd, 0);
+        if (mapped != MAP_FAILED) faults = mapped;
+        close(fd);
+    }
+}
+
+static int delayed(const char *name, int fd) {
+    int64_t millis = faults->fsync_millis;
+    struct timespec left = {.tv_sec = millis / 1000, .tv_nsec = millis % 1000 * 1000000};
+    while (millis > 0 && nanosleep(&left, &left) != 0 && errno == EINTR) {
+    }
+    int (*real)(int) = dlsym(RTLD_NEXT, name);
+    return real(fd);
+}
+
+int fsync(int fd) { return delayed("fsync", fd); }
+
+int fdatasync(int fd) { return delayed("fdatasync", fd); }
+
+int clock_gettime(clockid_t clock, struct timespec *now) {
+    static int (*real)(clockid_t, struct timespec *);
+    if (real == NULL) real = dlsym(RTLD_NEXT, "clock_gettime");
+    int result = real(clock, now);
+    if (result == 0 && (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE)) now->tv_sec += faults->clock_seconds;
+    return result;
+}
+
+int gettimeofday(struct timeval *now, __attribute__((unused)) void *zone) {
+    struct timespec precise;
+    int result = clock_gettime(CLOCK_REALTIME, &precise);
+    now->tv_sec = precise.tv_sec;
+    now->tv_usec = precise.tv_nsec / 1000;
+    return result;
+}
+
+time_t time(time_t *result) {
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME, &now);
+    if (result != NULL) *result = now.tv_sec;
+    return now.tv_sec;
+}

@@ -1,0 +1,317 @@
+package org.mfsha.lab.failover;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.mfsha.lab.Host;
+import org.mfsha.lab.HostFaults;
+import org.mfsha.lab.HostKind;
+import org.mfsha.lab.ProcessSelector;
+import org.mfsha.lab.control.AgentStatus;
+import org.mfsha.lab.system.Await;
+import org.mfsha.lab.system.Commands;
+import org.mfsha.lab.system.Signals;
+
+/** Conditions under which a standby used to report "hot" and then failed at the takeover. */
+final class ReadinessLabTest extends SharedClusterTests {
+    private static final String EXPORTS =
+            "10.77.0.71 / rw,alldirs,admin,maproot=0:0\n10.77.0.72 / rw,alldirs,maproot=0:0\n";
+
+    @Override
+    protected Cluster startCluster() throws Exception {
+        return Cluster.start(Cluster.spec(), prepared -> {
+            HostFaults.enable(prepared.lab());
+            for (Host host : prepared.lab().hosts(HostKind.CANDIDATE)) {
+                Files.writeString(host.etc("mfsexports.cfg"), EXPORTS);
+                Files.writeString(host.etc("mfsmaster.cfg"), "SYSLOG_MIN_LEVEL = ERROR\n", StandardOpenOption.APPEND);
+            }
+        });
+    }
+
+    private Host host(String name) throws IOException {
+        return cluster.lab().host(name);
+    }
+
+    private AgentStatus killMaster() throws Exception {
+        cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
+        return cluster.awaitLeaderAbove(epoch);
+    }
+
+    private void awaitDegradations(String... causes) throws Exception {
+        cluster.awaitStatus(
+                leader,
+                standby + " with the degradations " + List.of(causes),
+                status -> status.node(standby).orElseThrow().degradations().equals(List.of(causes)));
+    }
+
+    private Commands.Result apply(String node, String exports) throws Exception {
+        Files.writeString(host(node).etc("mfsexports.cfg"), exports);
+        return cluster.mfsha(node, "apply");
+    }
+
+    private int tool(String client, String name, String... arguments) throws Exception {
+        List<String> command =
+                new ArrayList<>(List.of(host(client).moosefs().program(name).toString()));
+        command.addAll(List.of(arguments));
+        return Commands.attempt(host(client).namespace().inside(command)).exit();
+    }
+
+    @Tag("moosefs")
+    @Test
+    void convertedFlockNeitherStopsTheStandbyNorIsLostInATakeover() throws Exception {
+        Path file = Files.createFile(cluster.lab().mount("client1").resolve("converted"));
+        Path locked = directory.resolve("locked");
+        String before = cluster.log(standby);
+        long holder = Commands.start(
+                List.of(
+                        "bash",
+                        "-c",
+                        "exec 8<$0 9<$0; flock -x 8 && flock -s -n 8 && flock -s 9 && flock -u 8 && touch $1; exec sleep 300",
+                        file.toString(),
+                        locked.toString()),
+                directory.resolve("holder.log"));
+        try {
+            Await.until("the locks", Cluster.LIMIT, () -> Files.exists(locked));
+
+            assertThat(killMaster().node()).isEqualTo(standby);
+
+            assertThat(cluster.log(standby).substring(before.length())).doesNotContain("cannot replay");
+            String other = cluster.lab().mount("client2").resolve("converted").toString();
+            assertThat(cluster.on("client2", "flock", "-x", "-n", other, "true").exit())
+                    .isOne();
+            assertThat(cluster.on("client2", "flock", "-s", "-n", other, "true").exit())
+                    .isZero();
+        } finally {
+            Signals.KILL.send(List.of(holder));
+        }
+    }
+
+    /** The replay acts as an administrator, and so changes one file more than the leader did. */
+    private void writeUnreplayableEntry(String name) throws Exception {
+        Path admin = cluster.lab().mount("client1");
+        Files.createFile(Files.createDirectory(admin.resolve(name)).resolve("file"));
+        assertThat(tool("client1", "mfscreatesclass", "-M", admin.toString(), "-a", "1", "-K", "2", name))
+                .isZero();
+        assertThat(tool("client1", "mfssetsclass", name, admin + "/" + name + "/file"))
+                .isZero();
+        tool("client2", "mfssetsclass", "-r", "3CP", cluster.lab().mount("client2") + "/" + name);
+    }
+
+    @Tag("long")
+    @Test
+    void standbyRecoversFromARejectedEntryWithANewSave() throws Exception {
+        int before = cluster.log(standby).length();
+
+        writeUnreplayableEntry("recovers");
+
+        Await.until(
+                "a new standby after the rejection",
+                Cluster.LIMIT,
+                () -> cluster.log(standby)
+                        .substring(before)
+                        .matches("(?s).*cannot replay changelog entry [0-9]+ \\(SETSCLASS.*hot at.*"));
+        cluster.awaitHot(standby);
+        assertThat(killMaster().node()).isEqualTo(standby);
+    }
+
+    @Tag("long")
+    @Test
+    void operatorSkipsAnEntryThatNoCandidateCanReplay() throws Exception {
+        cluster.stopAgent(standby);
+        writeUnreplayableEntry("skips");
+        Files.createFile(cluster.lab().mount("client1").resolve("after-the-entry"));
+        cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
+
+        String why = cluster.awaitStatus(
+                        leader,
+                        "the rejected entry",
+                        status -> status.node(leader).orElseThrow().whyNotHot().contains("skip-entry"))
+                .node(leader)
+                .orElseThrow()
+                .whyNotHot();
+        String version = why.replaceAll(".*changelog entry ([0-9]+) .*", "$1");
+        assertThat(cluster.mfsha(leader, "skip-entry", version).exit()).isZero();
+
+        cluster.awaitLeaderAbove(epoch);
+        assertThat(cluster.lab().mount("client2").resolve("after-the-entry")).exists();
+    }
+
+    @Test
+    void removedClientIsRefusedFromTheFirstRequestAfterATakeover() throws Exception {
+        Path removed = cluster.lab().mount("client2");
+        Commands.Result invalid = apply(leader, "10.77.0.71 / rw,mapall=no-such-user\n* / ro\n");
+        assertThat(invalid.exit()).isOne();
+        assertThat(invalid.output()).contains("nothing was changed", standby + ": ", "no-such-user");
+        Files.createFile(removed.resolve("still-allowed"));
+
+        Commands.Result applied = apply(standby, "10.77.0.71 / rw,alldirs,admin,maproot=0:0\n10.77.0.72 / ro\n");
+        long writer = Commands.start(
+                List.of(
+                        "bash",
+                        "-c",
+                        "for ((i = 0; ; i++)); do : >$0/forbidden$i; sleep 0.01; done",
+                        removed.toString()),
+                directory.resolve("writer.log"));
+        try {
+            assertThat(applied.output()).contains(leader + ": reloaded", standby + ": stored");
+            assertThat(host(leader).etc("mfsexports.cfg")).content().contains("10.77.0.72 / ro");
+            killMaster();
+            cluster.awaitStatus(standby, "the end of the recovery", status -> !status.recovering());
+
+            assertThat(cluster.lab().mount("client1")).isDirectoryNotContaining("glob:**/forbidden*");
+        } finally {
+            Signals.KILL.send(List.of(writer));
+            assertThat(apply(standby, EXPORTS).exit()).isZero();
+            remount("client2");
+        }
+    }
+
+    /** A mount keeps the flags of the export with which it has registered last. */
+    private void remount(String client) throws Exception {
+        cluster.lab().powerOff(client);
+        cluster.lab().powerOn(client);
+    }
+
+    @Tag("long")
+    @Test
+    void nodeThatWasDownDoesNotServeBeforeItHasFetchedTheConfiguration() throws Exception {
+        cluster.stopAgent(standby);
+        cluster.awaitProblem(leader, standby + " is not reachable");
+        assertThat(apply(leader, EXPORTS + "10.9.9.9 / ro\n").output()).contains(standby + ": unreachable");
+        cluster.lab().powerOff(leader);
+
+        cluster.lab().start(standby);
+        cluster.awaitProblem(standby, "has yet to fetch MooseFS configuration");
+
+        cluster.lab().powerOn(leader);
+        cluster.calm();
+        assertThat(host(standby).etc("mfsexports.cfg")).content().contains("10.9.9.9");
+    }
+
+    @Tag("long")
+    @Test
+    void electsALeaderWithOneSecondForEachFsync() throws Exception {
+        List<Host> nodes = cluster.lab().hosts().stream().filter(Host::hasAgent).toList();
+        try {
+            for (Host node : nodes) {
+                HostFaults.delayFsync(node, Duration.ofSeconds(1));
+            }
+            awaitDegradations("slow-disk");
+            assertThat(cluster.mfsha(leader, "switchover").output()).contains("is degraded: writing a vote takes");
+
+            cluster.lab().powerOff(leader);
+
+            assertThat(cluster.lab().awaitLeader(epoch, Duration.ofMinutes(2)).node())
+                    .isEqualTo(standby);
+            Files.createFile(cluster.lab().mount("client1").resolve("slow"));
+        } finally {
+            for (Host node : nodes) {
+                HostFaults.delayFsync(node, Duration.ZERO);
+            }
+            cluster.awaitNoProblem(standby, "writing a vote");
+        }
+    }
+
+    @Tag("long")
+    @Test
+    void refusesAClockThatIsADayOff() throws Exception {
+        try {
+            for (int days : new int[] {1, -1}) {
+                HostFaults.shiftClock(host(standby), Duration.ofDays(days));
+                cluster.awaitProblem(
+                        leader, standby + " is not hot: its clock is 86400 s", days > 0 ? "trash" : "locked");
+            }
+        } finally {
+            HostFaults.shiftClock(host(standby), Duration.ZERO);
+        }
+    }
+
+    @Tag("long")
+    @Test
+    void fileIsReadableAfterATakeoverWithAClockThatIsBehind() throws Exception {
+        try {
+            HostFaults.shiftClock(host(standby), Duration.ofSeconds(-28));
+            awaitDegradations("clock-offset");
+            Files.writeString(cluster.lab().mount("client1").resolve("recent"), "content");
+
+            assertThat(killMaster().node()).isEqualTo(standby);
+
+            Path file = cluster.lab().mount("client2").resolve("recent");
+            assertThat(Await.within("the read", Duration.ofSeconds(15), () -> Files.readString(file)))
+                    .isEqualTo("content");
+        } finally {
+            HostFaults.shiftClock(host(standby), Duration.ZERO);
+        }
+    }
+
+    @Tag("long")
+    @Test
+    void secondInterfaceOfTheLeaderIsNoAddressConflict() throws Exception {
+        var wire = cluster.lab().wire();
+        var namespace = host(leader).namespace();
+        wire.ip("link", "add", "second", "type", "veth", "peer", "name", "eth1", "netns", namespace.name());
+        try {
+            wire.ip("link", "set", "second", "master", "br0", "up");
+            namespace.ip("addr", "add", "192.168.9.1/24", "dev", "eth1");
+            namespace.ip("link", "set", "eth1", "up");
+            // Only the second interface replies, so the standby cannot miss it.
+            cluster.on(leader, "sysctl", "-w", "net.ipv4.conf.eth0.arp_ignore=8");
+            cluster.stopAgent(standby);
+
+            cluster.calm();
+
+            assertThat(cluster.mfsha(leader, "switchover", "--dry-run", "--force")
+                            .exit())
+                    .isZero();
+        } finally {
+            cluster.on(leader, "sysctl", "-w", "net.ipv4.conf.eth0.arp_ignore=0");
+            wire.ip("link", "del", "second");
+            remount("client1");
+            remount("client2");
+        }
+    }
+
+    @Tag("long")
+    @Test
+    void closedClientPortDegradesTheStandby() throws Exception {
+        filterOnStandby("tcp dport 9421 reject", "cannot connect to");
+    }
+
+    @Tag("long")
+    @Test
+    void smallPathMtuDegradesTheStandby() throws Exception {
+        filterOnStandby("tcp dport 9420 meta length gt 1000 drop", "only small packets pass");
+    }
+
+    private void filterOnStandby(String rule, String symptom) throws Exception {
+        String table = "table ip test { chain in { type filter hook input priority 0; " + rule + "; }; }";
+        assertThat(cluster.on(standby, "nft", table).exit()).isZero();
+        try {
+            cluster.awaitProblem("w1", standby + " is degraded", symptom);
+        } finally {
+            cluster.on(standby, "nft", "delete table ip test");
+        }
+        awaitDegradations();
+    }
+
+    @Tag("long")
+    @Test
+    void newLeaderReportsAClientThatDoesNotReturn() throws Exception {
+        Files.createFile(cluster.lab().mount("client2").resolve("connected"));
+        cluster.lab().cut("client2");
+
+        killMaster();
+
+        cluster.awaitProblem(standby, "not reconnected since the takeover: client 10.77.0.72.");
+        cluster.lab().heal("client2");
+        cluster.awaitNoProblem(standby, "not reconnected");
+    }
+}
