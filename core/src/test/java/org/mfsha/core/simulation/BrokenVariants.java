@@ -354,16 +354,16 @@ final class BrokenVariants {
         };
     }
 
-    /** A node forgets that it is in maintenance. */
-    static Tampering maintenanceIsForgotten() {
+    /** A node reports itself as hot although the given fault excludes it: maintenance, or a wrong wall clock. */
+    static Tampering exclusionIsForgotten(Fault exclusion) {
         return new Tampering() {
             @Override
             public Settings settings(Settings drawn) {
-                return drawn.among(EnumSet.of(Fault.MAINTENANCE, Fault.HOST_CRASH), 400);
+                return drawn.among(EnumSet.of(exclusion, Fault.HOST_CRASH), 400);
             }
 
             @Override
-            public boolean maintenanceIsForgotten() {
+            public boolean exclusionIsForgotten() {
                 return true;
             }
         };

@@ -10,6 +10,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.mfsha.core.simulation.Election.Kind;
+import org.mfsha.core.simulation.Settings.Fault;
 
 /** The simulation would notice if one of the protocol's safeguards were missing. */
 @Tag("long")
@@ -80,7 +81,13 @@ final class BrokenVariantsTest {
 
     @Test
     void aNodeThatForgetsItsMaintenanceIsNoticed() {
-        assertThat(firstViolation(BrokenVariants::maintenanceIsForgotten, "S11.*"))
+        assertThat(firstViolation(() -> BrokenVariants.exclusionIsForgotten(Fault.MAINTENANCE), "S11.*"))
+                .isPresent();
+    }
+
+    @Test
+    void detectsATakeoverWithAWrongWallClock() {
+        assertThat(firstViolation(() -> BrokenVariants.exclusionIsForgotten(Fault.WALL_CLOCK_STEP), "S11.*"))
                 .isPresent();
     }
 

@@ -52,6 +52,7 @@ final class Chaos {
                 yield possible;
             }
             case POWER_CUT -> cutPower();
+            case WALL_CLOCK_STEP -> world.wallClocks().step(node);
             case PAUSE -> node.freeze(pause());
             case HOST_PAUSE -> node.freezeHost(pause());
             case CUT -> cuts.cut(node, other, true);

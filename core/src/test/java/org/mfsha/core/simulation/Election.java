@@ -25,13 +25,15 @@ interface Election {
 
         Settings draw(Dice dice, long seed) {
             return switch (this) {
-                case INTERNAL, SYNCHRONOUS ->
+                case INTERNAL ->
                     Settings.drawnFrom(dice)
                             .withPausesDrawnFrom(new Dice(~seed))
                             .withSteeringDrawnFrom(new Dice(seed * SCATTERING))
                             .withPowerCutsDrawnFrom(new Dice(~(seed * SCATTERING)));
                 case EXTERNAL -> Settings.withElectorsDrawnFrom(dice);
-                case CHANGING -> INTERNAL.draw(dice, seed).withChangingMembersDrawnFrom(new Dice(seed + SCATTERING));
+                // The seeds that once failed are of the other two kinds, and must keep their faults.
+                case SYNCHRONOUS -> INTERNAL.draw(dice, seed).withWallClocksDrawnFrom(new Dice(~seed * SCATTERING));
+                case CHANGING -> SYNCHRONOUS.draw(dice, seed).withChangingMembersDrawnFrom(new Dice(seed + SCATTERING));
             };
         }
 

@@ -260,6 +260,7 @@ final class Leading {
         world.watch().serviceChanged(world.nodes());
         world.watch().serviceBegan(node);
         node.deliver(new Event.MasterListening(lineage.epoch()));
+        world.wallClocks().serviceBegan(node);
         renumberIfServing();
     }
 

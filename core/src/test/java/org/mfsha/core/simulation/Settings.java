@@ -80,6 +80,8 @@ record Settings(
         MEMBERS,
         /** A whole room loses its power, all nodes or some; they come back in any order. */
         POWER_CUT,
+        /** A host's wall clock is set forward or back by up to a day, or is corrected. */
+        WALL_CLOCK_STEP,
         /** An elector is killed; the address that it gave to its host stays there. */
         ELECTOR_CRASH,
         /** The electors do not hear each other, though the agents do. */
@@ -244,6 +246,16 @@ record Settings(
         more.addAll(faults);
         WORTH_A_POWER_CUT.stream().filter(_ -> dice.chance(0.6)).forEach(more::add);
         return among(more, Math.max(pauseMillis(dice), meanPauseMillis));
+    }
+
+    /** Adds steps of the wall clocks to some runs, together with the loss of the leader. */
+    Settings withWallClocksDrawnFrom(Dice dice) {
+        if (!dice.chance(0.25)) {
+            return this;
+        }
+        var more = EnumSet.of(Fault.WALL_CLOCK_STEP, dice.oneOf(List.of(Fault.HOST_CRASH, Fault.MASTER_LOST)));
+        more.addAll(faults);
+        return among(more, meanPauseMillis);
     }
 
     private static int pauseMillis(Dice dice) {

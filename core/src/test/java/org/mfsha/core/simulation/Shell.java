@@ -68,7 +68,7 @@ final class Shell {
     }
 
     private boolean mayServe() {
-        return isHot() && (!node.isInMaintenance() || world.tampering().maintenanceIsForgotten());
+        return isHot() && (!node.isExcluded() || world.tampering().exclusionIsForgotten());
     }
 
     void tell() {

@@ -128,6 +128,11 @@ final class SimNode {
         return maintained;
     }
 
+    /** Whether maintenance or its wall clock keeps it from taking over. */
+    boolean isExcluded() {
+        return maintained || world.wallClocks().excludes(this);
+    }
+
     /** Takes it into maintenance, or out of it; false when it never leads anyway. */
     boolean maintain(boolean now) {
         if (maintained != now && isCandidate()) {

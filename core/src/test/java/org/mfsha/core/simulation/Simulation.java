@@ -31,6 +31,7 @@ final class Simulation {
     private final VirtualTime time = new VirtualTime();
     private final Tally tally = new Tally();
     private final Troubles troubles = new Troubles(time);
+    private final WallClocks wallClocks = new WallClocks(this);
     private final Story story;
     private final Watch watch;
     private final Network network;
@@ -151,6 +152,7 @@ final class Simulation {
             node.shell().leading().unhang();
             startIfDown(node);
         });
+        wallClocks.heal();
         election.heal();
     }
 
@@ -373,6 +375,10 @@ final class Simulation {
 
     Election election() {
         return election;
+    }
+
+    WallClocks wallClocks() {
+        return wallClocks;
     }
 
     Troubles troubles() {

@@ -65,8 +65,8 @@ interface Tampering {
         return false;
     }
 
-    /** Whether a node in maintenance says that it could serve. */
-    default boolean maintenanceIsForgotten() {
+    /** Whether a node in maintenance or with a wrong clock reports itself as hot. */
+    default boolean exclusionIsForgotten() {
         return false;
     }
 
