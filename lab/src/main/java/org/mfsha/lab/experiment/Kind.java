@@ -232,9 +232,10 @@ enum Kind {
 
     /** Within the offset with which a standby may take over. */
     private static Fault wrongClock(Role role, SplittableRandom random) {
-        Duration offset = Duration.ofSeconds(-random.nextLong(3, 25));
+        Duration offset = Duration.ofSeconds(random.nextLong(3, 25) * (random.nextBoolean() ? 1 : -1));
         return new Fault(
-                        "the clock of " + STANDBY + " is " + -offset.toSeconds() + " s behind",
+                        "the clock of " + STANDBY + " is " + offset.abs().toSeconds() + " s "
+                                + (offset.isNegative() ? "behind" : "ahead"),
                         scene -> HostFaults.shiftClock(scene.host(STANDBY), offset),
                         scene -> HostFaults.shiftClock(scene.host(STANDBY), Duration.ZERO))
                 .and(Fault.kill(role, MFSMASTER));

@@ -7,11 +7,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.lab.Host;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.MooseFs;
 import org.mfsha.lab.ProcessSelector;
@@ -19,6 +21,8 @@ import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.control.Takeover;
 import org.mfsha.lab.system.Await;
+import org.mfsha.lab.system.Commands;
+import org.mfsha.lab.system.Mounts;
 import org.mfsha.lab.watch.Watch;
 
 /** mfsha comes to a MooseFS whose one master serves, and goes on serving until somebody says that it may be relieved. */
@@ -127,6 +131,29 @@ class RunningMasterLabTest {
 
         cluster.calm();
         applications.assertNothingLostSince(begun);
+    }
+
+    @Tag("long")
+    @Test
+    void adoptionNeedsConfirmationIfAClientUsesAnotherAddress(@TempDir Path directory) throws Exception {
+        startAgents();
+        Host client = lab.host("client1");
+        String masterHost = lab.host("m1").address();
+        Path mountPoint = Files.createDirectory(client.directory().resolve("stranded"));
+        List<String> mount =
+                List.of(client.moosefs().program("mfsmount").toString(), mountPoint.toString(), "-f", "-H", masterHost);
+        Commands.start(client.namespace().inside(mount), directory.resolve("mfsmount.log"));
+        Await.until("the mount", Cluster.LIMIT, () -> Mounts.isMountPoint(mountPoint));
+        String stranded = "client " + client.address() + " connects to " + masterHost;
+
+        assertThat(cluster.mfsha("m1", "doctor").output()).contains(stranded);
+        Commands.Result refused = cluster.mfsha("m1", "adopt");
+        assertThat(refused.exit()).isNotZero();
+        assertThat(refused.output()).contains(stranded, "--force");
+        assertThat(old.runs()).isTrue();
+
+        assertThat(cluster.mfsha("m1", "adopt", "--force").exit()).isZero();
+        assertThat(old.runs()).isFalse();
     }
 
     private void startAgents() throws Exception {
