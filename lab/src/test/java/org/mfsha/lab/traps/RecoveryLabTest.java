@@ -277,10 +277,12 @@ class RecoveryLabTest extends TwoMountsTests {
             })
     void takesOverAndReportsTheCauseWhenTheProxyDoesNotWork(String fault) throws Exception {
         assertThat(cluster.on(standby, "nft", fault).exit()).isZero();
+        freeze(); // Otherwise the recovery can end before the proxy gives up.
 
         cluster.lab().switchover(Optional.empty());
 
         cluster.awaitProblem(standby, "recovery proxy did not work");
+        thaw();
         Path made = Files.createTempDirectory(first, "direct");
         assertThat(second.resolve(made.getFileName())).isDirectory();
         awaitRecovery();
