@@ -172,7 +172,7 @@ public final class Standby implements ChangeSink, AutoCloseable {
                     .computeIfAbsent(line.version(), _ -> new Filtered(line, filter.accept(line)))
                     .replays();
             replayed.add(replays ? line : ReplayFilter.effectOfMasked(line));
-            return replays ? line.bytes() : line.maskedBytes();
+            return replays ? line.replayBytes() : line.maskedBytes();
         });
         unwritten.keySet().removeIf(version -> version < journal.nextVersion());
         for (LogLine line : replayed) {

@@ -31,6 +31,7 @@ import org.mfsha.moosefs.files.BaseFile;
 import org.mfsha.moosefs.files.Image;
 import org.mfsha.moosefs.files.ImageAssembler;
 import org.mfsha.moosefs.files.ImageSource;
+import org.mfsha.moosefs.takeover.ClosedSessions;
 import org.mfsha.moosefs.takeover.ReplayFilter;
 import org.mfsha.moosefs.wire.BaseDownload;
 import org.mfsha.moosefs.wire.MasterProbe;
@@ -134,8 +135,8 @@ public final class Verifier {
             if (filter.lacksLocks()) {
                 comparison = comparison.without(LOCK_SECTIONS, "the standby gets some locks only at a takeover");
             }
-            if (filter.lacksSessionOf(leader)) {
-                comparison = comparison.without(SESSION_SECTIONS, "the leader still has a closed session");
+            if (ClosedSessions.preventComparison(leader, rebuilt)) {
+                comparison = comparison.without(SESSION_SECTIONS, "only one side has a closed session");
             }
             keep = !comparison.isEqual();
             return keep ? different(subject, comparison, work, begun) : equal(subject, comparison, begun);

@@ -123,7 +123,7 @@ public final class Journal implements AutoCloseable {
     /**
      * Like {@link #appendAll(List)}, for a file that mfsmaster replays.
      *
-     * @param format returns {@link LogLine#bytes} or {@link LogLine#maskedBytes}; called once for each line, in order
+     * @param format returns {@link LogLine#replayBytes} or {@link LogLine#maskedBytes}; called once for each line, in order
      */
     public void appendAll(List<LogLine> lines, Function<LogLine, byte[]> format) throws IOException {
         lock.lock();

@@ -3,6 +3,7 @@ package org.mfsha.moosefs.files;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.regex.Pattern;
 
 /**
  * One change as a changelog file has it: {@code VERSION: TEXT} (changelog.c, changelog_mr). That is all that is needed to
@@ -17,6 +18,11 @@ public record LogLine(long version, String text) {
 
     /** mfsmaster ignores what follows the parenthesis (restore.c, do_idle, 3.0.117 to 4.59.2). */
     private static final String MASK = "IDLE()#";
+
+    private static final String SNAPSHOT = "SNAPSHOT(";
+
+    /** The caller's groups in a SNAPSHOT entry. A name cannot match, because its commas and parentheses are escaped. */
+    private static final Pattern GROUPS = Pattern.compile("(?<=,\\[)[0-9,]+(?=],[0-9]+\\))");
 
     private static final long MAX_SECONDS = 0xffff_ffffL;
     private static final int MAX_SECONDS_DIGITS = 10;
@@ -35,7 +41,7 @@ public record LogLine(long version, String text) {
     }
 
     /**
-     * Splits a line without its line end. A {@linkplain #maskedBytes masked} line yields the original entry.
+     * Splits a line without its line end. The results of {@link #maskedBytes} and {@link #replayBytes} yield the original entry.
      *
      * @throws MetadataException saying what is wrong
      */
@@ -67,7 +73,15 @@ public record LogLine(long version, String text) {
 
     private static String unmasked(String text) {
         int start = text.indexOf('|') + 1;
-        return text.startsWith(MASK, start) ? text.substring(0, start) + text.substring(start + MASK.length()) : text;
+        return text.startsWith(MASK, start)
+                ? text.substring(0, start) + text.substring(start + MASK.length())
+                : replaceInGroups(text, "\\b0(?=[1-9])", "");
+    }
+
+    private static String replaceInGroups(String text, String regex, String replacement) {
+        return text.startsWith(SNAPSHOT, text.indexOf('|') + 1)
+                ? GROUPS.matcher(text).replaceFirst(groups -> groups.group().replaceAll(regex, replacement))
+                : text;
     }
 
     /**
@@ -150,6 +164,23 @@ public record LogLine(long version, String text) {
     /** The line as it stands in a file, with its line end. */
     public byte[] bytes() {
         return (version + ": " + text + "\n").getBytes(StandardCharsets.ISO_8859_1);
+    }
+
+    /**
+     * The line for a file that mfsmaster replays. The group ids of a SNAPSHOT entry get a leading zero, because 3.0.117 drops their
+     * first digit (restore.c, GETARRAYU32); 4.57.5 and later read both forms.
+     */
+    public byte[] replayBytes() {
+        return (version + ": " + padded() + "\n").getBytes(StandardCharsets.ISO_8859_1);
+    }
+
+    private String padded() {
+        return replaceInGroups(text, "\\b(?=[1-9])", "0");
+    }
+
+    /** Whether {@link #replayBytes} differs from {@link #bytes}. */
+    public boolean needsRewriteForReplay() {
+        return !padded().equals(text);
     }
 
     /** The line in a form that mfsmaster replays as a no-op, and that {@link #split} turns back into this entry. */

@@ -11,10 +11,8 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Predicate;
 import org.mfsha.moosefs.files.BaseFile;
 import org.mfsha.moosefs.files.ChangelogLine;
@@ -212,24 +210,6 @@ public final class ReplayFilter {
         return !corrections(1, 0).isEmpty();
     }
 
-    /**
-     * Whether a save of the leader mentions a session that the replaying mfsmaster lacks. Such a session had been closed when the
-     * replica's metadata file was saved. If a takeover follows before its deletion, the new leader keeps it for
-     * SESSION_SUSTAIN_TIME, because closing is not logged.
-     *
-     * @param saved has the version that follows the last accepted entry
-     */
-    public boolean lacksSessionOf(BaseFile saved) throws IOException {
-        Set<Long> mentioned = new HashSet<>();
-        var reader = new TolerantReader();
-        for (String section : List.of("SESS", "OPEN")) {
-            if (!reader.read(saved, section, record -> mentioned.add(record.value("session")))) {
-                return false;
-            }
-        }
-        return mentioned.stream().anyMatch(sessions::isAbsent);
-    }
-
     /** Receives each entry as mfsmaster will replay it. */
     public interface Observer {
         /** Receives the entry itself, or its {@link #effectOfMasked}. */
@@ -237,7 +217,7 @@ public final class ReplayFilter {
     }
 
     /**
-     * Passes a changelog file through this filter, and replaces the file atomically if an entry must be masked. No process may have
+     * Passes a changelog file through this filter, and replaces the file atomically if an entry must be masked or rewritten. No process may have
      * it open.
      *
      * @param changelog starts at the version of the metadata file; need not exist
@@ -247,15 +227,17 @@ public final class ReplayFilter {
             return;
         }
         var masked = new BitSet(); // By line number.
+        boolean rewrite = false;
         try (ChangelogReader reader = ChangelogReader.open(changelog)) {
             int number = 0;
             for (var line = reader.next(); line.isPresent(); line = reader.next()) {
                 boolean replays = accept(line.get());
                 observer.replayed(replays ? line.get() : effectOfMasked(line.get()));
                 masked.set(number++, !replays);
+                rewrite |= !replays || line.get().needsRewriteForReplay();
             }
         }
-        if (!masked.isEmpty()) {
+        if (rewrite) {
             mask(changelog, masked);
         }
     }
@@ -271,7 +253,7 @@ public final class ReplayFilter {
                 out.write(
                         masked.get(number++)
                                 ? line.get().maskedBytes()
-                                : line.get().bytes());
+                                : line.get().replayBytes());
             }
             out.flush();
             file.force(true);

@@ -129,16 +129,6 @@ final class ReplayFilterTest {
     }
 
     @Test
-    void recognizesASaveWithASessionThatTheBaseLacks() throws IOException {
-        Path saved = TestBases.write(
-                directory.resolve("saved.mfs"), version, 1, Map.of("SESS 1.5", TestBases.sessions(1, 2, 3)));
-
-        assertThat(filter.lacksSessionOf(BaseFile.open(saved))).isTrue();
-        masked("SESADD(#1,1,0):3");
-        assertThat(filter.lacksSessionOf(BaseFile.open(saved))).isFalse();
-    }
-
-    @Test
     void passesEverythingAfterAnEntryOfAnUnknownFormat() {
         assertThat(masked("FLOCK(5,1,1,R,0)", "FLOCK(9,2,8,R)", "SESMERGE(1,3)", "SESDEL(3)"))
                 .isEmpty();
@@ -195,5 +185,16 @@ final class ReplayFilterTest {
             assertThat(journal.append(new LogLine(10, "1|FLOCK(9,2,8,R)")))
                     .isInstanceOf(Journal.Outcome.Duplicate.class);
         }
+    }
+
+    @Test
+    void padsTheGroupsOfASnapshotInTheFileButNotForItsReaders() throws IOException {
+        String entry = "1|SNAPSHOT(4,2,[12],9,72,1002,[1002,0,5],18):6,0,0,0,0,1";
+        Path changelog = Files.writeString(directory.resolve("changelog.0.mfs"), "10: " + entry + "\n");
+
+        filter.applyTo(changelog, _ -> {});
+
+        assertThat(changelog).hasContent("10: 1|SNAPSHOT(4,2,[12],9,72,1002,[01002,0,05],18):6,0,0,0,0,1");
+        assertThat(LogLine.split(Files.readString(changelog).strip())).isEqualTo(new LogLine(10, entry));
     }
 }
