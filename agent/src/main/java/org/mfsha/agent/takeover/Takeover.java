@@ -12,6 +12,7 @@ import org.mfsha.agent.standby.Standby;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.files.ChangelogFollower;
 import org.mfsha.moosefs.files.Journal;
 import org.mfsha.moosefs.takeover.InheritedState;
 import org.mfsha.moosefs.takeover.TakeoverLines;
@@ -105,7 +106,7 @@ public final class Takeover {
         boolean listens = false;
         try {
             standby.openGate();
-            awaitListening(standby);
+            awaitListeningOrServed(standby);
             listens = true;
         } finally {
             if (!listens) {
@@ -126,6 +127,27 @@ public final class Takeover {
             address.releaseEverything();
         } catch (IOException e) {
             LOG.log(Level.ERROR, "clients get in when what holds them ends by itself", e);
+        }
+    }
+
+    /** An mfsmaster that has written to its changelog may have acknowledged that, even if it died before it was seen listening. */
+    private void awaitListeningOrServed(Standby standby) throws IOException, InterruptedException {
+        try {
+            awaitListening(standby);
+        } catch (IOException e) {
+            if (!hasWrittenChanges(standby, e)) {
+                throw e;
+            }
+            LOG.log(Level.WARNING, "mfsmaster has written changes, so its epoch is kept: {0}", e.getMessage());
+        }
+    }
+
+    private static boolean hasWrittenChanges(Standby standby, IOException failure) {
+        try (var changes = ChangelogFollower.from(standby.image().directory(), standby.nextVersion())) {
+            return !changes.next().isEmpty();
+        } catch (IOException unreadable) {
+            failure.addSuppressed(unreadable);
+            return false;
         }
     }
 

@@ -14,6 +14,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -223,6 +224,40 @@ final class TakeoverTest {
                             .run(standby, AFTER, lease, host.store().journal(8), false, new Phases()))
                     .hasMessageContaining("mfsmaster does not listen");
             assertThat(openFiles()).noneMatch(file -> file.endsWith("journals/epoch-000008.mfs"));
+        });
+    }
+
+    @Test
+    void epochIsKeptIfAnMfsmasterThatWasNeverSeenListeningHasWrittenChanges() throws Exception {
+        host.run(() -> {
+            Standby standby = prime(CREATE);
+            Takeover.Lease lease = new Takeover.Lease() {
+                @Override
+                public long latestNanos() {
+                    return lease(20_000);
+                }
+
+                @Override
+                public void armed() {
+                    opened.add(listening(9421));
+                    // Stands for an entry that mfsmaster writes between two polls, just before it dies.
+                    try {
+                        Files.writeString(
+                                standby.image().changelog(),
+                                standby.nextVersion() + ": 1|ACCESS(1)\n",
+                                StandardOpenOption.APPEND);
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
+                }
+            };
+
+            new Takeover(address(), LIMIT, true)
+                    .run(standby, AFTER, lease, host.store().journal(8), false, new Phases())
+                    .journal()
+                    .close();
+
+            assertThat(standby.lineage()).isEqualTo(AFTER);
         });
     }
 
