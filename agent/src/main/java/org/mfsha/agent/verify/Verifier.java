@@ -41,7 +41,6 @@ import org.mfsha.moosefs.wire.MooseVersion;
 public final class Verifier {
     private static final Logger LOG = System.getLogger(Verifier.class.getName());
     private static final List<String> LOCK_SECTIONS = List.of("FLCK", "PLCK");
-    private static final List<String> SESSION_SECTIONS = List.of("SESS", "OPEN");
     private static final String WORK = "verify-";
     private static final Duration DOWNLOAD_STEP = Duration.ofSeconds(10);
     /** Loading 100 million inodes takes minutes, at the lowest priority a multiple of that. */
@@ -131,12 +130,9 @@ public final class Verifier {
             OfflineRestore.tell(progress, "rebuilding the image", image.directory());
             BaseFile rebuilt = BaseFile.open(launcher.offlineRestore().run(image.directory(), RESTORE_LIMIT, wanted));
             progress.begin("comparing", FilesRead.here(List.of(leader.path())));
-            Comparison comparison = BaseComparison.of(leader, rebuilt);
+            Comparison comparison = BaseComparison.of(leader, rebuilt, ClosedSessions.oneSided(leader, rebuilt));
             if (filter.lacksLocks()) {
                 comparison = comparison.without(LOCK_SECTIONS, "the standby gets some locks only at a takeover");
-            }
-            if (ClosedSessions.preventComparison(leader, rebuilt)) {
-                comparison = comparison.without(SESSION_SECTIONS, "only one side has a closed session");
             }
             keep = !comparison.isEqual();
             return keep ? different(subject, comparison, work, begun) : equal(subject, comparison, begun);

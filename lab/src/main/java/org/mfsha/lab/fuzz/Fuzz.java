@@ -56,6 +56,7 @@ public final class Fuzz extends Experiment {
 
     private final List<String> divergences = new ArrayList<>();
     private final Map<String, Object> summary = new LinkedHashMap<>();
+    private int partialVerifications;
 
     /** Runs the tester and ends the process. */
     public static void main(String[] arguments) {
@@ -157,6 +158,8 @@ public final class Fuzz extends Experiment {
                     standby.etc("mfsha.cfg").toString()));
             if (result.exit() != 0) {
                 report("verification", List.of(result.output()));
+            } else if (result.output().contains("not compared")) {
+                summary.put("partialVerifications", ++partialVerifications);
             }
         }
     }

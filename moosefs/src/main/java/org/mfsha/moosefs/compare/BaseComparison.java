@@ -6,8 +6,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
 import org.mfsha.moosefs.files.BaseFile;
 import org.mfsha.moosefs.files.MetadataException;
+import org.mfsha.moosefs.layout.Fields;
 import org.mfsha.moosefs.layout.Layout;
 
 /**
@@ -20,8 +23,10 @@ public final class BaseComparison {
 
     private final BaseFile leader;
     private final BaseFile rebuilt;
+    private final Set<Long> ignoredSessions;
 
-    private BaseComparison(BaseFile leader, BaseFile rebuilt) {
+    private BaseComparison(BaseFile leader, BaseFile rebuilt, Set<Long> ignoredSessions) {
+        this.ignoredSessions = ignoredSessions;
         this.leader = leader;
         this.rebuilt = rebuilt;
     }
@@ -34,18 +39,26 @@ public final class BaseComparison {
      * @throws MetadataException when the files cannot be compared: of different versions or installations, or damaged
      */
     public static Comparison of(BaseFile leader, BaseFile rebuilt) throws IOException {
+        return of(leader, rebuilt, Set.of());
+    }
+
+    /** Like {@link #of(BaseFile, BaseFile)}, but omits the given sessions and their open files. */
+    public static Comparison of(BaseFile leader, BaseFile rebuilt, Set<Long> ignoredSessions) throws IOException {
         if (leader.version() != rebuilt.version() || leader.metadataId() != rebuilt.metadataId()) {
             throw new MetadataException(rebuilt.path() + " is version " + rebuilt.version() + " of "
                     + Long.toHexString(rebuilt.metadataId()) + ", " + leader.path() + " is version " + leader.version()
                     + " of " + Long.toHexString(leader.metadataId()) + ": they cannot be compared");
         }
-        return new BaseComparison(leader, rebuilt).run();
+        return new BaseComparison(leader, rebuilt, ignoredSessions).run();
     }
 
     private Comparison run() throws IOException {
         List<String> compared = new ArrayList<>();
         List<String> leftOut = new ArrayList<>();
         List<Divergence> divergences = new ArrayList<>();
+        if (!ignoredSessions.isEmpty()) {
+            leftOut.add(ignoredSessions.size() + " closed sessions that only one side has");
+        }
         for (BaseFile.Section section : leader.sections()) {
             Optional<BaseFile.Section> twin = rebuilt.section(section.name());
             if (twin.isPresent() && !isComparable(section, twin.get())) {
@@ -54,7 +67,7 @@ public final class BaseComparison {
             }
             compared.add(section.name());
             if (twin.isPresent()) {
-                ofSection(leader, section, rebuilt, twin.get()).ifPresent(divergences::add);
+                ofSection(leader, section, rebuilt, twin.get(), ignoredSessions).ifPresent(divergences::add);
             } else {
                 divergences.add(oneSided(section, "is only on the leader"));
             }
@@ -75,23 +88,28 @@ public final class BaseComparison {
 
     /** Compares one section that both files have in the same layout; empty when it means the same. */
     static Optional<Divergence> ofSection(
-            BaseFile leader, BaseFile.Section section, BaseFile rebuilt, BaseFile.Section twin) throws IOException {
-        Optional<Layout> layout = Layout.of(section);
-        return layout.isPresent() ? byRecords(leader, section, rebuilt, twin, layout.get()) : Optional.empty();
-    }
-
-    private static Optional<Divergence> byRecords(
-            BaseFile leader, BaseFile.Section section, BaseFile rebuilt, BaseFile.Section twin, Layout layout)
+            BaseFile leader,
+            BaseFile.Section section,
+            BaseFile rebuilt,
+            BaseFile.Section twin,
+            Set<Long> ignoredSessions)
             throws IOException {
-        SectionDigest one = SectionDigest.of(leader, section, layout);
-        SectionDigest other = SectionDigest.of(rebuilt, twin, layout);
+        Optional<Layout> layout = Layout.of(section);
+        if (layout.isEmpty()) {
+            return Optional.empty();
+        }
+        Predicate<Fields> ignored = Set.of("SESS", "OPEN").contains(section.name())
+                ? record -> ignoredSessions.contains(record.value("session"))
+                : _ -> false;
+        SectionDigest one = SectionDigest.of(leader, section, layout.get(), ignored);
+        SectionDigest other = SectionDigest.of(rebuilt, twin, layout.get(), ignored);
         if (one.differingFrom(other).isEmpty()) {
             return Optional.empty();
         }
         return RecordDifferences.between(
-                new RecordDifferences.Side(leader, section, one),
-                new RecordDifferences.Side(rebuilt, twin, other),
-                layout);
+                new RecordDifferences.Side(leader, section, one, ignored),
+                new RecordDifferences.Side(rebuilt, twin, other, ignored),
+                layout.get());
     }
 
     private static boolean sameBytes(BaseFile leader, BaseFile.Section section, BaseFile rebuilt, BaseFile.Section twin)

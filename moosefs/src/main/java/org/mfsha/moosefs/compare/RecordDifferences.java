@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.mfsha.moosefs.files.BaseFile;
 import org.mfsha.moosefs.layout.Fields;
@@ -53,7 +54,7 @@ final class RecordDifferences {
     }
 
     /** One side of a comparison. */
-    record Side(BaseFile base, BaseFile.Section section, SectionDigest digest) {}
+    record Side(BaseFile base, BaseFile.Section section, SectionDigest digest, Predicate<Fields> ignored) {}
 
     /** Reads the differing parts of both sides again; empty when what differs may differ. */
     static Optional<Divergence> between(Side leader, Side rebuilt, Layout layout) throws IOException {
@@ -75,7 +76,8 @@ final class RecordDifferences {
 
     private void keep(Side side, BitSet buckets, int weight) throws IOException {
         SectionWalk.over(side.base(), side.section(), layout, (record, head) -> {
-            if (buckets.get(SectionDigest.bucket(record))) {
+            if (buckets.get(SectionDigest.bucket(record))
+                    && (head || !side.ignored().test(record))) {
                 ByteBuffer bytes = ByteBuffer.wrap(record.copy());
                 count(new Kept(head, record.keyHash(), record.remembered(), bytes), weight);
             }

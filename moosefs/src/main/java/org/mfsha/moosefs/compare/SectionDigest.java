@@ -2,6 +2,7 @@ package org.mfsha.moosefs.compare;
 
 import java.io.IOException;
 import java.util.BitSet;
+import java.util.function.Predicate;
 import org.mfsha.moosefs.files.BaseFile;
 import org.mfsha.moosefs.layout.Fields;
 import org.mfsha.moosefs.layout.Layout;
@@ -23,9 +24,11 @@ final class SectionDigest {
 
     private SectionDigest() {}
 
-    static SectionDigest of(BaseFile base, BaseFile.Section section, Layout layout) throws IOException {
+    static SectionDigest of(BaseFile base, BaseFile.Section section, Layout layout, Predicate<Fields> ignored)
+            throws IOException {
         SectionDigest digest = new SectionDigest();
-        SectionWalk.over(base, section, layout, (record, _) -> digest.add(record));
+        SectionWalk.over(
+                base, section, layout, (record, head) -> (!head && ignored.test(record)) || digest.add(record));
         return digest;
     }
 

@@ -6,7 +6,7 @@ import java.util.Set;
 import org.mfsha.moosefs.files.BaseFile;
 
 /**
- * Detects that a leader and a replica disagree about a closed session.
+ * Finds the closed sessions about which a leader and a replica disagree.
  *
  * <p>A save omits a closed session, which is deleted only up to 120 s later, and closing is not logged (sessions.c, sessions_store
  * and sessions_check, 3.0.117 to 4.59.2). If a takeover falls in between, a master that was built from that save lacks the session and
@@ -16,19 +16,23 @@ public final class ClosedSessions {
     private ClosedSessions() {}
 
     /**
-     * Whether the sections SESS and OPEN of two saves of the same version cannot be compared for that reason.
+     * The sessions that only one of two saves of the same version has, and whose records would differ for that reason. The files do
+     * not show whether a session was closed, but no other cause of such a difference is known.
      *
-     * @return false if a section has an unknown layout
+     * @return their ids; empty if a section has an unknown layout
      */
-    public static boolean preventComparison(BaseFile leader, BaseFile replica) throws IOException {
+    public static Set<Long> oneSided(BaseFile leader, BaseFile replica) throws IOException {
         Set<Long> onLeader = new HashSet<>();
         Set<Long> onReplica = new HashSet<>();
         Set<Long> withOpenFilesOnReplica = new HashSet<>();
-        return collect(leader, "SESS", onLeader)
+        boolean readable = collect(leader, "SESS", onLeader)
                 && collect(leader, "OPEN", onLeader) // This section includes the closed sessions.
                 && collect(replica, "SESS", onReplica)
-                && collect(replica, "OPEN", withOpenFilesOnReplica)
-                && !(onReplica.containsAll(onLeader) && onLeader.containsAll(withOpenFilesOnReplica));
+                && collect(replica, "OPEN", withOpenFilesOnReplica);
+        withOpenFilesOnReplica.removeAll(onLeader);
+        onLeader.removeAll(onReplica);
+        onLeader.addAll(withOpenFilesOnReplica);
+        return readable ? onLeader : Set.of();
     }
 
     private static boolean collect(BaseFile file, String section, Set<Long> sessions) throws IOException {

@@ -1,6 +1,7 @@
 package org.mfsha.moosefs.takeover;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -47,14 +48,17 @@ final class FileLocks {
     /** About 10 MiB. Any user can take locks, and must not be able to exhaust the agent's heap. */
     static final int MAX_LOCKS = 50_000;
 
-    /** Each change takes time in proportion to the locks of its file. */
+    /** For POSIX locks, of which each change takes time in proportion to the locks of its file. */
     static final int MAX_LOCKS_PER_FILE = 1_000;
 
+    /** More flocks than this on one file are kept in a hash set. */
+    private static final int FEW_FLOCKS = 16;
+
     private final Kind kind;
-    private final Map<Long, List<Lock>> replayed = new HashMap<>();
+    private final Map<Long, Collection<Lock>> replayed = new HashMap<>();
 
     /** The leader's locks, only of the inodes for which they differ from {@link #replayed}. */
-    private final Map<Long, List<Lock>> granted = new HashMap<>();
+    private final Map<Long, Collection<Lock>> granted = new HashMap<>();
 
     /** Files that had too many locks. Their entries pass unchecked, as all do once {@link #overflowed}. */
     private final Set<Long> untracked = new HashSet<>();
@@ -85,10 +89,17 @@ final class FileLocks {
         if (!isTracked(inode)) {
             return true;
         }
-        List<Lock> present = replayed.getOrDefault(inode, List.of());
+        Collection<Lock> present = replayed.getOrDefault(inode, List.of());
+        if (kind == Kind.FLOCK
+                && present.size() > FEW_FLOCKS
+                && !granted.containsKey(inode)
+                && changeSharedFlock(inode, lock, unlock)) {
+            tidy(inode);
+            return true;
+        }
         boolean replays = replays(present, lock, unlock);
         if (!replays || granted.containsKey(inode)) {
-            List<Lock> leaders = granted.getOrDefault(inode, present);
+            Collection<Lock> leaders = granted.getOrDefault(inode, present);
             put(granted, inode, applied(unlock ? leaders : withoutConflicts(leaders, lock), lock, unlock));
         }
         if (replays) {
@@ -98,7 +109,18 @@ final class FileLocks {
         return replays;
     }
 
-    private boolean replays(List<Lock> present, Lock lock, boolean unlock) {
+    /** Applies an entry in constant time to a file with several flocks, which are all shared. Returns false if it does not replay. */
+    private boolean changeSharedFlock(long inode, Lock lock, boolean unlock) {
+        Collection<Lock> holders =
+                replayed.compute(inode, (_, locks) -> locks instanceof HashSet ? locks : new HashSet<>(locks));
+        var shared = new Lock(lock.owner, false, 0, END_OF_FILE, 0);
+        int before = holders.size();
+        boolean replays = unlock ? holders.remove(shared) : !lock.exclusive && holders.add(shared);
+        size += holders.size() - before;
+        return replays;
+    }
+
+    private boolean replays(Collection<Lock> present, Lock lock, boolean unlock) {
         if (kind == Kind.POSIXLOCK) {
             return unlock ? !present.isEmpty() : present.stream().noneMatch(lock::conflictsWith);
         }
@@ -106,7 +128,7 @@ final class FileLocks {
         return unlock ? held : !held && present.stream().noneMatch(lock::conflictsWith);
     }
 
-    private List<Lock> withoutConflicts(List<Lock> locks, Lock grant) {
+    private List<Lock> withoutConflicts(Collection<Lock> locks, Lock grant) {
         List<Lock> result = new ArrayList<>();
         for (Lock lock : locks) {
             if (!lock.conflictsWith(grant)) {
@@ -118,7 +140,7 @@ final class FileLocks {
         return result;
     }
 
-    private static List<Lock> applied(List<Lock> locks, Lock change, boolean unlock) {
+    private static List<Lock> applied(Collection<Lock> locks, Lock change, boolean unlock) {
         List<Lock> result = new ArrayList<>(locks.size() + 1);
         for (Lock lock : locks) {
             if (!lock.owner.equals(change.owner) || !lock.overlaps(change)) {
@@ -158,7 +180,7 @@ final class FileLocks {
     /** A session has closed a file. */
     void release(long session, long inode) {
         Predicate<Lock> kept = lock -> lock.owner.session != session;
-        for (Map<Long, List<Lock>> table : List.of(replayed, granted)) {
+        for (Map<Long, Collection<Lock>> table : List.of(replayed, granted)) {
             if (table.containsKey(inode)) {
                 put(table, inode, table.get(inode).stream().filter(kept).toList());
             }
@@ -173,8 +195,8 @@ final class FileLocks {
         inodes.forEach(inode -> release(session, inode));
     }
 
-    private void put(Map<Long, List<Lock>> table, long inode, List<Lock> locks) {
-        List<Lock> previous = table.put(inode, locks);
+    private void put(Map<Long, Collection<Lock>> table, long inode, List<Lock> locks) {
+        Collection<Lock> previous = table.put(inode, locks);
         size += locks.size() - (previous == null ? 0 : previous.size());
     }
 
@@ -183,15 +205,15 @@ final class FileLocks {
      * blocking another reader is the lesser evil.
      */
     private void tidy(long inode) {
-        List<Lock> present = replayed.getOrDefault(inode, List.of());
-        List<Lock> leaders = granted.get(inode);
+        Collection<Lock> present = replayed.getOrDefault(inode, List.of());
+        Collection<Lock> leaders = granted.get(inode);
         if (leaders != null
                 && (kind == Kind.FLOCK
                         ? owners(leaders).equals(owners(present))
                         : Set.copyOf(leaders).equals(Set.copyOf(present)))) {
             size -= granted.remove(inode).size();
         }
-        if (present.size() > MAX_LOCKS_PER_FILE && !overflowed) {
+        if (kind == Kind.POSIXLOCK && present.size() > MAX_LOCKS_PER_FILE && !overflowed) {
             untracked.add(inode);
         }
         if (present.isEmpty() || !isTracked(inode)) {
@@ -203,7 +225,7 @@ final class FileLocks {
             untracked.clear();
             replayed.keySet().retainAll(granted.keySet());
             size = Stream.concat(replayed.values().stream(), granted.values().stream())
-                    .mapToInt(List::size)
+                    .mapToInt(Collection::size)
                     .sum();
         }
     }
@@ -213,7 +235,7 @@ final class FileLocks {
         return overflowed;
     }
 
-    private static Set<Owner> owners(List<Lock> locks) {
+    private static Set<Owner> owners(Collection<Lock> locks) {
         return locks.stream().map(Lock::owner).collect(Collectors.toSet());
     }
 

@@ -86,7 +86,8 @@ class BaseComparisonTest {
     /** A file whose structure is destroyed cannot be compared, which is told as well. */
     private boolean isNoticed(BaseFile.Section section, BaseFile altered) throws IOException {
         try {
-            return BaseComparison.ofSection(saved, section, altered, section).isPresent();
+            return BaseComparison.ofSection(saved, section, altered, section, Set.of())
+                    .isPresent();
         } catch (MetadataException e) {
             return true;
         }

@@ -7,8 +7,11 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.moosefs.compare.BaseComparison;
+import org.mfsha.moosefs.compare.Comparison;
 import org.mfsha.moosefs.files.BaseFile;
 import org.mfsha.moosefs.testing.TestBases;
 
@@ -25,17 +28,29 @@ final class ClosedSessionsTest {
     }
 
     @Test
-    void sessionThatTheLeaderHasJustClosedIsComparable() throws IOException {
-        assertThat(ClosedSessions.preventComparison(save(TestBases.sessions(1), 2), save(TestBases.sessions(1, 2), 2)))
-                .isFalse();
+    void sessionThatTheLeaderHasJustClosedIsCompared() throws IOException {
+        assertThat(ClosedSessions.oneSided(save(TestBases.sessions(1), 2), save(TestBases.sessions(1, 2), 2)))
+                .isEmpty();
     }
 
     @Test
-    void sessionThatEitherSideHasNeverLoadedPreventsTheComparison() throws IOException {
+    void findsASessionThatEitherSideHasNeverLoaded() throws IOException {
         BaseFile with = save(TestBases.sessions(1, 2), 2);
         BaseFile without = save(TestBases.sessions(1), 1);
 
-        assertThat(ClosedSessions.preventComparison(with, without)).isTrue();
-        assertThat(ClosedSessions.preventComparison(without, with)).isTrue();
+        assertThat(ClosedSessions.oneSided(with, without)).containsExactly(2L);
+        assertThat(ClosedSessions.oneSided(without, with)).containsExactly(2L);
+    }
+
+    @Test
+    void openFilesOfTheOtherSessionsAreStillCompared() throws IOException {
+        Comparison comparison =
+                BaseComparison.of(save(TestBases.sessions(1, 2), 2), save(TestBases.sessions(1), 1), Set.of(2L));
+
+        assertThat(comparison.divergences())
+                .singleElement()
+                .satisfies(found -> assertThat(found.inWords())
+                        .contains("OPEN", "session 1")
+                        .doesNotContain("session 2"));
     }
 }

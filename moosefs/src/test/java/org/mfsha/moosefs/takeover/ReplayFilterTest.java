@@ -164,6 +164,18 @@ final class ReplayFilterTest {
     }
 
     @Test
+    void keepsTrackingAFileWithManySharedFlocks() {
+        int holders = 5 * FileLocks.MAX_LOCKS_PER_FILE;
+        for (String command : List.of("R", "U")) {
+            for (int owner = 0; owner < holders; owner++) {
+                assertThat(masked("FLOCK(5,1," + owner + "," + command + ")")).isEmpty();
+            }
+        }
+
+        assertThat(masked("FLOCK(5,1,1,W)", "FLOCK(5,1,2,R)")).containsExactly("FLOCK(5,1,2,R)");
+    }
+
+    @Test
     void mergesAdjacentRanges() {
         masked("POSIXLOCK(5,1,1,W,0,9,3)", "POSIXLOCK(5,2,1,W,0,3,4)", "RELEASE(1,5)");
         masked("POSIXLOCK(5,2,1,W,6,9,4)", "POSIXLOCK(5,2,1,W,3,6,4)");
