@@ -125,4 +125,15 @@ public record SharedConfig(long version, Map<SettingsFile, String> texts) {
     public String toString() {
         return "MooseFS configuration " + generation(version);
     }
+
+    /** Whether mfsmaster replays the same changelog to another state with the other configuration (filesystem.c, fsnodes_unlink, 4.57.5). */
+    public boolean replaysDifferentlyFrom(SharedConfig other) {
+        return !keepsEmptyFilesInTrash().equals(other.keepsEmptyFilesInTrash());
+    }
+
+    private String keepsEmptyFilesInTrash() {
+        return MasterConfigFile.parse(text(SettingsFile.MASTER))
+                .value("KEEP_EMPTY_FILES_IN_TRASH")
+                .orElse("0");
+    }
 }

@@ -295,9 +295,7 @@ public final class Agent implements AutoCloseable {
                         .map(VerificationLog::all)
                         .orElse(List.of())));
         verbs.put("lost", new LostVerb(self().name(), cluster.history())::run);
-        verbs.put(
-                "adopt",
-                config.cluster().isExternal() ? _ -> electorVerbs.promote() : arguments -> adopt(adopt, arguments));
+        verbs.put("adopt", arguments -> adopt(adopt, arguments));
         verbs.put("failover", new FailoverVerb(self(), cluster.core(), lastChange));
         verbs.put("reload", reload);
         verbs.put("apply", _ -> applyConfig());
@@ -317,7 +315,14 @@ public final class Agent implements AutoCloseable {
         } catch (IOException e) {
             throw new VerbException("not adopted: " + e.getMessage());
         }
-        return adopt.run(Boolean.TRUE.equals(arguments.get("force")));
+        boolean force = Boolean.TRUE.equals(arguments.get("force"));
+        if (!config.cluster().isExternal()) {
+            return adopt.run(force);
+        }
+        if (!force && candidate.filter(own -> own.existingMaster().serves()).isPresent()) {
+            adopt.requireNoStrandedPeers();
+        }
+        return electorVerbs.promote();
     }
 
     private String applyConfig() throws VerbException {

@@ -21,7 +21,7 @@ import org.mfsha.moosefs.config.MasterUser;
 
 /**
  * Keeps the MooseFS configuration that is in force on this node: the latest one that was applied to the cluster, or else this host's
- * files as they were when the agent started.
+ * files as they were when the agent started or {@linkplain #rereadUnlessApplied read them again}.
  *
  * <p>mfsmaster reads copies, never the operator's files, so that an edit has no effect until it has been validated. Thread-safe.
  */
@@ -50,6 +50,19 @@ public final class ConfigStore {
             current = Optional.of(saved.isPresent() ? SharedConfig.decode(saved.get()) : edited());
         }
         return current.orElseThrow();
+    }
+
+    /**
+     * Makes the operator's current files the configuration in force, unless one has been applied to the cluster.
+     *
+     * @return whether the configuration has changed
+     */
+    public synchronized boolean rereadUnlessApplied() throws IOException {
+        SharedConfig previous = current();
+        if (previous.version() == 0) {
+            current = Optional.of(edited());
+        }
+        return !current().equals(previous);
     }
 
     /** What the operator's files contain now. */

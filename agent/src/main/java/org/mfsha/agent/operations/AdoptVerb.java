@@ -101,7 +101,8 @@ public final class AdoptVerb {
         }
     }
 
-    private void requireNoStrandedPeers() throws VerbException {
+    /** Fails with a list of the clients and chunkservers that the adoption would disconnect, if there are any. */
+    public void requireNoStrandedPeers() throws VerbException {
         try {
             List<Finding> findings = StrandedPeersCheck.of(
                             config.master().ports(),

@@ -53,6 +53,10 @@ public final class ConfigSync {
     /** Four files of at most 1 MiB each, in Base64. */
     private static final int MAX_MESSAGE_BYTES = 6 << 20;
 
+    private static final String REBUILD_WARNING =
+            "\nWARNING: KEEP_EMPTY_FILES_IN_TRASH has changed, so the standbys no longer"
+                    + " replay deletions as the leader executes them. Rebuild each standby now; see docs/readiness.md";
+
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
     private static final Duration HOST_CHECK_INTERVAL = Duration.ofSeconds(10);
 
@@ -124,8 +128,9 @@ public final class ConfigSync {
                     push(node, config);
                 }
             }
+            boolean needsRebuild = config.replaysDifferentlyFrom(store.current());
             install(config);
-            return awaitOutcome(config, changed, nodes, candidates);
+            return awaitOutcome(config, changed, nodes, candidates) + (needsRebuild ? REBUILD_WARNING : "");
         }
     }
 
@@ -348,13 +353,13 @@ public final class ConfigSync {
                 validated = false;
             }
             accounts = Optional.of(resolved);
-            revalidate = !validated;
+            revalidate = !validated || config.digest() != state.digest();
         }
         List<String> warnings = revalidate ? launcher.validator().warnings(config) : state.warnings();
         synchronized (this) {
             if (state.version() == config.version()) {
                 validated = true;
-                state = new State(state.version(), state.digest(), SharedConfig.digest(resolved.toString()), warnings);
+                state = new State(state.version(), config.digest(), SharedConfig.digest(resolved.toString()), warnings);
                 problem = edited.stream()
                         .findFirst()
                         .map(file -> "this host's " + file.usualName() + " differs from the configuration in force:"

@@ -149,6 +149,10 @@ final class LeaderDuties {
         Recovery recovery = Recovery.prepare(address.forClients(), predecessor(start), settings);
         start.phases().lap("prepare-proxy");
         try {
+            // An unmanaged predecessor may have reloaded files that were edited after this agent had read them.
+            if (start.previousLeader().isEmpty() && launcher.configStore().rereadUnlessApplied()) {
+                launcher.configChanged();
+            }
             launcher.reloadIfChanged(standby.image().directory(), master);
             if (config.cluster().isExternal() && !adopting) {
                 prepareFirewall();

@@ -79,6 +79,29 @@ final class SharedConfigurationTest {
     }
 
     @Test
+    void rereadsEditedFilesOnlyUntilAConfigurationIsApplied() throws IOException {
+        SharedConfig atStart = store.current();
+        Files.writeString(root.resolve("m1/exports"), "10.0.0.1 / ro\n");
+        assertThat(store.current()).isEqualTo(atStart);
+
+        assertThat(store.rereadUnlessApplied()).isTrue();
+        assertThat(store.current().text(SettingsFile.EXPORTS)).contains("10.0.0.1");
+
+        store.install(atStart.after(0));
+        assertThat(store.rereadUnlessApplied()).isFalse();
+    }
+
+    @Test
+    void recognizesAChangeThatAffectsTheReplay() throws IOException {
+        SharedConfig current = store.current();
+
+        assertThat(host("m2", "", "KEEP_EMPTY_FILES_IN_TRASH = 0\n").edited().replaysDifferentlyFrom(current))
+                .isFalse();
+        assertThat(host("m2", "", "KEEP_EMPTY_FILES_IN_TRASH = 1\n").edited().replaysDifferentlyFrom(current))
+                .isTrue();
+    }
+
+    @Test
     void installDoesNotWriteThroughASymbolicLinkAtTheTemporaryName() throws IOException {
         Path victim = Files.writeString(root.resolve("victim"), "unchanged");
         Files.createSymbolicLink(root.resolve("m1/exports.new"), victim);
