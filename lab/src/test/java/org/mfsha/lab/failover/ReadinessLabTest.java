@@ -306,12 +306,16 @@ final class ReadinessLabTest extends SharedClusterTests {
     @Test
     void newLeaderReportsAClientThatDoesNotReturn() throws Exception {
         Files.createFile(cluster.lab().mount("client2").resolve("connected"));
+        // The leader reports its connections periodically, and may have taken over only a moment ago.
+        cluster.awaitStatus(leader, "the end of the recovery", status -> !status.recovering());
         cluster.lab().cut("client2");
+        try {
+            killMaster();
 
-        killMaster();
-
-        cluster.awaitProblem(standby, "not reconnected since the takeover: client 10.77.0.72.");
-        cluster.lab().heal("client2");
+            cluster.awaitProblem(standby, "not reconnected since the takeover: client 10.77.0.72.");
+        } finally {
+            cluster.lab().heal("client2");
+        }
         cluster.awaitNoProblem(standby, "not reconnected");
     }
 }

@@ -65,23 +65,24 @@ class StandbyLabTest extends SharedClusterTests {
 
     @Tag("long")
     @Test
-    void aClockThatIsAnHourOffIsNamedAndDoesNotMatterToElections() throws Exception {
+    void clockThatIsAnHourOffIsReportedAndDoesNotAffectElectionsIfTheLimitAllowsIt() throws Exception {
         Path environment = cluster.lab().host(standby).etc("environment");
         TurnableClock clock = TurnableClock.in(directory);
         clock.putForward(3_600);
+        cluster.setOnCandidates("MAX_CLOCK_OFFSET_SECONDS", "4000"); // Both agents are restarted below.
         Files.writeString(environment, "export LD_PRELOAD=" + clock.library() + "\n");
         try {
             cluster.stopAgent(standby);
             cluster.lab().start(standby);
             cluster.awaitHot(standby);
-            cluster.awaitProblem(leader, "the clock of " + standby, "ahead");
+            cluster.awaitProblem(leader, standby + " is degraded: its clock", "ahead");
             assertThat(cluster.leader()).returns(leader, AgentStatus::node).returns(epoch, AgentStatus::epoch);
 
             cluster.lab().powerOff(leader);
             assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
             cluster.lab().powerOn(leader);
             cluster.awaitHot(leader);
-            cluster.awaitProblem(leader, "the clock of " + standby, "ahead");
+            cluster.awaitProblem(leader, leader + " is degraded: its clock", "behind");
 
             cluster.lab().powerOff(standby);
             assertThat(cluster.awaitLeaderAbove(epoch + 1).node()).isEqualTo(leader);
@@ -91,7 +92,7 @@ class StandbyLabTest extends SharedClusterTests {
             cluster.lab().powerOn(standby);
         }
         cluster.awaitHot(standby);
-        cluster.awaitNoProblem(leader, "the clock of");
+        cluster.awaitNoProblem(leader, "its clock");
     }
 
     @Test
