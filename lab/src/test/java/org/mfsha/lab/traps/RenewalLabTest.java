@@ -52,7 +52,9 @@ class RenewalLabTest {
         List<String> cold = new ArrayList<>();
         Await.until("new images on " + standbys, Cluster.LIMIT, () -> {
             AgentStatus now = cluster.lab().agent(before.node()).status();
-            if (now.nodes().stream().noneMatch(AgentStatus.Node::hot)) {
+            // Until the leader's next heartbeat, a standby takes the step of all clocks for an offset of its own.
+            if (now.nodes().stream()
+                    .noneMatch(node -> node.hot() || node.whyNotHot().matches("its clock .*|it is degraded.*"))) {
                 cold.add(now.toString());
             }
             List<String> young = newest(standbys);
