@@ -198,7 +198,11 @@ enum Kind {
     /** Returns whether it kills all processes of the candidate that has this role. */
     boolean killsHost(Role candidate) {
         return this == POWER_CUT
-                || (role == candidate && (this == EVERYTHING_KILLED || this == HOST_LOST || this == STANDBY_LOST));
+                || (role == candidate
+                        && (this == EVERYTHING_KILLED
+                                || this == HOST_LOST
+                                || this == STANDBY_LOST
+                                || this == STANDBY_DAMAGED));
     }
 
     /** Whether another one may happen meanwhile: a quorum and a candidate able to serve are left. */
