@@ -306,8 +306,12 @@ final class RandomOperations {
     }
 
     /** Ends the writes, and keeps the locks of the lock files. */
-    void quiesce() {
+    void quiesce() throws InterruptedException {
         closeFirst(DESCRIPTORS / 2);
+        // A mount sends the time of a write in each of the next two seconds, and gives no sign when it is done
+        // (mastercomm.c,
+        // fs_send_amtime_inodes, 3.0.117).
+        Thread.sleep(Duration.ofMillis(2_500));
     }
 
     /** Releases everything, which also ends the waiting threads. */
