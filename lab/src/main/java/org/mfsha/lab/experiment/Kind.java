@@ -58,7 +58,8 @@ enum Kind {
     CUT_FROM_CLIENTS(LEADER, false, NOTHING, PAUSE, 500, 3000, NetworkFaults::cutFromClients),
     PACKET_LOSS(LEADER, true, ANY_MOMENT, UNSTEADY, 1500, 5000, Kind::losing),
     ADDRESS_REMOVED(LEADER, false, NOTHING, NONE, 500, 1500, NetworkFaults::addressRemoved),
-    ADDRESS_TAKEN(STRANGER, false, NOTHING, NONE, 3000, 8000, role -> NetworkFaults.addressTaken(role, false)),
+    /** Even without an announcement, an ordinary ARP packet of that host can divert a client, which it then refuses. */
+    ADDRESS_TAKEN(STRANGER, false, NOTHING, REFUSAL, 3000, 8000, role -> NetworkFaults.addressTaken(role, false)),
     ADDRESS_STOLEN(STRANGER, false, NOTHING, REFUSAL, 2000, 6000, role -> NetworkFaults.addressTaken(role, true)),
     DISK_FULL(LEADER, true, LAST_MOMENT, TAKEOVER, 1000, 4000, DiskFaults::full),
     NETWORK_RESTARTED(LEADER, true, LAST_MOMENT, UNSTEADY, 100, 3000, NetworkFaults::networkRestarted),
