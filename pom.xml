@@ -16,7 +16,7 @@
     </license>
   </licenses>
 
-  <!-- Arrows point down only: lab drives the agent as a process, never as a library. -->
+  <!-- A module depends only on modules listed before it. lab runs the agent as a process, never as a library. -->
   <modules>
     <module>core</module>
     <module>moosefs</module>
@@ -36,7 +36,7 @@
     <archunit.version>1.5.0</archunit.version>
     <errorprone.version>2.52.0</errorprone.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
-    <!-- Most tests end before a second compiler has paid. -->
+    <!-- Most tests are too short to benefit from the C2 compiler. -->
     <mfsha.test.argLine>--enable-native-access=ALL-UNNAMED --add-exports=java.base/sun.nio.ch=ALL-UNNAMED -Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1</mfsha.test.argLine>
     <mfsha.root>${maven.multiModuleProjectDirectory}</mfsha.root>
   </properties>
@@ -199,7 +199,7 @@
   </build>
 
   <profiles>
-    <!-- A developer's build formats the code; CI only checks it. -->
+    <!-- A developer's build formats the code; CI only checks the formatting. -->
     <profile>
       <id>developer</id>
       <activation>

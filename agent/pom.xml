@@ -12,14 +12,14 @@
 
   <artifactId>mfsha-agent</artifactId>
   <name>mfsha-agent</name>
-  <description>The daemon and its command line</description>
+  <description>The agent and its command-line interface</description>
 
   <build>
     <resources>
       <resource>
         <directory>src/main/resources</directory>
       </resource>
-      <!-- `mfsha init` fills it in. -->
+      <!-- The template from which `mfsha init` generates the configuration file. -->
       <resource>
         <directory>../packaging</directory>
         <includes>

@@ -12,10 +12,10 @@
 
   <artifactId>mfsha-core</artifactId>
   <name>mfsha-core</name>
-  <description>Pure decisions: who leads, when, from which position</description>
+  <description>Pure decision logic: which node becomes the leader, when, and at which log position</description>
 
   <properties>
-    <!-- Search and simulation compute for long: both compilers pay. -->
+    <!-- The exhaustive search and the simulation run long enough to benefit from both JIT compilers. -->
     <mfsha.test.argLine>--enable-native-access=ALL-UNNAMED -Xmx512m</mfsha.test.argLine>
   </properties>
 

@@ -12,7 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* One address can be on an interface once per prefix length. */
+/* An interface can have the same address once per prefix length. */
 #define MAX_COPIES 33
 
 bool address_parse(struct address *address, const char *interface, const char *text) {
@@ -60,10 +60,10 @@ int address_open(struct address *address) {
 }
 
 /*
- * Removing the first address of a network removes the others of it too, unless promote_secondaries
- * is on. The shared address is the first one when the node's own was set up or renewed later.
+ * Unless promote_secondaries is enabled, removing the primary address of a subnet also removes its secondary addresses.
+ * The virtual IP is the primary address if the node address was added or renewed after it.
  */
-int address_keep_neighbours(const struct address *address) {
+int address_promote_secondaries(const struct address *address) {
     char path[64 + IF_NAMESIZE];
     snprintf(path, sizeof path, "/proc/sys/net/ipv4/conf/%s/promote_secondaries", address->interface);
     int fd = open(path, O_WRONLY | O_CLOEXEC);
@@ -75,9 +75,9 @@ int address_keep_neighbours(const struct address *address) {
     return error;
 }
 
-/* The kernel works on the request inside send(); the answer is there when send() returns. */
-static int await_answer(struct address *address) {
-    int64_t deadline = boot_nanos() + REQUEST_DEADLINE_MILLIS * INT64_C(1000000);
+/* The kernel processes the request inside send(), so the reply is available when send() returns. */
+static int await_reply(struct address *address) {
+    int64_t deadline = boot_nanos() + REQUEST_TIMEOUT_MILLIS * INT64_C(1000000);
     for (;;) {
         _Alignas(struct nlmsghdr) char buffer[4096];
         ssize_t length = recv(address->request_fd, buffer, sizeof buffer, 0);
@@ -90,12 +90,12 @@ static int await_answer(struct address *address) {
                 return -((struct nlmsgerr *)NLMSG_DATA(header))->error;
             }
         }
-        int64_t left = (deadline - boot_nanos()) / 1000000;
-        if (left <= 0) {
+        int64_t remaining = (deadline - boot_nanos()) / 1000000;
+        if (remaining <= 0) {
             return ETIMEDOUT;
         }
         struct pollfd ready = {.fd = address->request_fd, .events = POLLIN};
-        poll(&ready, 1, (int)left);
+        poll(&ready, 1, (int)remaining);
     }
 }
 
@@ -119,7 +119,7 @@ static int request(struct address *address, uint16_t type, uint16_t flags) {
         .address_header = {.rta_type = IFA_ADDRESS, .rta_len = RTA_LENGTH(sizeof(struct in_addr))},
         .address = address->ip,
     };
-    /* A removal names no network, so that it finds the address under any prefix length. */
+    /* A removal omits IFA_ADDRESS, so that it matches the address with any prefix length. */
     size_t length = type == RTM_DELADDR ? sizeof message - RTA_LENGTH(sizeof(struct in_addr)) : sizeof message;
     message.header.nlmsg_len = (uint32_t)length;
     message.header.nlmsg_seq = ++address->sequence;
@@ -127,14 +127,14 @@ static int request(struct address *address, uint16_t type, uint16_t flags) {
     if (sendto(address->request_fd, &message, length, 0, (struct sockaddr *)&kernel, sizeof kernel) < 0) {
         return errno;
     }
-    return await_answer(address);
+    return await_reply(address);
 }
 
 int address_add(struct address *address) {
     return request(address, RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL);
 }
 
-/* A socket can be bound to an address of this host only: ip_nonlocal_bind is off, or the agent does not start. */
+/* Only a local address can be bound, because the agent refuses to start if ip_nonlocal_bind is enabled. */
 int address_check(struct in_addr ip) {
     int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     if (fd < 0) {
@@ -154,38 +154,38 @@ int address_remove(struct address *address) {
     return error == EADDRNOTAVAIL || error == ENODEV ? 0 : error;
 }
 
-static bool is_about(const struct nlmsghdr *notification, struct in_addr ip) {
+static bool matches_address(const struct nlmsghdr *notification, struct in_addr ip) {
     const struct ifaddrmsg *body = NLMSG_DATA(notification);
-    unsigned left = (unsigned)IFA_PAYLOAD(notification);
-    for (const struct rtattr *each = IFA_RTA(body); RTA_OK(each, left); each = RTA_NEXT(each, left)) {
-        if (each->rta_type == IFA_LOCAL) {
-            return memcmp(RTA_DATA(each), &ip, sizeof ip) == 0;
+    unsigned remaining = (unsigned)IFA_PAYLOAD(notification);
+    for (const struct rtattr *attr = IFA_RTA(body); RTA_OK(attr, remaining); attr = RTA_NEXT(attr, remaining)) {
+        if (attr->rta_type == IFA_LOCAL) {
+            return memcmp(RTA_DATA(attr), &ip, sizeof ip) == 0;
         }
     }
     return false;
 }
 
 /*
- * A removal of the node's own address is taken from the notification: the kernel tells of it before it is done, so to look
- * for the address now could find it still. For the shared one the caller tries to add it, and the kernel says EEXIST when it
- * is still there.
+ * Removal of the node address is detected from the notification itself: the kernel sends it before the removal is
+ * complete, so a check at this point could still find the address. To check the virtual IP, the caller tries to add it,
+ * which fails with EEXIST if it is still present.
  */
-enum address_news address_news(struct address *address) {
-    enum address_news news = ADDRESS_UNCHANGED;
+enum address_change address_read_changes(struct address *address) {
+    enum address_change change = ADDRESS_UNCHANGED;
     for (;;) {
         _Alignas(struct nlmsghdr) char buffer[8192];
         const struct nlmsghdr *notification = (void *)buffer;
         ssize_t received = recv(address->notify_fd, buffer, sizeof buffer, 0);
         if (received < 0 && errno != ENOBUFS && errno != EINTR) {
-            return news;
+            return change;
         }
-        bool unknown = received < 0 && errno == ENOBUFS; /* the kernel dropped notifications, ours may be among them */
+        bool overflowed = received < 0 && errno == ENOBUFS; /* notifications were dropped; one may be a removal */
         bool removed = received >= (ssize_t)NLMSG_LENGTH(sizeof(struct ifaddrmsg))
-            && notification->nlmsg_type == RTM_DELADDR && is_about(notification, address->own);
-        if (unknown || removed) {
-            news = ADDRESS_OWN_REMOVED;
-        } else if (news == ADDRESS_UNCHANGED) {
-            news = ADDRESS_CHANGED;
+            && notification->nlmsg_type == RTM_DELADDR && matches_address(notification, address->node_ip);
+        if (overflowed || removed) {
+            change = ADDRESS_NODE_IP_REMOVED;
+        } else if (change == ADDRESS_UNCHANGED) {
+            change = ADDRESS_CHANGED;
         }
     }
 }

@@ -15,17 +15,17 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Protected, but behind the guard and the agent when the kernel must choose. */
+/* Protects the child from the OOM killer, but less strongly than the guard and the agent. */
 #define CHILD_OOM_SCORE_ADJ "-900"
-/* NICE_LEVEL of mfsmaster.cfg(5), its default. */
+/* The default of NICE_LEVEL in mfsmaster.cfg(5). */
 #define SESSION_NICE "-19"
 
 static int pidfd_open_(pid_t pid) {
     return (int)syscall(SYS_pidfd_open, pid, 0u);
 }
 
-/* SIGPIPE's ignoring and the blocked signals are the guard's; exec would hand them down. */
-static void default_signals(void) {
+/* Resets the guard's ignored and blocked signals, which the command would otherwise inherit across exec. */
+static void reset_signals(void) {
     sigset_t none;
     sigemptyset(&none);
     signal(SIGPIPE, SIG_DFL);
@@ -38,7 +38,7 @@ static void default_signals(void) {
 static void lower_oom_protection(void) {
     int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
     if (fd < 0 || write(fd, CHILD_OOM_SCORE_ADJ, sizeof CHILD_OOM_SCORE_ADJ - 1) < 0) {
-        warn_errno("child's oom_score_adj", errno);
+        warn_errno("could not set oom_score_adj of the child process", errno);
     }
     if (fd >= 0) {
         close(fd);
@@ -46,31 +46,32 @@ static void lower_oom_protection(void) {
 }
 
 /*
- * mfsmaster gives itself nice -19, which counts within its session alone where the kernel shares the processor between
- * sessions first ("The autogroup feature", sched(7)). So its session gets the same. A kernel without that has no such file.
+ * Gives mfsmaster's session the nice value that mfsmaster sets for itself (-19). With autogrouping, the kernel divides
+ * CPU time between sessions first, so a process's nice value applies only within its session ("The autogroup feature",
+ * sched(7)). The file does not exist on kernels without this feature.
  */
-static void raise_priority_of_session(void) {
+static void raise_session_priority(void) {
     int fd = open("/proc/self/autogroup", O_WRONLY | O_CLOEXEC);
     if (fd < 0) {
         if (errno != ENOENT) {
-            warn_errno("child's autogroup", errno);
+            warn_errno("could not set the autogroup priority of the child process", errno);
         }
         return;
     }
     if (write(fd, SESSION_NICE, sizeof SESSION_NICE - 1) < 0) {
-        warn_errno("child's autogroup", errno);
+        warn_errno("could not set the autogroup priority of the child process", errno);
     }
     close(fd);
 }
 
-/* The command itself. Its own session, so that a terminal's Ctrl-C does not reach it. */
+/* Executes the command in a new session, so that Ctrl-C on a terminal does not reach it. */
 static _Noreturn void run_command(char *const argv[], int status_fd, int go_fd) {
     setsid();
-    raise_priority_of_session();
+    raise_session_priority();
     lower_oom_protection();
-    default_signals();
+    reset_signals();
     char go;
-    /* The kernel stamps the message with our pid in the receiver's PID namespace. */
+    /* The kernel attaches this process's PID to the message, translated into the receiver's PID namespace. */
     if (send(status_fd, "h", 1, MSG_NOSIGNAL) != 1 || read(go_fd, &go, 1) != 1) {
         _exit(127);
     }
@@ -79,7 +80,7 @@ static _Noreturn void run_command(char *const argv[], int status_fd, int go_fd) 
     _exit(127);
 }
 
-/* Reaps until the helpers of the dead command have ended too, or their grace is over. */
+/* Reaps the remaining subprocesses of the exited command until none is left or the grace period expires. */
 static void reap_helpers(void) {
     sigset_t child_signal;
     sigemptyset(&child_signal);
@@ -90,31 +91,31 @@ static void reap_helpers(void) {
         if (reaped < 0 && errno == ECHILD) {
             return;
         }
-        int64_t left = deadline - boot_nanos();
-        if (left <= 0) {
+        int64_t remaining = deadline - boot_nanos();
+        if (remaining <= 0) {
             return;
         }
         if (reaped == 0) {
-            struct timespec wait = {.tv_sec = left / 1000000000, .tv_nsec = left % 1000000000};
+            struct timespec wait = {.tv_sec = remaining / 1000000000, .tv_nsec = remaining % 1000000000};
             sigtimedwait(&child_signal, NULL, &wait);
         }
     }
 }
 
 /*
- * Process 1 of the namespace. Its end is the end of every process in it, and it ends with the guard.
- * It keeps root and never changes its credentials: a change would cancel the parent-death signal,
- * which is what makes that signal useless for mfsmaster itself.
+ * Runs as PID 1 of the namespace. It is killed when the guard exits, and its exit kills every process in the namespace.
+ * It stays root, because a change of credentials clears the parent-death signal. mfsmaster changes its user and
+ * therefore cannot use that signal itself.
  */
 static _Noreturn void run_init(char *const argv[], int status_fd, int go_fd, int guard_pidfd) {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     struct pollfd guard = {.fd = guard_pidfd, .events = POLLIN};
     if (poll(&guard, 1, 0) != 0) {
-        _exit(1); /* the guard died before the line above */
+        _exit(1); /* the guard died before the parent-death signal was set */
     }
     prctl(PR_SET_NAME, "mfsha-init");
     setsid();
-    /* The agent must see the ends of its pipes when the guard is gone. */
+    /* Release the guard's stdin and stdout, so that the agent sees these pipes close when the guard exits. */
     int null = open("/dev/null", O_RDWR | O_CLOEXEC);
     if (null < 0 || dup2(null, STDIN_FILENO) < 0 || dup2(STDERR_FILENO, STDOUT_FILENO) < 0) {
         _exit(1);
@@ -140,7 +141,7 @@ static _Noreturn void run_init(char *const argv[], int status_fd, int go_fd, int
     _exit(0);
 }
 
-/* The sender's pid, translated by the kernel into our PID namespace. */
+/* Returns the sender's PID, translated by the kernel into the guard's PID namespace, or -1 on failure. */
 static pid_t receive_pid(int fd) {
     char byte;
     _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(struct ucred))];
@@ -169,7 +170,7 @@ int child_start(struct child *child, char *const argv[]) {
         || setsockopt(status[0], SOL_SOCKET, SO_PASSCRED, &on, sizeof on) < 0 || pipe2(go, O_CLOEXEC) < 0) {
         return errno;
     }
-    /* Not unshare and fork: a process whose children live in another PID namespace can start no thread. */
+    /* Use clone, not unshare and fork: after unshare(CLONE_NEWPID), a process can no longer create threads. */
     child->init = (pid_t)syscall(SYS_clone, CLONE_NEWPID | SIGCHLD, NULL, NULL, NULL, NULL);
     if (child->init < 0) {
         return errno;
@@ -184,7 +185,7 @@ int child_start(struct child *child, char *const argv[]) {
     close(go[0]);
     child->status_fd = status[0];
     child->pid = receive_pid(child->status_fd);
-    /* The command waits for our byte, so its pid cannot be another's yet. */
+    /* The command is waiting for a byte on the go pipe, so its PID cannot have been reused yet. */
     child->pidfd = child->pid > 0 ? pidfd_open_(child->pid) : -1;
     int error = child->pidfd < 0 ? ESRCH : 0;
     if (error == 0 && write(go[1], "g", 1) != 1) {
@@ -208,8 +209,8 @@ bool child_status(const struct child *child, int *wait_status) {
 }
 
 void child_finish(struct child *child) {
-    struct pollfd ended = {.fd = child->status_fd, .events = 0};
-    poll(&ended, 1, HELPERS_GRACE_MILLIS + 100); /* POLLHUP: init has ended */
+    struct pollfd hangup = {.fd = child->status_fd, .events = 0};
+    poll(&hangup, 1, HELPERS_GRACE_MILLIS + 100); /* POLLHUP means that init has exited */
     kill(child->init, SIGKILL);
     waitpid(child->init, NULL, 0);
 }

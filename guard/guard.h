@@ -1,12 +1,12 @@
 /*
- * mfsha-guard: the dead-man's switch beside one mfsmaster.
+ * mfsha-guard: starts one mfsmaster and fences it when its lease expires or the agent exits.
  *
- * main.c     the event loop, the commands and the lease
- * keeper.c   a second thread, for a lease that ends while the loop waits for the kernel
- * child.c    mfsmaster in a PID namespace of its own, which dies with the guard
- * address.c  the shared address, by rtnetlink
+ * main.c             event loop, commands and lease handling
+ * deadline_thread.c  second thread that enforces the lease while the event loop is blocked in the kernel
+ * child.c            runs mfsmaster in its own PID namespace, which is destroyed when the guard exits
+ * address.c          adds and removes the virtual IP through rtnetlink
  *
- * Nothing here allocates memory after the start, and every wait but the event loop's own has a deadline.
+ * No memory is allocated after startup, and every wait except the event loop's poll has a timeout.
  */
 #ifndef MFSHA_GUARD_H
 #define MFSHA_GUARD_H
@@ -19,77 +19,80 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* How long the helpers of a dead mfsmaster (its changelog writer) may take to finish their files. */
+/* Time allowed for mfsmaster's subprocesses (its changelog writer) to finish their files after it has exited. */
 #define HELPERS_GRACE_MILLIS 1000
-#define REQUEST_DEADLINE_MILLIS 200
-/* How long the loop may be late before the keeper acts in its place. */
-#define KEEPER_GRACE_NANOS INT64_C(3000000)
+#define REQUEST_TIMEOUT_MILLIS 200
+/* Time after the lease expiry at which the deadline thread stops mfsmaster if the event loop has not done so. */
+#define DEADLINE_GRACE_NANOS INT64_C(3000000)
 
 struct address {
     char interface[IF_NAMESIZE];
     struct in_addr ip;
-    struct in_addr own; /* the node's own address, on whatever interface; 0.0.0.0 when it does not matter */
+    struct in_addr node_ip; /* the node address, on any interface; 0.0.0.0 if none was specified */
     uint8_t prefix;
     int request_fd;
     int notify_fd;
     uint32_t sequence;
 };
 
-/* Parses "10.0.0.100/24". */
+/* Parses an address with a prefix length, such as "10.0.0.100/24". Returns false if an argument is invalid. */
 bool address_parse(struct address *address, const char *interface, const char *text);
-/* Opens both sockets. 0 or an errno. */
+/* Opens the request and notification sockets. Returns 0 or an errno. */
 int address_open(struct address *address);
-/* Makes the kernel keep the other addresses of the network when this one goes. 0 or an errno. */
-int address_keep_neighbours(const struct address *address);
-/* Adds the address. 0, or an errno: EEXIST when the interface had it already. */
+/* Makes the kernel keep the subnet's other addresses when the virtual IP is removed. Returns 0 or an errno. */
+int address_promote_secondaries(const struct address *address);
+/* Adds the virtual IP. Returns 0 or an errno; EEXIST means that the interface already had it. */
 int address_add(struct address *address);
-/* Whether this host has an address. 0 when it has, else an errno. */
+/* Returns 0 if the address is configured on this host, otherwise an errno. */
 int address_check(struct in_addr ip);
-/* Removes the address, whatever its prefix. 0 when it is surely gone, else an errno. */
+/*
+ * Removes the virtual IP, regardless of its prefix length. Returns 0 if it is known to be absent, otherwise an errno.
+ */
 int address_remove(struct address *address);
-enum address_news { ADDRESS_UNCHANGED, ADDRESS_CHANGED, ADDRESS_OWN_REMOVED };
-/* Empties the notification socket: whether an address of this host changed, and whether the node's own is gone. */
-enum address_news address_news(struct address *address);
+enum address_change { ADDRESS_UNCHANGED, ADDRESS_CHANGED, ADDRESS_NODE_IP_REMOVED };
+/* Reads all pending notifications. Returns whether any address changed, and whether the node address was removed. */
+enum address_change address_read_changes(struct address *address);
 
 struct child {
-    pid_t pid; /* mfsmaster, as the guard's PID namespace numbers it */
+    pid_t pid; /* mfsmaster's PID in the guard's PID namespace */
     int pidfd;
     pid_t init;
-    int status_fd; /* init sends the wait status of mfsmaster, then closes */
+    int status_fd; /* init sends mfsmaster's wait status on this socket, then closes it */
 };
 
-/* Starts argv in a new PID namespace. 0 or an errno. */
+/* Starts argv in a new PID namespace. Returns 0 or an errno. */
 int child_start(struct child *child, char *const argv[]);
 int child_signal(const struct child *child, int signal);
-/* Waits until init has told how mfsmaster ended. False when that is not known by the deadline. */
+/* Waits for init to report mfsmaster's wait status. Returns false if none is received before the timeout. */
 bool child_status(const struct child *child, int *wait_status);
-/* Waits for the end of every process of the namespace; kills them at the deadline. */
+/* Waits for all processes in the namespace to exit, and kills those that remain after the timeout. */
 void child_finish(struct child *child);
 
 /*
- * Changing an address waits for the kernel's rtnl lock, which others may hold for seconds. The keeper
- * touches nothing but a timer and mfsmaster's pidfd, so that it can always stop mfsmaster in time.
+ * Stops mfsmaster if the lease expires while the event loop is blocked. Changing an address requires the kernel's rtnl
+ * lock, which other processes may hold for seconds. This thread uses only a timer and mfsmaster's pidfd, so it can
+ * always stop mfsmaster in time.
  */
-struct keeper {
-    _Atomic int64_t lease; /* as struct guard's */
-    atomic_bool stopped;   /* the keeper has stopped mfsmaster, and the loop does not know yet */
+struct deadline_thread {
+    _Atomic int64_t lease; /* copy of the lease field of struct guard */
+    atomic_bool stopped;   /* the thread has stopped mfsmaster, and the event loop has not noticed yet */
     int timer_fd;
-    int wake_fd; /* readable when stopped was set */
+    int wake_fd; /* becomes readable when stopped is set */
     const struct child *child;
 };
 
-/* Starts the thread. 0 or an errno. */
-int keeper_start(struct keeper *keeper, const struct child *child);
-/* Follows the lease; 0 disarms. */
-void keeper_arm(struct keeper *keeper, int64_t lease);
-/* Whether the keeper had to stop mfsmaster since the last call. */
-bool keeper_stopped(struct keeper *keeper);
+/* Starts the thread. Returns 0 or an errno. */
+int deadline_thread_start(struct deadline_thread *deadline_thread, const struct child *child);
+/* Sets the lease expiry that the thread enforces; 0 disarms its timer. */
+void deadline_thread_arm(struct deadline_thread *deadline_thread, int64_t lease);
+/* Returns whether the thread has stopped mfsmaster since the previous call. */
+bool deadline_thread_fired(struct deadline_thread *deadline_thread);
 
 int64_t boot_nanos(void);
-/* Sets a timer on CLOCK_BOOTTIME; 0 disarms. */
+/* Sets a timer to an absolute CLOCK_BOOTTIME time; 0 disarms it. */
 void set_timer(int timer_fd, int64_t nanos);
-/* Gives the calling thread real-time priority. 0 or an errno. */
+/* Gives the calling thread real-time priority. Returns 0 or an errno. */
 int enter_realtime(void);
-void warn_errno(const char *what, int error);
+void warn_errno(const char *message, int error);
 
 #endif

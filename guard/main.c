@@ -20,23 +20,23 @@
 #include <time.h>
 #include <unistd.h>
 
-#define LINE_LIMIT 128
+#define MAX_LINE_BYTES 128
 #define RETRY_MILLIS 100
 
 struct guard {
     struct address address;
     struct child child;
-    struct keeper keeper;
+    struct deadline_thread deadline_thread;
     int timer_fd;
     int signal_fd;
-    bool serving;   /* the address is meant to be here */
-    bool served;    /* this guard has put it here, or tried to: else it may be another guard's, which serves */
-    bool suspended; /* mfsmaster is stopped */
-    bool missing;   /* serving, but not both addresses are here: mfsmaster is stopped until they are */
-    bool lingering; /* the address is meant to be gone, but could not be removed yet */
-    bool foreign;   /* somebody else adds and removes the address: it is only looked for */
-    int64_t lease;  /* CLOCK_BOOTTIME nanoseconds, 0 when no lease is armed */
-    char line[LINE_LIMIT];
+    bool serving;         /* the virtual IP should be on this host */
+    bool has_served;      /* this guard has tried to add the virtual IP; if not, another guard may be using it */
+    bool suspended;       /* mfsmaster is stopped until a "resume" command */
+    bool address_missing; /* serving, but the node address or virtual IP is missing; mfsmaster is stopped */
+    bool removal_pending; /* the virtual IP should be absent, but could not be removed yet */
+    bool external;        /* an external failover manager adds and removes the virtual IP */
+    int64_t lease;        /* lease expiry in CLOCK_BOOTTIME nanoseconds; 0 if no lease is armed */
+    char line[MAX_LINE_BYTES];
     size_t line_length;
     bool line_too_long;
 };
@@ -47,10 +47,10 @@ int64_t boot_nanos(void) {
     return (int64_t)now.tv_sec * 1000000000 + now.tv_nsec;
 }
 
-/* Our stderr is mfsmaster's too and may be full while the agent is frozen: then the line is lost. */
-static void put(int fd, const char *text, size_t length) {
-    struct pollfd room = {.fd = fd, .events = POLLOUT};
-    if (poll(&room, 1, 0) != 1) {
+/* Drops the text if the write would block: stderr is shared with mfsmaster and may fill up if the agent stalls. */
+static void write_or_drop(int fd, const char *text, size_t length) {
+    struct pollfd writable = {.fd = fd, .events = POLLOUT};
+    if (poll(&writable, 1, 0) != 1) {
         return;
     }
     ssize_t written;
@@ -59,14 +59,14 @@ static void put(int fd, const char *text, size_t length) {
     } while (written < 0 && errno == EINTR);
 }
 
-void warn_errno(const char *what, int error) {
+void warn_errno(const char *message, int error) {
     char line[256];
-    int length = snprintf(line, sizeof line, "mfsha-guard: %s: %s\n", what, strerrordesc_np(error));
-    put(STDERR_FILENO, line, length < (int)sizeof line ? (size_t)length : sizeof line - 1);
+    int length = snprintf(line, sizeof line, "mfsha-guard: %s: %s\n", message, strerrordesc_np(error));
+    write_or_drop(STDERR_FILENO, line, length < (int)sizeof line ? (size_t)length : sizeof line - 1);
 }
 
-/* One line, one write. A reader that reads nothing loses lines, it does not stop the guard. */
-__attribute__((format(printf, 1, 2))) static void say(const char *format, ...) {
+/* Sends one line to the agent in a single write. If the agent is not reading, the line is dropped. */
+__attribute__((format(printf, 1, 2))) static void send_event(const char *format, ...) {
     char line[256];
     va_list arguments;
     va_start(arguments, format);
@@ -74,7 +74,7 @@ __attribute__((format(printf, 1, 2))) static void say(const char *format, ...) {
     va_end(arguments);
     size_t end = length < (int)sizeof line - 1 ? (size_t)length : sizeof line - 2;
     line[end] = '\n';
-    put(STDOUT_FILENO, line, end + 1);
+    write_or_drop(STDOUT_FILENO, line, end + 1);
 }
 
 void set_timer(int timer_fd, int64_t nanos) {
@@ -87,184 +87,184 @@ int enter_realtime(void) {
     return sched_setscheduler(0, SCHED_FIFO | SCHED_RESET_ON_FORK, &parameters) < 0 ? errno : 0;
 }
 
-static void arm(struct guard *guard, int64_t lease) {
+static void arm_lease(struct guard *guard, int64_t lease) {
     guard->lease = lease;
     set_timer(guard->timer_fd, lease);
-    keeper_arm(&guard->keeper, lease);
+    deadline_thread_arm(&guard->deadline_thread, lease);
 }
 
-static void drop_address(struct guard *guard) {
+static void release_address(struct guard *guard) {
     guard->serving = false;
-    guard->missing = false;
-    if (guard->foreign || !guard->served) {
+    guard->address_missing = false;
+    if (guard->external || !guard->has_served) {
         return;
     }
     int error = address_remove(&guard->address);
-    guard->lingering = error != 0;
+    guard->removal_pending = error != 0;
     if (error != 0) {
-        warn_errno("cannot remove the shared address, trying again", error);
+        warn_errno("could not remove the virtual IP, will retry", error);
     }
 }
 
-/* Stop first: from that moment on nothing answers, however long the address takes. */
+/* Stops mfsmaster first, so that it cannot reply to clients however long the removal of the virtual IP takes. */
 static void suspend(struct guard *guard) {
     child_signal(&guard->child, SIGSTOP);
     guard->suspended = true;
-    arm(guard, 0);
-    drop_address(guard);
+    arm_lease(guard, 0);
+    release_address(guard);
 }
 
 static void enforce_lease(struct guard *guard) {
-    bool stopped = keeper_stopped(&guard->keeper) && !guard->suspended;
+    bool stopped = deadline_thread_fired(&guard->deadline_thread) && !guard->suspended;
     if (guard->lease == 0 && !stopped) {
         return;
     }
     int64_t late = guard->lease == 0 ? 0 : boot_nanos() - guard->lease;
     if (late >= 0 || stopped) {
         suspend(guard);
-        say("suspended lease %" PRId64, late);
+        send_event("suspended lease %" PRId64, late);
     }
 }
 
-static bool raise_address(struct guard *guard, int64_t lease) {
-    arm(guard, lease);
-    guard->served = true;
-    int error = address_check(guard->address.own);
+static bool acquire_address(struct guard *guard, int64_t lease) {
+    arm_lease(guard, lease);
+    guard->has_served = true;
+    int error = address_check(guard->address.node_ip);
     if (error == 0) {
-        error = guard->foreign ? address_check(guard->address.ip) : address_add(&guard->address);
+        error = guard->external ? address_check(guard->address.ip) : address_add(&guard->address);
     }
     if (error != 0 && error != EEXIST) {
-        arm(guard, 0);
-        say("error cannot add the address: %s", strerrordesc_np(error));
+        arm_lease(guard, 0);
+        send_event("error cannot add the address: %s", strerrordesc_np(error));
         return false;
     }
     guard->serving = true;
-    guard->lingering = false;
+    guard->removal_pending = false;
     return true;
 }
 
 /*
- * Standbys and votes are reached from the node's own address. What mfsmaster acknowledged while that is gone would be lost
- * when another takes over. So nothing answers until it is back; the lease runs on.
+ * Stops mfsmaster until both addresses are present; the lease stays armed. Replication and elections use the node
+ * address, so changes that mfsmaster acknowledged without it would be lost in a takeover.
  */
-static void hold(struct guard *guard) {
-    if (!guard->serving || guard->missing) {
+static void stop_for_missing_address(struct guard *guard) {
+    if (!guard->serving || guard->address_missing) {
         return;
     }
     child_signal(&guard->child, SIGSTOP);
-    guard->missing = true;
-    say("held");
-    if (!guard->foreign) {
-        /* The host's connections come from the first address of a network, which is to be its own again. */
+    guard->address_missing = true;
+    send_event("address-missing");
+    if (!guard->external) {
+        /* Outgoing connections use the subnet's primary address, which must become the node address again. */
         address_remove(&guard->address);
     }
 }
 
-static void heal(struct guard *guard) {
+static void restore_address(struct guard *guard) {
     if (!guard->serving) {
         return;
     }
-    int error = address_check(guard->address.own);
+    int error = address_check(guard->address.node_ip);
     if (error == 0) {
-        error = guard->foreign ? EEXIST : address_add(&guard->address);
+        error = guard->external ? EEXIST : address_add(&guard->address);
     }
     if (error != 0 && error != EEXIST) {
-        hold(guard);
+        stop_for_missing_address(guard);
         return;
     }
-    bool back = guard->missing || error == 0;
-    if (guard->missing) {
-        enforce_lease(guard); /* the kernel may have taken its time with the address */
+    bool restored = guard->address_missing || error == 0;
+    if (guard->address_missing) {
+        enforce_lease(guard); /* the lease may have expired while the virtual IP was being added */
         if (guard->suspended) {
             return;
         }
-        guard->missing = false;
+        guard->address_missing = false;
         child_signal(&guard->child, SIGCONT);
     }
-    if (back) {
-        say("healed");
+    if (restored) {
+        send_event("address-restored");
     }
 }
 
 static void serve(struct guard *guard, int64_t lease) {
     if (guard->suspended) {
-        say("error suspended: resume or kill");
+        send_event("error mfsmaster is suspended; send resume or kill");
     } else if (lease <= boot_nanos()) {
-        say("error the lease is past");
+        send_event("error the lease has already expired");
     } else {
-        int64_t before = guard->lease;
-        if (raise_address(guard, lease < before ? before : lease)) {
-            say("serving");
-        } else if (before != 0) {
-            arm(guard, before); /* it serves already, and still has to stop in time */
+        int64_t previous = guard->lease;
+        if (acquire_address(guard, lease < previous ? previous : lease)) {
+            send_event("serving");
+        } else if (previous != 0) {
+            arm_lease(guard, previous); /* already serving: the previous lease must still be enforced */
         }
     }
 }
 
 static void extend(struct guard *guard, int64_t lease) {
     if (guard->suspended) {
-        return; /* sent before the agent could know; only "resume" continues */
+        return; /* sent before the agent learned of the suspension; only "resume" continues mfsmaster */
     }
     if (guard->lease == 0) {
-        say("error no lease to extend");
+        send_event("error no lease to extend");
     } else if (lease > guard->lease) {
-        arm(guard, lease);
+        arm_lease(guard, lease);
     }
 }
 
-/* The only way back in time, and so the only change of a lease that is confirmed: others rely on it. */
+/* Moves the lease expiry earlier. This is the only lease update that gets a reply, because other nodes rely on it. */
 static void shorten(struct guard *guard, int64_t lease) {
     if (!guard->suspended && guard->lease == 0) {
-        say("error no lease to shorten");
+        send_event("error no lease to shorten");
         return;
     }
     if (!guard->suspended && lease < guard->lease) {
-        arm(guard, lease);
-        enforce_lease(guard); /* it may be over already */
+        arm_lease(guard, lease);
+        enforce_lease(guard); /* the new expiry may already have passed */
     }
-    say("shortened %" PRId64, lease);
+    send_event("shortened %" PRId64, lease);
 }
 
 static void resume(struct guard *guard, int64_t lease) {
     if (!guard->suspended) {
-        say("error not suspended");
+        send_event("error mfsmaster is not suspended");
     } else if (lease <= boot_nanos()) {
-        say("error the lease is past");
-    } else if (raise_address(guard, lease)) {
+        send_event("error the lease has already expired");
+    } else if (acquire_address(guard, lease)) {
         guard->suspended = false;
-        enforce_lease(guard); /* the kernel may have taken its time with the address */
+        enforce_lease(guard); /* the lease may have expired while the virtual IP was being added */
         if (guard->suspended) {
             return;
         }
         child_signal(&guard->child, SIGCONT);
-        say("serving");
+        send_event("serving");
     }
 }
 
 static void kill_child(struct guard *guard) {
     child_signal(&guard->child, SIGKILL);
-    arm(guard, 0);
-    drop_address(guard);
+    arm_lease(guard, 0);
+    release_address(guard);
 }
 
-static void obey_plain(struct guard *guard, const char *verb) {
-    if (strcmp(verb, "suspend") == 0) {
+static void execute_without_argument(struct guard *guard, const char *command) {
+    if (strcmp(command, "suspend") == 0) {
         suspend(guard);
-        say("suspended command");
-    } else if (strcmp(verb, "reload") == 0) {
+        send_event("suspended command");
+    } else if (strcmp(command, "reload") == 0) {
         child_signal(&guard->child, SIGHUP);
-        say("reloaded");
-    } else if (strcmp(verb, "kill") == 0) {
+        send_event("reloaded");
+    } else if (strcmp(command, "kill") == 0) {
         kill_child(guard);
-        say("killed");
-    } else if (strcmp(verb, "pid") == 0) {
-        say("pid %d", (int)guard->child.pid);
+        send_event("killed");
+    } else if (strcmp(command, "pid") == 0) {
+        send_event("pid %d", (int)guard->child.pid);
     } else {
-        say("error unknown command");
+        send_event("error unknown command");
     }
 }
 
-/* Digits only: strtoll alone would take spaces and signs. */
+/* Accepts only digits; strtoll alone would also accept spaces and signs. */
 static bool parse_nanos(const char *text, int64_t *nanos) {
     size_t length = strlen(text);
     if (length == 0 || length > 18 || strspn(text, "0123456789") != length) {
@@ -274,32 +274,32 @@ static bool parse_nanos(const char *text, int64_t *nanos) {
     return *nanos > 0;
 }
 
-static void obey(struct guard *guard, char *line) {
-    enforce_lease(guard); /* a command must not outrun a lease that is over */
+static void execute(struct guard *guard, char *line) {
+    enforce_lease(guard); /* an expired lease takes effect before any queued command */
     char *space = strchr(line, ' ');
     if (space == NULL) {
-        obey_plain(guard, line);
+        execute_without_argument(guard, line);
         return;
     }
     *space = '\0';
-    void (*timed)(struct guard *, int64_t) = strcmp(line, "serve") == 0 ? serve
-        : strcmp(line, "lease") == 0                                    ? extend
-        : strcmp(line, "shorten") == 0                                  ? shorten
-        : strcmp(line, "resume") == 0                                   ? resume
-                                                                        : NULL;
+    void (*handler)(struct guard *, int64_t) = strcmp(line, "serve") == 0 ? serve
+        : strcmp(line, "lease") == 0                                      ? extend
+        : strcmp(line, "shorten") == 0                                    ? shorten
+        : strcmp(line, "resume") == 0                                     ? resume
+                                                                          : NULL;
     int64_t nanos;
-    if (timed == NULL) {
-        say("error unknown command");
+    if (handler == NULL) {
+        send_event("error unknown command");
     } else if (!parse_nanos(space + 1, &nanos)) {
-        say("error malformed time");
+        send_event("error invalid time argument");
     } else {
-        timed(guard, nanos);
+        handler(guard, nanos);
     }
 }
 
-static void take_byte(struct guard *guard, char byte) {
+static void consume_byte(struct guard *guard, char byte) {
     if (byte != '\n') {
-        if (guard->line_length < LINE_LIMIT - 1 && byte != '\0') {
+        if (guard->line_length < MAX_LINE_BYTES - 1 && byte != '\0') {
             guard->line[guard->line_length++] = byte;
         } else {
             guard->line_too_long = true;
@@ -308,15 +308,15 @@ static void take_byte(struct guard *guard, char byte) {
     }
     guard->line[guard->line_length] = '\0';
     if (guard->line_too_long) {
-        say("error line too long or with a NUL");
+        send_event("error command line is too long or contains a NUL byte");
     } else {
-        obey(guard, guard->line);
+        execute(guard, guard->line);
     }
     guard->line_length = 0;
     guard->line_too_long = false;
 }
 
-/* False at the end of the input: the agent is dead. */
+/* Reads and executes commands. Returns false at the end of the input, which means that the agent has exited. */
 static bool read_commands(struct guard *guard) {
     char buffer[4096];
     ssize_t length = read(STDIN_FILENO, buffer, sizeof buffer);
@@ -324,28 +324,28 @@ static bool read_commands(struct guard *guard) {
         return errno == EINTR || errno == EAGAIN;
     }
     for (ssize_t i = 0; i < length; i++) {
-        take_byte(guard, buffer[i]);
+        consume_byte(guard, buffer[i]);
     }
     return length > 0;
 }
 
 static void report_exit(struct guard *guard) {
     int status;
-    drop_address(guard);
+    release_address(guard);
     if (!child_status(&guard->child, &status)) {
-        say("exited signal %d", SIGKILL); /* init died with it, which only SIGKILL does */
+        send_event("exited signal %d", SIGKILL); /* init died together with mfsmaster, which only SIGKILL can cause */
     } else if (WIFSIGNALED(status)) {
-        say("exited signal %d", WTERMSIG(status));
+        send_event("exited signal %d", WTERMSIG(status));
     } else {
-        say("exited code %d", WEXITSTATUS(status));
+        send_event("exited code %d", WEXITSTATUS(status));
     }
     child_finish(&guard->child);
-    if (guard->lingering) {
-        drop_address(guard);
+    if (guard->removal_pending) {
+        release_address(guard);
     }
 }
 
-/* Order matters: death, then the lease, and what others ask for last. */
+/* The order of the checks matters: first mfsmaster's exit, then the lease, and commands last. */
 static void guard_loop(struct guard *guard) {
     struct pollfd ready[] = {
         {.fd = guard->child.pidfd, .events = POLLIN},
@@ -353,27 +353,27 @@ static void guard_loop(struct guard *guard) {
         {.fd = guard->signal_fd, .events = POLLIN},
         {.fd = guard->address.notify_fd, .events = POLLIN},
         {.fd = STDIN_FILENO, .events = POLLIN},
-        {.fd = guard->keeper.wake_fd, .events = POLLIN},
+        {.fd = guard->deadline_thread.wake_fd, .events = POLLIN},
     };
     for (;;) {
-        poll(ready, sizeof ready / sizeof *ready, guard->missing || guard->lingering ? RETRY_MILLIS : -1);
+        poll(ready, sizeof ready / sizeof *ready, guard->address_missing || guard->removal_pending ? RETRY_MILLIS : -1);
         if (ready[0].revents != 0) {
             report_exit(guard);
             return;
         }
         enforce_lease(guard);
-        if (guard->lingering) {
-            drop_address(guard);
+        if (guard->removal_pending) {
+            release_address(guard);
         }
         if (ready[2].revents != 0) {
             kill_child(guard);
-            ready[2].fd = -1; /* once is enough; the child's end follows */
+            ready[2].fd = -1; /* handle only the first signal; mfsmaster's exit ends the loop */
         }
-        enum address_news news = ready[3].revents != 0 ? address_news(&guard->address) : ADDRESS_UNCHANGED;
-        if (news == ADDRESS_OWN_REMOVED) {
-            hold(guard); /* Not healed at once: the kernel may not be done with the removal yet. */
-        } else if (news == ADDRESS_CHANGED || guard->missing) {
-            heal(guard);
+        enum address_change change = ready[3].revents != 0 ? address_read_changes(&guard->address) : ADDRESS_UNCHANGED;
+        if (change == ADDRESS_NODE_IP_REMOVED) {
+            stop_for_missing_address(guard); /* do not restore yet: the removal may still be in progress */
+        } else if (change == ADDRESS_CHANGED || guard->address_missing) {
+            restore_address(guard);
         }
         if (ready[4].revents != 0 && !read_commands(guard)) {
             kill_child(guard);
@@ -388,7 +388,7 @@ static void protect_self(void) {
     }
     int error = enter_realtime();
     if (error != 0) {
-        warn_errno("continuing without realtime scheduling", error);
+        warn_errno("continuing without real-time scheduling", error);
     }
     int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
     if (fd < 0 || write(fd, "-1000", 5) != 5) {
@@ -407,7 +407,7 @@ static int block_signals(void) {
     sigaddset(&fatal, SIGHUP);
     sigaddset(&fatal, SIGQUIT);
     sigset_t blocked = fatal;
-    sigaddset(&blocked, SIGCHLD); /* init waits for it with sigtimedwait */
+    sigaddset(&blocked, SIGCHLD); /* init waits for SIGCHLD with sigtimedwait */
     sigprocmask(SIG_SETMASK, &blocked, NULL);
     signal(SIGPIPE, SIG_IGN);
     signal(SIGTSTP, SIG_IGN);
@@ -416,66 +416,67 @@ static int block_signals(void) {
     return signalfd(-1, &fatal, SFD_CLOEXEC | SFD_NONBLOCK);
 }
 
-/* A full pipe must not stop the guard; a terminal's flags are not ours to change. */
-static void unblock_stdout(void) {
+/* Keeps a full pipe from blocking the guard. The flags of a terminal are left unchanged. */
+static void set_stdout_nonblocking(void) {
     struct stat status;
     if (fstat(STDOUT_FILENO, &status) == 0 && (S_ISFIFO(status.st_mode) || S_ISSOCK(status.st_mode))) {
         fcntl(STDOUT_FILENO, F_SETFL, fcntl(STDOUT_FILENO, F_GETFL) | O_NONBLOCK);
     }
 }
 
-static int fail(const char *what, int error) {
-    warn_errno(what, error);
+static int fail(const char *message, int error) {
+    warn_errno(message, error);
     return EXIT_FAILURE;
 }
 
 int main(int argc, char *argv[]) {
     static struct guard guard;
-    bool inherits = argc > 1 && strcmp(argv[1], "--inherit-address") == 0;
-    guard.foreign = argc > 1 && strcmp(argv[1], "--foreign-address") == 0;
-    if (guard.foreign || inherits) {
+    bool inherit = argc > 1 && strcmp(argv[1], "--inherit-address") == 0;
+    guard.external = argc > 1 && strcmp(argv[1], "--external-address") == 0;
+    if (guard.external || inherit) {
         argc--;
         argv++;
     }
-    if (argc > 2 && strcmp(argv[1], "--own-address") == 0 && inet_pton(AF_INET, argv[2], &guard.address.own) == 1) {
+    if (argc > 2 && strcmp(argv[1], "--node-address") == 0
+        && inet_pton(AF_INET, argv[2], &guard.address.node_ip) == 1) {
         argc -= 2;
         argv += 2;
     }
     if (argc < 7 || strcmp(argv[1], "--interface") != 0 || strcmp(argv[3], "--address") != 0
         || strcmp(argv[5], "--") != 0 || !address_parse(&guard.address, argv[2], argv[4])) {
-        static const char usage[] = "usage: mfsha-guard [--foreign-address | --inherit-address] [--own-address IP]"
+        static const char usage[] = "usage: mfsha-guard [--external-address | --inherit-address] [--node-address IP]"
                                     " --interface NAME --address IP/PREFIX -- COMMAND...\n";
-        put(STDERR_FILENO, usage, sizeof usage - 1);
+        write_or_drop(STDERR_FILENO, usage, sizeof usage - 1);
         return 2;
     }
-    unblock_stdout();
+    set_stdout_nonblocking();
     guard.signal_fd = block_signals();
     guard.timer_fd = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);
     if (guard.signal_fd < 0 || guard.timer_fd < 0) {
-        return fail("cannot create descriptors", errno);
+        return fail("could not create the signalfd or timerfd", errno);
     }
     protect_self();
     int error = address_open(&guard.address);
     if (error != 0) {
-        return fail("cannot open rtnetlink", error);
+        return fail("could not open an rtnetlink socket", error);
     }
-    error = address_keep_neighbours(&guard.address);
+    error = address_promote_secondaries(&guard.address);
     if (error != 0) {
-        warn_errno("cannot set promote_secondaries", error);
+        warn_errno("could not enable promote_secondaries on the interface", error);
     }
-    error = guard.foreign || inherits ? 0 : address_remove(&guard.address);
+    error = guard.external || inherit ? 0 : address_remove(&guard.address);
     if (error != 0) {
-        return fail("cannot remove a leftover shared address", error);
+        return fail("could not remove a stale virtual IP", error);
     }
     error = child_start(&guard.child, argv + 6);
     if (error != 0) {
-        return fail("cannot start the command", error);
+        return fail("could not start the command", error);
     }
-    error = keeper_start(&guard.keeper, &guard.child);
+    error = deadline_thread_start(&guard.deadline_thread, &guard.child);
     if (error != 0) {
-        return fail("cannot start the keeper of the lease", error); /* init dies with us, and the command with it */
+        return fail("could not start the deadline thread", error); /* init and the command die with the guard */
     }
-    say("started %d", (int)guard.child.pid);
+    send_event("started %d", (int)guard.child.pid);
     guard_loop(&guard);
     return EXIT_SUCCESS;
 }

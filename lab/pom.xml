@@ -12,12 +12,12 @@
 
   <artifactId>mfsha-lab</artifactId>
   <name>mfsha-lab</name>
-  <description>Whole MooseFS clusters on one machine, for people and tests</description>
+  <description>Complete MooseFS clusters on one machine, for interactive use and for tests</description>
 
   <properties>
-    <!-- One cluster keeps most of a processor busy. -->
+    <!-- One cluster uses most of one CPU. -->
     <forkCount>2</forkCount>
-    <!-- traps, packaging and failover first: what is short comes last, so that no fork idles long at the end. -->
+    <!-- Runs traps, packaging and failover first and short tests last, so no fork is idle for long at the end. -->
     <surefire.runOrder>reversealphabetical</surefire.runOrder>
   </properties>
 

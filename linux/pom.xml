@@ -12,5 +12,5 @@
 
   <artifactId>mfsha-linux</artifactId>
   <name>mfsha-linux</name>
-  <description>Linux bindings by the Foreign Function and Memory API</description>
+  <description>Linux bindings that use the Foreign Function and Memory API</description>
 </project>

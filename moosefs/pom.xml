@@ -15,7 +15,7 @@
   <description>MooseFS's wire protocol and metadata files</description>
 
   <properties>
-    <!-- They mostly wait for an mfsmaster, and the lab's tests wait for them. -->
+    <!-- These tests mostly wait for mfsmaster, and the lab's tests cannot start until they have finished. -->
     <forkCount>2</forkCount>
   </properties>
 </project>

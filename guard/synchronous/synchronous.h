@@ -1,13 +1,14 @@
 /*
- * libmfsha-synchronous: what must be quick while clients wait until the standbys have what they are told.
+ * libmfsha-synchronous: the latency-critical part of synchronous replication.
  *
- * answers.c  the leader: keeps what mfsmaster says in the kernel until the standbys have the changes before it
- * changes.c  a standby: receives mfsmaster's changes for the agent, and tells the leader at once which have arrived
+ * reply_queue.c  leader: holds mfsmaster's replies in the kernel until the standbys acknowledge the preceding entries
+ * receiver.c     standby: receives changelog entries for the agent and immediately acknowledges them to the leader
  *
- * The agent loads it, gives each loop a thread, and decides who is awaited. In C, because an awakening of a Java thread takes 35 to
- * 65 microseconds of a processor, and three of them are needed before a client hears of a change.
+ * The agent loads the library, runs each loop on a dedicated thread, and selects the synchronous standbys. The library
+ * is written in C because waking a Java thread costs 35 to 65 microseconds of CPU time, and three wakeups are needed
+ * before a client receives its reply.
  *
- * Functions return -1 and set errno when they fail. Memory is the caller's; nothing here allocates any.
+ * On failure, functions return -1 and set errno. The caller provides all memory; the library allocates none.
  */
 #ifndef MFSHA_SYNCHRONOUS_H
 #define MFSHA_SYNCHRONOUS_H
@@ -18,31 +19,31 @@
 #include <stdint.h>
 #include <time.h>
 
-/* One datagram from a standby to the leader; both numbers are big-endian. */
-struct confirmation {
-    uint64_t next; /* the standby has every change before this version */
-    uint64_t seal; /* SipHash-2-4 of it, with the key that the leader has sent on a sealed connection */
+/* An acknowledgement datagram from a standby to the leader. Both fields are big-endian. */
+struct ack {
+    uint64_t next; /* the standby has received all entries before this version */
+    uint64_t mac;  /* SipHash-2-4 of next, with the key that the leader sent over an encrypted connection */
 };
 
-static inline uint64_t rotated(uint64_t value, int bits) {
+static inline uint64_t rotate_left(uint64_t value, int bits) {
     return value << bits | value >> (64 - bits);
 }
 
 static inline void sip_round(uint64_t v[4]) {
     v[0] += v[1];
-    v[1] = rotated(v[1], 13) ^ v[0];
-    v[0] = rotated(v[0], 32);
+    v[1] = rotate_left(v[1], 13) ^ v[0];
+    v[0] = rotate_left(v[0], 32);
     v[2] += v[3];
-    v[3] = rotated(v[3], 16) ^ v[2];
+    v[3] = rotate_left(v[3], 16) ^ v[2];
     v[0] += v[3];
-    v[3] = rotated(v[3], 21) ^ v[0];
+    v[3] = rotate_left(v[3], 21) ^ v[0];
     v[2] += v[1];
-    v[1] = rotated(v[1], 17) ^ v[2];
-    v[2] = rotated(v[2], 32);
+    v[1] = rotate_left(v[1], 17) ^ v[2];
+    v[2] = rotate_left(v[2], 32);
 }
 
-/* SipHash-2-4 (Aumasson and Bernstein, 2012) of eight bytes. */
-static inline uint64_t sealed(const uint64_t key[2], uint64_t message) {
+/* Returns the SipHash-2-4 (Aumasson and Bernstein, 2012) of an eight-byte message. */
+static inline uint64_t siphash24(const uint64_t key[2], uint64_t message) {
     const uint64_t length = UINT64_C(8) << 56;
     uint64_t v[4] = {key[0] ^ UINT64_C(0x736f6d6570736575), key[1] ^ UINT64_C(0x646f72616e646f6d),
         key[0] ^ UINT64_C(0x6c7967656e657261), key[1] ^ UINT64_C(0x7465646279746573)};
@@ -60,13 +61,16 @@ static inline uint64_t sealed(const uint64_t key[2], uint64_t message) {
     return v[0] ^ v[1] ^ v[2] ^ v[3];
 }
 
-static inline struct sockaddr_in named(int address, int port) {
+static inline struct sockaddr_in make_sockaddr(int address, int port) {
     return (struct sockaddr_in) {
         .sin_family = AF_INET, .sin_port = htons((uint16_t) port), .sin_addr = {htonl((uint32_t) address)}};
 }
 
-/* A socket for datagrams with one peer. Its own port may be one that another socket of this process has; 0 is any free one. */
-int datagrams(struct sockaddr_in own, struct sockaddr_in peer);
+/*
+ * Returns a UDP socket connected to one peer. The local port may be shared with another socket of this process; port 0
+ * selects any free port.
+ */
+int udp_connect(struct sockaddr_in local, struct sockaddr_in peer);
 
 static inline int64_t clock_nanos(clockid_t clock) {
     struct timespec now;

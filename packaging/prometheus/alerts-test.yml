@@ -1,10 +1,10 @@
-# promtool test rules alerts-test.yml
+# Unit tests for alerts.yml. Run them with: promtool test rules alerts-test.yml
 rule_files:
 - alerts.yml
 evaluation_interval: 15s
 tests:
 
-- name: all is well
+- name: no alert fires in a healthy cluster
   interval: 15s
   input_series:
   - series: 'mfsha_info{job="mfsha", instance="m1"}'
@@ -13,20 +13,20 @@ tests:
     values: '1x60'
   - series: 'mfsha_leader{job="mfsha", instance="m2"}'
     values: '0x60'
-  - series: 'mfsha_hot{job="mfsha", instance="m1"}'
+  - series: 'mfsha_hot_standby{job="mfsha", instance="m1"}'
     values: '0x60'
-  - series: 'mfsha_hot{job="mfsha", instance="m2"}'
+  - series: 'mfsha_hot_standby{job="mfsha", instance="m2"}'
     values: '1x60'
   - series: 'mfsha_takeovers_total{job="mfsha", instance="m1", reason="lease-lost"}'
     values: '3x60'
   alert_rule_test:
-  - { eval_time: 14m, alertname: MfshaNobodyServes }
-  - { eval_time: 14m, alertname: MfshaTwoMasters }
-  - { eval_time: 14m, alertname: MfshaNoAgentAnswers }
+  - { eval_time: 14m, alertname: MfshaNoLeader }
+  - { eval_time: 14m, alertname: MfshaMultipleLeaders }
+  - { eval_time: 14m, alertname: MfshaAllAgentsUnreachable }
   - { eval_time: 14m, alertname: MfshaNoHotStandby }
-  - { eval_time: 14m, alertname: MfshaTookOver }
+  - { eval_time: 14m, alertname: MfshaUnplannedTakeover }
 
-- name: m1 is lost, m2 takes over within seconds and has no standby
+- name: m1 fails, and m2 takes over within seconds and has no standby
   interval: 15s
   input_series:
   - series: 'mfsha_info{job="mfsha", instance="m2"}'
@@ -35,52 +35,52 @@ tests:
     values: '1x8 _x52'
   - series: 'mfsha_leader{job="mfsha", instance="m2"}'
     values: '0x8 1x51'
-  - series: 'mfsha_hot{job="mfsha", instance="m2"}'
+  - series: 'mfsha_hot_standby{job="mfsha", instance="m2"}'
     values: '1x8 0x51'
   - series: 'mfsha_takeovers_total{job="mfsha", instance="m2", reason="lease-lost"}'
     values: '0x8 1x51'
   - series: 'mfsha_peer_reachable{job="mfsha", instance="m2", peer="m1"}'
     values: '1x8 0x51'
   alert_rule_test:
-  - { eval_time: 8m, alertname: MfshaNobodyServes }
+  - { eval_time: 8m, alertname: MfshaNoLeader }
   - eval_time: 8m
-    alertname: MfshaTookOver
+    alertname: MfshaUnplannedTakeover
     exp_alerts:
     - exp_labels: { severity: warning, job: mfsha, instance: m2 }
       exp_annotations:
-        summary: "A standby took over because the leader or its mfsmaster was lost"
+        summary: "A standby took over because the leader or its mfsmaster failed"
         command: "mfsha history"
   - eval_time: 8m
     alertname: MfshaNodeUnreachable
     exp_alerts:
     - exp_labels: { severity: warning, job: mfsha, peer: m1 }
       exp_annotations:
-        summary: "No other node hears m1"
+        summary: "No other node can reach m1"
         command: "systemctl status mfsha"
   - eval_time: 14m
     alertname: MfshaNoHotStandby
     exp_alerts:
     - exp_labels: { severity: critical, job: mfsha }
       exp_annotations:
-        summary: "No standby is hot: if the leader fails now, nobody takes over"
+        summary: "There is no hot standby; if the leader fails now, no node can take over"
         command: "mfsha status"
 
-- name: two of three nodes are lost
+- name: two of three nodes fail
   interval: 15s
   input_series:
   - series: 'mfsha_leader{job="mfsha", instance="m1"}'
     values: '1x4 0x20'
   alert_rule_test:
-  - { eval_time: 1m, alertname: MfshaNobodyServes }
+  - { eval_time: 1m, alertname: MfshaNoLeader }
   - eval_time: 2m
-    alertname: MfshaNobodyServes
+    alertname: MfshaNoLeader
     exp_alerts:
     - exp_labels: { severity: critical, job: mfsha }
       exp_annotations:
-        summary: "No MooseFS master serves: clients wait"
+        summary: "No MooseFS master is serving; clients are blocked"
         command: "mfsha status"
 
-- name: the standby's clock is wrong
+- name: the standby has a clock offset
   interval: 15s
   input_series:
   - series: 'mfsha_degraded{job="mfsha", instance="m2", cause="clock-offset"}'
@@ -94,5 +94,5 @@ tests:
     exp_alerts:
     - exp_labels: { severity: warning, job: mfsha, instance: m2, cause: clock-offset }
       exp_annotations:
-        summary: "m2 is degraded (clock-offset): a takeover would be slow or would harm clients"
+        summary: "m2 is degraded (clock-offset); a takeover would be slow or would harm clients"
         command: "mfsha status"

@@ -1,72 +1,73 @@
-# Alerts for mfsha, for Prometheus's `rule_files`. One job of `scrape_configs` is taken for one cluster:
+# Prometheus alerting rules for mfsha. Add this file to `rule_files`. The rules assume one scrape job per cluster:
 #
 #   scrape_configs:
 #   - job_name: mfsha
 #     static_configs:
 #     - targets: [10.77.0.11:9431, 10.77.0.12:9431, 10.77.0.21:9431]
 #
-# `command` is what mends it, or tells more; run it as root on a node of the cluster, or on the one named.
+# The annotation `command` fixes the problem or shows details. Run it as root on the node that the alert names, or on
+# any node if it names none.
 groups:
 - name: mfsha
   rules:
 
-  # ---------------------------------------------------------------- clients wait, or soon may
+  # ---------------------------------------------------------------- critical: clients are blocked or at risk
 
-  - alert: MfshaNobodyServes
+  - alert: MfshaNoLeader
     expr: max by (job) (mfsha_leader) == 0
     for: 15s
     labels:
       severity: critical
     annotations:
-      summary: "No MooseFS master serves: clients wait"
+      summary: "No MooseFS master is serving; clients are blocked"
       command: "mfsha status"
 
-  - alert: MfshaTwoMasters
+  - alert: MfshaMultipleLeaders
     expr: sum by (job) (mfsha_leader) > 1
     for: 1m
     labels:
       severity: critical
     annotations:
-      summary: "{{ $value }} nodes say that they serve: with ELECTION = external two masters may run apart"
+      summary: "{{ $value }} nodes report that they are the leader; with ELECTION = external, their metadata may diverge"
       command: "mfsha status"
 
-  - alert: MfshaNoAgentAnswers
+  - alert: MfshaAllAgentsUnreachable
     expr: absent(mfsha_info)
     for: 1m
     labels:
       severity: critical
     annotations:
-      summary: "Prometheus reaches no agent of mfsha"
+      summary: "Prometheus cannot reach any mfsha agent"
       command: "systemctl status mfsha"
 
   - alert: MfshaNoHotStandby
-    expr: max by (job) (mfsha_hot) == 0
+    expr: max by (job) (mfsha_hot_standby) == 0
     for: 10m
     labels:
       severity: critical
     annotations:
-      summary: "No standby is hot: if the leader fails now, nobody takes over"
+      summary: "There is no hot standby; if the leader fails now, no node can take over"
       command: "mfsha status"
 
   - alert: MfshaAgentStuck
-    expr: mfsha_core_silence_seconds > 5
+    expr: mfsha_core_idle_seconds > 5
     for: 30s
     labels:
       severity: critical
     annotations:
-      summary: "The agent on {{ $labels.instance }} decides nothing any more: its disk may be stuck"
+      summary: "The core thread of the agent on {{ $labels.instance }} is stalled; its disk may be unresponsive"
       command: "systemctl restart mfsha"
 
-  - alert: MfshaImageDiffers
+  - alert: MfshaReplicaMismatch
     expr: mfsha_verify_result{result="different"} == 1
     for: 1m
     labels:
       severity: critical
     annotations:
-      summary: "The metadata on {{ $labels.instance }} differed from the leader's: disk or memory may be faulty"
+      summary: "The metadata on {{ $labels.instance }} differed from the leader's; a disk or memory may be faulty"
       command: "mfsha history"
 
-  # ---------------------------------------------------------------- look at it today
+  # ---------------------------------------------------------------- warning: investigate within a day
 
   - alert: MfshaNodeUnreachable
     expr: max by (job, peer) (mfsha_peer_reachable) == 0
@@ -74,44 +75,44 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: "No other node hears {{ $labels.peer }}"
+      summary: "No other node can reach {{ $labels.peer }}"
       command: "systemctl status mfsha"
 
-  - alert: MfshaTookOver
+  - alert: MfshaUnplannedTakeover
     expr: sum by (job, instance) (increase(mfsha_takeovers_total{reason=~"lease-lost|master-lost"}[15m])) > 0
     for: 0s
     labels:
       severity: warning
     annotations:
-      summary: "A standby took over because the leader or its mfsmaster was lost"
+      summary: "A standby took over because the leader or its mfsmaster failed"
       command: "mfsha history"
 
   - alert: MfshaChangesLost
-    # MooseFS deletes their data after seven days.
+    # Limited to seven days, after which MooseFS deletes the data of the lost changes.
     expr: max by (job) (mfsha_last_takeover_lost_changes and time() - mfsha_last_takeover_timestamp_seconds < 604800) > 0
     for: 0s
     labels:
       severity: warning
     annotations:
-      summary: "{{ $value }} acknowledged changes were lost with the latest takeover"
+      summary: "{{ $value }} acknowledged changes were lost in the latest takeover"
       command: "mfsha history --lost EPOCH"
 
-  - alert: MfshaStandbyBehind
-    expr: max by (job, peer) (mfsha_peer_lag_changes) > 10000
+  - alert: MfshaReplicationLag
+    expr: max by (job, peer) (mfsha_peer_replication_lag_entries) > 10000
     for: 2m
     labels:
       severity: warning
     annotations:
-      summary: "{{ $labels.peer }} is {{ $value }} changes behind the leader"
+      summary: "{{ $labels.peer }} is {{ $value }} changelog entries behind the leader"
       command: "mfsha status"
 
-  - alert: MfshaNotSynchronous
+  - alert: MfshaNoSynchronousStandby
     expr: min by (job) (mfsha_synchronous_standbys) == 0
     for: 5m
     labels:
       severity: warning
     annotations:
-      summary: "No standby has what clients are told of: the last changes are lost with the leader's host, or clients wait (SYNCHRONOUS = strict)"
+      summary: "There is no synchronous standby; acknowledged changes can be lost if the leader's host fails, or clients are blocked (SYNCHRONOUS = strict)"
       command: "mfsha status"
 
   - alert: MfshaNodeDegraded
@@ -120,34 +121,34 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: "{{ $labels.instance }} is degraded ({{ $labels.cause }}): a takeover would be slow or would harm clients"
+      summary: "{{ $labels.instance }} is degraded ({{ $labels.cause }}); a takeover would be slow or would harm clients"
       command: "mfsha status"
 
-  - alert: MfshaWrongKey
+  - alert: MfshaUndecryptableMessages
     expr: increase(mfsha_messages_rejected_total{reason="undecryptable"}[5m]) > 0
     for: 5m
     labels:
       severity: warning
     annotations:
-      summary: "{{ $labels.instance }} gets messages that it cannot decrypt: a node has another key, or a stranger knocks"
+      summary: "{{ $labels.instance }} is receiving messages that it cannot decrypt; a node has a different cluster key, or the sender is unknown"
       command: "mfsha status"
 
-  - alert: MfshaArchiveStandsStill
-    expr: time() - mfsha_archive_kept_timestamp_seconds > 3600 and (mfsha_hot == 1 or mfsha_leader == 1)
+  - alert: MfshaArchiveStalled
+    expr: time() - mfsha_archive_last_success_timestamp_seconds > 3600 and (mfsha_hot_standby == 1 or mfsha_leader == 1)
     for: 5m
     labels:
       severity: warning
     annotations:
-      summary: "Nothing was archived on {{ $labels.instance }} for an hour: is its disk full?"
+      summary: "Archiving on {{ $labels.instance }} has not succeeded for an hour; check whether its disk is full"
       command: "mfsha status"
 
-  - alert: MfshaPausedForLong
+  - alert: MfshaPausedTooLong
     expr: max by (job) (mfsha_pause_remaining_seconds) > 0
     for: 4h
     labels:
       severity: warning
     annotations:
-      summary: "mfsha is paused for hours: nobody takes over, whatever happens"
+      summary: "Failover has been paused for more than 4 hours; no node will take over if the leader fails"
       command: "mfsha resume"
 
   - alert: MfshaProblem
@@ -156,5 +157,5 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: "{{ $labels.instance }} lists {{ $value }} problems, each with what to do"
+      summary: "{{ $labels.instance }} reports {{ $value }} problems; mfsha status lists them with their remedies"
       command: "mfsha status"

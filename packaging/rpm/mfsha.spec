@@ -1,4 +1,4 @@
-# The files are there already, as `packaging/build` has put them together.
+# Compiles nothing: `packaging/build` has already staged the files.
 %global debug_package %{nil}
 %global __os_install_post %{nil}
 %global _build_id_links none
@@ -13,7 +13,7 @@ Release: 1
 Summary: @SUMMARY@
 License: Apache-2.0 AND GPL-2.0-only WITH Classpath-exception-2.0 AND LGPL-2.1-or-later
 Packager: @MAINTAINER@
-# Of the runtime's own libraries nobody else should hear.
+# The private libraries of the bundled Java runtime must not appear as provides or dependencies.
 AutoReqProv: no
 Requires: glibc >= @GLIBC@, libzstd.so.1()(64bit), nftables
 Recommends: moosefs-master
@@ -26,9 +26,9 @@ Suggests: keepalived
 cp -a @ROOT@/. %{buildroot}
 
 %post
-former=
-if [ "$1" -gt 1 ]; then former=yes; fi
-/usr/lib/mfsha/after-install $former
+upgrade=
+if [ "$1" -gt 1 ]; then upgrade=yes; fi
+/usr/lib/mfsha/after-install $upgrade
 
 %preun
 if [ "$1" -eq 0 ] && [ -e /usr/lib/mfsha/before-removal ]; then /usr/lib/mfsha/before-removal; fi

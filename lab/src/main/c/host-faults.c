@@ -1,7 +1,8 @@
 /*
  * Slows down fsync and shifts the wall clock for the processes of one lab host (LD_PRELOAD); see HostFaults.java.
  *
- * MFSHA_LAB_FAULTS names a file with a struct faults in this machine's byte order. It is mapped, so changes apply immediately.
+ * MFSHA_LAB_FAULTS names a file that contains a struct faults in native byte order. The file is memory-mapped, so
+ * changes take effect immediately.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -19,8 +20,8 @@ struct faults {
     int64_t clock_seconds;
 };
 
-static const struct faults none;
-static const volatile struct faults *faults = &none;
+static const struct faults no_faults;
+static const volatile struct faults *faults = &no_faults;
 
 __attribute__((constructor)) static void map_faults(void) {
     const char *path = getenv("MFSHA_LAB_FAULTS");
@@ -32,18 +33,18 @@ __attribute__((constructor)) static void map_faults(void) {
     }
 }
 
-static int delayed(const char *name, int fd) {
+static int call_after_delay(const char *name, int fd) {
     int64_t millis = faults->fsync_millis;
-    struct timespec left = {.tv_sec = millis / 1000, .tv_nsec = millis % 1000 * 1000000};
-    while (millis > 0 && nanosleep(&left, &left) != 0 && errno == EINTR) {
+    struct timespec remaining = {.tv_sec = millis / 1000, .tv_nsec = millis % 1000 * 1000000};
+    while (millis > 0 && nanosleep(&remaining, &remaining) != 0 && errno == EINTR) {
     }
     int (*real)(int) = dlsym(RTLD_NEXT, name);
     return real(fd);
 }
 
-int fsync(int fd) { return delayed("fsync", fd); }
+int fsync(int fd) { return call_after_delay("fsync", fd); }
 
-int fdatasync(int fd) { return delayed("fdatasync", fd); }
+int fdatasync(int fd) { return call_after_delay("fdatasync", fd); }
 
 int clock_gettime(clockid_t clock, struct timespec *now) {
     static int (*real)(clockid_t, struct timespec *);

@@ -4,22 +4,25 @@ import java.io.PrintWriter;
 import java.nio.charset.Charset;
 import java.util.Locale;
 import org.mfsha.agent.cli.Cli;
-import org.mfsha.agent.daemon.DaemonProcess;
+import org.mfsha.agent.runtime.DaemonProcess;
 
-/** Where the process starts. */
+/** Entry point of the {@code mfsha} executable. */
 public final class Main {
     private Main() {}
 
     public static void main(String[] arguments) {
-        writeNumbersPlainly();
+        disableDigitGrouping();
         Charset charset = System.out.charset();
         PrintWriter out = new PrintWriter(System.out, true, charset);
         PrintWriter err = new PrintWriter(System.err, true, charset);
         System.exit(Cli.run(new DaemonProcess(), out, err, arguments));
     }
 
-    /** The log names epochs, processes and versions, which are copied into commands: 1234, not 1,234. */
-    static void writeNumbersPlainly() {
+    /**
+     * Formats numbers as 1234 instead of 1,234, because operators copy epochs, process IDs and versions from the log
+     * into commands.
+     */
+    static void disableDigitGrouping() {
         Locale.setDefault(Locale.Category.FORMAT, Locale.forLanguageTag("en-US-POSIX"));
     }
 }

@@ -8,10 +8,10 @@ import org.junit.jupiter.api.Test;
 
 final class MainTest {
     @Test
-    void numbersInTheLogCanBeCopiedIntoCommands() {
+    void formatsNumbersInLogMessagesWithoutGrouping() {
         Locale before = Locale.getDefault(Locale.Category.FORMAT);
         try {
-            Main.writeNumbersPlainly();
+            Main.disableDigitGrouping();
             assertThat(MessageFormat.format("`mfsha history --lost {0}` lists them", 1_234L))
                     .isEqualTo("`mfsha history --lost 1234` lists them");
         } finally {

@@ -4,10 +4,10 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Who belongs to the cluster, as one node sees it. Immutable.
+ * The members of the cluster, from the point of view of one node. Immutable.
  *
  * @param self this node; one of the voters, unless it was removed from the cluster
- * @param candidates nodes that may lead, the preferred one first
+ * @param candidates nodes that may become the leader, in order of preference
  * @param witnesses nodes that only vote
  */
 public record Membership(NodeId self, List<NodeId> candidates, List<NodeId> witnesses) {
@@ -20,43 +20,43 @@ public record Membership(NodeId self, List<NodeId> candidates, List<NodeId> witn
             throw new IllegalArgumentException("a cluster needs at least one candidate");
         }
         if (all.stream().distinct().count() != all.size()) {
-            throw new IllegalArgumentException("a node is listed twice: " + all);
+            throw new IllegalArgumentException("a node is listed more than once: " + all);
         }
     }
 
-    /** Every node votes, witnesses included. */
+    /** Returns all voters. Every node votes, including witnesses. */
     public List<NodeId> voters() {
         return Stream.concat(candidates.stream(), witnesses.stream()).toList();
     }
 
-    /** Every voter except this node. */
+    /** Returns all voters except this node. */
     public List<NodeId> peers() {
         return Stream.concat(candidates.stream(), witnesses.stream())
                 .filter(node -> !node.equals(self))
                 .toList();
     }
 
-    /** Whether a node votes. */
+    /** Returns whether the given node is a voter. */
     public boolean contains(NodeId node) {
         return candidates.contains(node) || witnesses.contains(node);
     }
 
-    /** Whether a node votes and is not this one. */
+    /** Returns whether the given node is a voter other than this node. */
     public boolean isPeer(NodeId node) {
         return !node.equals(self) && contains(node);
     }
 
-    /** Smallest number of voters of which any two groups share a member. */
-    public int majority() {
+    /** Returns the quorum size: the smallest number of voters such that any two groups of that size share a voter. */
+    public int quorum() {
         return (candidates.size() + witnesses.size()) / 2 + 1;
     }
 
-    /** Whether this node may ever lead. */
+    /** Returns whether this node is a candidate, that is, may become the leader. */
     public boolean isCandidate() {
         return candidates.contains(self);
     }
 
-    /** 0 for the preferred candidate, 1 for the next; -1 for a witness. */
+    /** Returns this node's rank: 0 for the preferred candidate, 1 for the next, and so on; -1 for a witness. */
     public int rank() {
         return candidates.indexOf(self);
     }

@@ -1,7 +1,7 @@
 package org.mfsha.core;
 
 /**
- * Name of a node, unique in its cluster (the key {@code NODE_NAME}).
+ * The name of a node, unique within its cluster (configuration key {@code NODE_NAME}).
  *
  * @param name 1 to 32 characters: letters, digits, dot, dash, underscore
  */
@@ -11,7 +11,7 @@ public record NodeId(String name) implements Comparable<NodeId> {
     public NodeId {
         if (name.isEmpty() || name.length() > MAX_LENGTH || !name.chars().allMatch(NodeId::isAllowed)) {
             throw new IllegalArgumentException(
-                    "node name '" + name + "': use 1 to 32 letters, digits, dots, dashes or underscores");
+                    "invalid node name '" + name + "': use 1 to 32 letters, digits, dots, dashes or underscores");
         }
     }
 

@@ -1,19 +1,22 @@
 package org.mfsha.core;
 
 /**
- * Durations of the protocol, all in nanoseconds of a monotonic clock.
+ * The timeouts and intervals of the election protocol, in nanoseconds of a monotonic clock.
  *
- * @param leaseNanos how long a majority's grants let a leader serve, counted from the sending of the request
- * @param renewNanos how often a leader asks for its lease again
- * @param detectionNanos silence of the leader after which a candidate bids and a voter lets it
- * @param marginNanos added to a foreign lease before this node serves: covers the drift of two clocks over one lease and
- *     the time the dead-man's switch needs
- * @param staggerNanos head start of each candidate over the next one in rank
- * @param retryNanos pause before an unanswered message is sent again
- * @param bidNanos how long a bid may wait for promises or acceptances before it is given up
- * @param maxBidNanos upper bound for {@code bidNanos}, which doubles with each vote that does not produce a leader
- * @param catchUpNanos how long a bid may spend on fetching missing changes before it is given up
- * @param handoverNanos how long a planned handover may hold the clients before it is called off
+ * @param leaseNanos how long the leader may serve on the grants of a quorum, counted from the time it sent the request
+ * @param renewNanos the interval between lease renewals
+ * @param detectionNanos the detection timeout: after this long without a message from the leader, a candidate starts a
+ *     campaign and a voter is willing to vote
+ * @param marginNanos how long this node waits after another node's lease has expired before it serves; covers the drift
+ *     of two clocks during one lease and the guard's reaction time
+ * @param staggerNanos the delay between the campaigns of candidates of consecutive rank
+ * @param retryNanos the interval at which an unanswered message is resent
+ * @param electionTimeoutNanos the initial election timeout: how long a campaign waits for promises or acceptances before it is
+ *     aborted
+ * @param maxElectionTimeoutNanos the upper bound of the election timeout, which doubles with each vote that does not produce a
+ *     leader
+ * @param catchUpNanos how long a campaign may spend fetching missing changelog entries before it is aborted
+ * @param switchoverNanos how long a switchover may block clients before it is cancelled
  */
 public record Timing(
         long leaseNanos,
@@ -22,18 +25,24 @@ public record Timing(
         long marginNanos,
         long staggerNanos,
         long retryNanos,
-        long bidNanos,
-        long maxBidNanos,
+        long electionTimeoutNanos,
+        long maxElectionTimeoutNanos,
         long catchUpNanos,
-        long handoverNanos) {
+        long switchoverNanos) {
     public Timing {
-        require(renewNanos > 0, "renewals need a positive pause");
-        require(leaseNanos >= 3 * renewNanos, "a lease must outlast three renewals");
-        require(detectionNanos >= leaseNanos / 2, "detection below half a lease only causes needless bids");
-        require(marginNanos > 0, "a margin of zero trusts clocks blindly");
-        require(staggerNanos >= 0 && retryNanos > 0 && bidNanos > 0, "pauses must be positive");
-        require(maxBidNanos >= bidNanos, "the maximum election timeout must not be below the initial one");
-        require(catchUpNanos > 0 && handoverNanos > 0, "limits must be positive");
+        require(renewNanos > 0, "the lease renewal interval must be positive");
+        require(leaseNanos >= 3 * renewNanos, "the lease must last at least three renewal intervals");
+        require(
+                detectionNanos >= leaseNanos / 2,
+                "the detection timeout must be at least half the lease, to avoid needless elections");
+        require(marginNanos > 0, "the clock drift margin must be positive");
+        require(
+                staggerNanos >= 0 && retryNanos > 0 && electionTimeoutNanos > 0,
+                "the retry interval and the election timeout must be positive, and the stagger must not be negative");
+        require(
+                maxElectionTimeoutNanos >= electionTimeoutNanos,
+                "the maximum election timeout must not be below the initial one");
+        require(catchUpNanos > 0 && switchoverNanos > 0, "the catch-up and switchover timeouts must be positive");
     }
 
     private static final long MILLI = 1_000_000L;
@@ -41,16 +50,18 @@ public record Timing(
     /** A stage of an election takes up to five sequential fsyncs, so this allows 3 s for each. */
     private static final long MAX_ELECTION_TIMEOUT_MILLIS = 16_000;
 
-    private static final int SETTLED_DETECTIONS = 20;
+    private static final int GRACE_DETECTION_TIMEOUTS = 20;
     private static final long LAG_MILLIS = 3_000;
-    private static final int PAUSE_DRIFT_PARTS = 16;
+    private static final int PAUSE_DRIFT_DIVISOR = 16;
 
-    /** The profile for a local network: a lease of half a second. */
+    /** Returns the profile for a local network, with a lease of 500 ms. */
     public static Timing lan() {
         return ofMillis(500, 100, 500, 50);
     }
 
-    /** A profile from the four figures an administrator sets, in milliseconds; the rest follows from them. */
+    /**
+     * Returns a profile based on the four configurable values, in milliseconds. All other values are derived or fixed.
+     */
     public static Timing ofMillis(long lease, long renew, long detection, long margin) {
         return new Timing(
                 lease * MILLI,
@@ -65,30 +76,35 @@ public record Timing(
                 2_000 * MILLI);
     }
 
-    /** How long a node that is there and says that it has data may take to show it. */
-    public long settledNanos() {
-        return SETTLED_DETECTIONS * detectionNanos;
+    /**
+     * Returns the grace period within which a reachable node must deliver the changelog entries that it has claimed to
+     * have.
+     */
+    public long graceNanos() {
+        return GRACE_DETECTION_TIMEOUTS * detectionNanos;
     }
 
     /**
-     * A standby that lacks what the leader had twice so long ago is too far behind to replace it; after once, it may be. Longer
-     * than a change takes to be on disk (a second), or nobody would be left after a power cut.
+     * Returns the interval at which the leader samples its log position to measure standby lag. A standby that lags by
+     * two intervals is too far behind to replace the leader; one that lags by one interval may be. The interval must
+     * exceed the time an entry takes to reach the disk (1 s), or no node would be eligible after a power failure.
      */
     public long lagNanos() {
         return LAG_MILLIS * MILLI;
     }
 
     /**
-     * How long a voter must hold still for a leader that may serve on for a time without asking. A sixteenth more: each of
-     * the two clocks may be wrong by 3 %. And the margin, for the time the dead-man's switch needs.
+     * Returns how long a voter must refuse to vote so that the leader can serve for the given time without renewals.
+     * Adds one sixteenth, because each of the two clocks may drift by 3 %, and the margin for the guard's reaction
+     * time.
      */
-    public long holdNanos(long leaveNanos) {
-        return leaveNanos + leaveNanos / PAUSE_DRIFT_PARTS + marginNanos;
+    public long voterPauseNanos(long extendedLeaseNanos) {
+        return extendedLeaseNanos + extendedLeaseNanos / PAUSE_DRIFT_DIVISOR + marginNanos;
     }
 
-    private static void require(boolean holds, String why) {
-        if (!holds) {
-            throw new IllegalArgumentException(why);
+    private static void require(boolean condition, String message) {
+        if (!condition) {
+            throw new IllegalArgumentException(message);
         }
     }
 }

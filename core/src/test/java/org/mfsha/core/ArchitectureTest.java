@@ -31,7 +31,7 @@ final class ArchitectureTest {
             .importPackages("org.mfsha.core");
 
     @Test
-    void theCoreKnowsNothingButItselfAndPureJava() {
+    void coreDependsOnlyOnItselfAndPureJdkPackages() {
         DescribedPredicate<JavaClass> pure = describe(
                 "pure",
                 type -> type.getPackageName().startsWith("org.mfsha.core")
@@ -41,14 +41,14 @@ final class ArchitectureTest {
     }
 
     @Test
-    void theCoreHasNoClockNoThreadAndNoChance() {
+    void coreUsesNoClockThreadsOrRandomness() {
         noClasses()
                 .should()
                 .dependOnClassesThat()
                 .belongToAnyOf(Thread.class, ThreadLocal.class, Random.class, Process.class, Runtime.class)
                 .orShould()
                 .callMethodWhere(describe(
-                        "of the system",
+                        "the target is a System method that reads the clock or the environment",
                         (JavaAccess<?> call) -> call.getTargetOwner().isEquivalentTo(System.class)
                                 && IMPURE_METHODS.contains(call.getName())))
                 .orShould()
@@ -57,7 +57,7 @@ final class ArchitectureTest {
     }
 
     @Test
-    void packagesFormNoCircle() {
+    void packagesHaveNoCyclicDependencies() {
         slices().matching("org.mfsha.core.(*)").should().beFreeOfCycles().check(CORE);
         noClasses()
                 .that()

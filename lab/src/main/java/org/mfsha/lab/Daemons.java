@@ -12,9 +12,9 @@ import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.HostProcess;
 import org.mfsha.lab.system.Mounts;
 
-/** Starts on each host what belongs there, unless it runs already, and waits until it is up. */
+/** Starts the daemons of a host that are not already running, and waits until they are ready. */
 final class Daemons {
-    private static final Duration START_LIMIT = Duration.ofSeconds(30);
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
 
     private final LabSpec spec;
 
@@ -22,37 +22,38 @@ final class Daemons {
         this.spec = spec;
     }
 
-    /** What a daemon looks like that has started. */
-    private interface Up {
-        boolean holds(long pid) throws IOException;
+    /** Tests whether a daemon has finished starting. */
+    private interface StartupProbe {
+        boolean isReady(long pid) throws IOException;
     }
 
-    /** Starts what belongs on the host. */
+    /** Starts the daemons that the kind of the host requires. */
     void start(Host host) throws IOException, InterruptedException {
         switch (host.kind()) {
             case CANDIDATE, WITNESS -> {
                 if (!spec.bare()) {
-                    agent(host);
+                    startAgent(host);
                 } else if (host.name().equals(HostKind.CANDIDATE.hostName(1))) {
-                    bareMaster(host);
+                    startBareMaster(host);
                 }
             }
-            case CHUNKSERVER -> chunkserver(host);
-            case METALOGGER -> moosefs(host, "mfsmetalogger", _ -> true);
+            case CHUNKSERVER -> startChunkserver(host);
+            case METALOGGER -> startMooseFsDaemon(host, "mfsmetalogger", _ -> true);
             case CLIENT -> mount(host);
         }
     }
 
-    private void unlessRuns(Host host, ProcessSelector selector, Up up, String log, String... command)
+    private void startUnlessRunning(
+            Host host, ProcessSelector selector, StartupProbe probe, String log, String... command)
             throws IOException, InterruptedException {
         if (host.processes(selector).isEmpty()) {
-            awaitUp(host, host.start(log, command), log, up);
+            awaitReady(host, host.start(log, command), log, probe);
         }
     }
 
-    private void agent(Host host) throws IOException, InterruptedException {
+    private void startAgent(Host host) throws IOException, InterruptedException {
         String configuration = host.etc("mfsha.cfg").toString();
-        unlessRuns(
+        startUnlessRunning(
                 host,
                 ProcessSelector.AGENT,
                 _ -> true,
@@ -63,10 +64,10 @@ final class Daemons {
                 configuration);
     }
 
-    private void bareMaster(Host host) throws IOException, InterruptedException {
-        new LabNetwork(spec.name()).addSharedAddress(host);
+    private void startBareMaster(Host host) throws IOException, InterruptedException {
+        new LabNetwork(spec.name()).addVirtualIp(host);
         boolean clean = Files.exists(host.var("mfs").resolve("metadata.mfs"));
-        unlessRuns(
+        startUnlessRunning(
                 host,
                 ProcessSelector.MFSMASTER,
                 pid -> HostProcess.isListening(pid, spec.ports().clients()),
@@ -78,19 +79,21 @@ final class Daemons {
                 host.etc("mfsmaster.cfg").toString());
     }
 
-    private void chunkserver(Host host) throws IOException, InterruptedException {
+    private void startChunkserver(Host host) throws IOException, InterruptedException {
         String program = "mfschunkserver";
         if (spec.files() > 0
                 && host.processes(new ProcessSelector.Named(program)).isEmpty()) {
             ChunkserverDisk.of(spec, host).writeIndex(host.moosefs().version().major());
         }
-        moosefs(host, program, pid -> HostProcess.isConnected(pid, spec.ports().chunkservers()));
+        startMooseFsDaemon(
+                host, program, pid -> HostProcess.isConnected(pid, spec.ports().chunkservers()));
     }
 
-    private void moosefs(Host host, String program, Up up) throws IOException, InterruptedException {
+    private void startMooseFsDaemon(Host host, String program, StartupProbe probe)
+            throws IOException, InterruptedException {
         String path = host.moosefs().program(program).toString();
         String configuration = host.etc(program + ".cfg").toString();
-        unlessRuns(host, new ProcessSelector.Named(program), up, program, path, "-f", "-c", configuration);
+        startUnlessRunning(host, new ProcessSelector.Named(program), probe, program, path, "-f", "-c", configuration);
     }
 
     private void mount(Host host) throws IOException, InterruptedException {
@@ -107,35 +110,36 @@ final class Daemons {
     void mount(Host host, Path directory) throws IOException, InterruptedException {
         List<String> command =
                 new ArrayList<>(List.of(host.moosefs().program("mfsmount").toString(), directory.toString()));
-        command.addAll(List.of("-f", "-H", LabNetwork.SHARED_ADDRESS, "-P"));
+        command.addAll(List.of("-f", "-H", LabNetwork.VIRTUAL_IP, "-P"));
         command.add(Integer.toString(spec.ports().clients()));
         Path password = host.etc(HostFiles.MOUNT_PASSWORD);
         if (Files.exists(password)) {
             command.addAll(List.of("-o", "mfspassword=" + Files.readString(password)));
         }
         long pid = host.start("mfsmount", command.toArray(String[]::new));
-        awaitUp(host, pid, "mfsmount", _ -> Mounts.isMountPoint(directory));
+        awaitReady(host, pid, "mfsmount", _ -> Mounts.isMountPoint(directory));
     }
 
-    private void awaitUp(Host host, long pid, String program, Up up) throws IOException, InterruptedException {
+    private void awaitReady(Host host, long pid, String program, StartupProbe probe)
+            throws IOException, InterruptedException {
         boolean ready;
         try {
-            ready = Await.value(program + " on " + host.name(), spec.scaled(START_LIMIT), () -> {
-                if (up.holds(pid)) {
+            ready = Await.value(program + " on " + host.name(), spec.scaled(START_TIMEOUT), () -> {
+                if (probe.isReady(pid)) {
                     return Optional.of(true);
                 }
-                return HostProcess.look(pid).isPresent() ? Optional.empty() : Optional.of(false);
+                return HostProcess.read(pid).isPresent() ? Optional.empty() : Optional.of(false);
             });
-        } catch (TimeoutException late) {
-            throw new LabException(failure(host, program, "is not up in time"), late);
+        } catch (TimeoutException timeout) {
+            throw new LabException(failureMessage(host, program, "did not become ready in time"), timeout);
         }
         if (!ready) {
-            throw new LabException(failure(host, program, "ended early"));
+            throw new LabException(failureMessage(host, program, "exited during startup"));
         }
     }
 
-    private static String failure(Host host, String program, String what) throws IOException {
+    private static String failureMessage(Host host, String program, String problem) throws IOException {
         List<String> tail = Host.tail(host.logDirectory().resolve(program + ".log"), 10);
-        return program + " on " + host.name() + " " + what + "; its log ends with:\n" + String.join("\n", tail);
+        return program + " on " + host.name() + " " + problem + "; its log ends with:\n" + String.join("\n", tail);
     }
 }

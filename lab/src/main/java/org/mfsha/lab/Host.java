@@ -13,81 +13,88 @@ import org.mfsha.lab.system.HostProcess;
 import org.mfsha.lab.system.NetworkNamespace;
 
 /**
- * A host of a lab: who it is, where its things are, what runs there.
+ * Describes one host of a lab: its name, address and directories. Also starts and lists the processes on the host.
  *
- * @param lab the name of its lab
- * @param name its name, such as {@code m1}
- * @param address its own address
- * @param directory holds {@code etc}, {@code var}, {@code log} and, on a client, {@code mnt}
+ * @param lab the name of the lab
+ * @param name the host name, such as {@code m1}
+ * @param address the permanent IP address of the host
+ * @param directory contains {@code etc}, {@code var}, {@code log} and, on a client, {@code mnt}
  */
 public record Host(String lab, HostKind kind, String name, String address, Path directory) {
-    /** The network namespace that is this host. */
+    /** Returns the network namespace that simulates this host. */
     public NetworkNamespace namespace() {
         return LabNames.namespace(lab, name);
     }
 
-    /** A file of its configuration. */
+    /** Returns the path of a configuration file of this host. */
     public Path etc(String file) {
         return directory.resolve("etc").resolve(file);
     }
 
-    /** A directory of its data. */
+    /** Returns the path of a data directory of this host. */
     public Path var(String file) {
         return directory.resolve("var").resolve(file);
     }
 
-    /** The MooseFS that is installed here: a link, which an upgrade replaces ({@link Lab#install}). */
+    /** Returns the MooseFS installed on this host. Its root is a symbolic link, which {@link Lab#install} replaces. */
     public MooseFs moosefs() {
         return new MooseFs(directory.resolve("moosefs"));
     }
 
-    /** Where its daemons log. */
+    /** Returns the directory that contains the logs of this host's daemons. */
     public Path logDirectory() {
         return directory.resolve("log");
     }
 
-    /** Where a client mounts the file system. */
+    /** Returns the directory on which a client mounts the file system. */
     public Path mountPoint() {
         return directory.resolve("mnt");
     }
 
-    /** The agent's control socket. Short whatever the lab's home: such a path has 107 bytes at most (unix(7)). */
+    /**
+     * Returns the path of the agent's control socket. It is outside the lab's home directory, because a socket path is
+     * limited to 107 bytes (unix(7)).
+     */
     public Path controlSocket() {
         return LabNames.runDirectory(lab).resolve(name).resolve("mfsha.sock");
     }
 
-    /** Whether an agent belongs here. */
+    /** Returns whether this kind of host runs an agent. */
     public boolean hasAgent() {
         return kind == HostKind.CANDIDATE || kind == HostKind.WITNESS;
     }
 
     List<HostProcess> processes(ProcessSelector selector) throws IOException {
         return namespace().pids().stream()
-                .map(HostProcess::look)
+                .map(HostProcess::read)
                 .flatMap(Optional::stream)
                 .filter(process -> selector.matches(this, process))
                 .toList();
     }
 
     /**
-     * Starts a long-running program in the background; its output is appended to {@code log/PROGRAM.log}.
+     * Starts a long-running program in the background. Its output is appended to {@code log/PROGRAM.log}.
      *
-     * @return its process id
+     * @return the process id
      */
     long start(String log, String... command) throws IOException {
-        // As systemd starts a daemon: whoever starts the lab with nohup ignores SIGHUP, and so would the whole cluster.
+        // Reset the signal dispositions, as systemd does. Otherwise all daemons of a lab started with nohup would
+        // ignore SIGHUP.
         List<String> daemon = new ArrayList<>(List.of("env", "--default-signal"));
         daemon.addAll(HostFaults.environment(this));
         daemon.addAll(List.of(command));
         return Commands.start(namespace().inside(daemon), logDirectory().resolve(log + ".log"));
     }
 
-    /** Its log files by name; on a candidate those of every mfsmaster that its agent started follow. */
+    /**
+     * Returns the log files of this host, sorted by name. On a candidate, the logs of every mfsmaster that the agent
+     * has started follow.
+     */
     List<Path> logs() throws IOException {
         List<Path> logs = new ArrayList<>();
-        for (Path place : List.of(logDirectory(), var("mfsha").resolve("run"))) {
-            if (Files.isDirectory(place)) {
-                try (Stream<Path> files = Files.list(place)) {
+        for (Path logRoot : List.of(logDirectory(), var("mfsha").resolve("run"))) {
+            if (Files.isDirectory(logRoot)) {
+                try (Stream<Path> files = Files.list(logRoot)) {
                     files.filter(file -> file.getFileName().toString().endsWith(".log"))
                             .sorted()
                             .forEach(logs::add);
@@ -97,7 +104,7 @@ public record Host(String lab, HostKind kind, String name, String address, Path 
         return logs;
     }
 
-    /** The last lines of a file; none if there is no such file. */
+    /** Returns the last lines of a file, or an empty list if the file does not exist. */
     static List<String> tail(Path file, int lines) throws IOException {
         if (!Files.exists(file)) {
             return List.of();

@@ -11,8 +11,9 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Gives a host's agent and its mfsmaster a slow disk or a wrong wall clock. Network namespaces share both, so a preloaded library
- * simulates them ({@code lab/src/main/c/host-faults.c}). Changes apply immediately, also to running processes.
+ * Injects a slow disk or a wrong wall clock into a host's agent and mfsmaster. Network namespaces share the disk and
+ * the clock, so a preloaded library simulates these faults ({@code lab/src/main/c/host-faults.c}). Changes apply
+ * immediately, also to running processes.
  */
 public final class HostFaults {
     private static final int FSYNC_OFFSET = 0;
@@ -20,7 +21,7 @@ public final class HostFaults {
 
     private HostFaults() {}
 
-    /** Makes these faults possible on all hosts with an agent. Call it before the agents start. */
+    /** Enables fault injection on all hosts with an agent. Must be called before the agents start. */
     public static void enable(Lab lab) throws IOException {
         for (Host host : lab.hosts()) {
             if (host.hasAgent()) {
@@ -34,12 +35,12 @@ public final class HostFaults {
         write(host, FSYNC_OFFSET, delay.toMillis());
     }
 
-    /** Sets the wall clock ahead of the machine's by whole seconds, or behind it; zero removes the fault. */
+    /** Shifts the host's wall clock forwards or backwards by whole seconds; zero removes the fault. */
     public static void shiftClock(Host host, Duration offset) throws IOException {
         write(host, CLOCK_OFFSET, offset.toSeconds());
     }
 
-    /** The variables for {@code env}; none unless the faults are enabled. */
+    /** Returns the variable assignments for {@code env}, or an empty list if fault injection is not enabled. */
     static List<String> environment(Host host) {
         return Files.exists(file(host))
                 ? List.of(

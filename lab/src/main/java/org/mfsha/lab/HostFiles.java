@@ -14,25 +14,26 @@ import java.util.stream.Collectors;
 import org.mfsha.lab.system.Commands;
 
 /**
- * Writes the directories and configuration of a lab's hosts.
+ * Writes the directories and configuration files of a lab's hosts.
  *
- * <p>Settings that are not MooseFS's defaults, besides paths and {@code MASTER_HOST} = the shared address:
+ * <p>Apart from paths and {@code MASTER_HOST} (the virtual IP), these settings differ from MooseFS's defaults, which
+ * are shown in parentheses:
  *
  * <ul>
- *   <li>mfschunkserver {@code MASTER_RECONNECTION_DELAY = 1} (5): the floor; mfsha asks administrators for the same
- *   <li>mfschunkserver {@code HDD_LEAVE_SPACE_DEFAULT = 16MiB} (256 MiB): tests work on nearly full disks
+ *   <li>mfschunkserver {@code MASTER_RECONNECTION_DELAY = 1} (5): the minimum, which mfsha also recommends to operators
+ *   <li>mfschunkserver {@code HDD_LEAVE_SPACE_DEFAULT = 16MiB} (256 MiB): allows tests to run on nearly full disks
  *   <li>mfsmetalogger {@code MASTER_RECONNECTION_DELAY = 1} (5)
- *   <li>everywhere {@code WORKING_USER = root} (mfs), only when the lab lies where the user mfs may not go
- *   <li>mfsmaster {@code CHUNKS_WRITE_REP_LIMIT = 0} and mfschunkserver {@code HDD_TEST_SPEED = 0}, only with generated files:
- *       most of their chunks do not exist on disk. See {@link Installation#replicates} for the exception
+ *   <li>all daemons {@code WORKING_USER = root} (mfs), only if the user mfs cannot access the lab's directory
+ *   <li>mfsmaster {@code CHUNKS_WRITE_REP_LIMIT = 0} and mfschunkserver {@code HDD_TEST_SPEED = 0}, only with generated
+ *       files, because most of their chunks do not exist on disk. See {@link Installation#replicates} for the exception
  * </ul>
  *
- * mfsmaster and mfsmount run with their defaults. The agent adds its own settings to mfsmaster's.
+ * Otherwise mfsmaster and mfsmount run with their defaults. The agent adds its own settings to those of mfsmaster.
  */
 final class HostFiles {
     static final String KEY = "mfsha.key";
     static final String MOUNT_PASSWORD = "mfsmount.password";
-    private static final String BRAND_NEW_METADATA = "MFSM NEW";
+    private static final String EMPTY_METADATA = "MFSM NEW";
 
     private final LabSpec spec;
     private final List<String> daemonUser;
@@ -40,7 +41,7 @@ final class HostFiles {
     HostFiles(LabSpec spec) throws IOException {
         this.spec = spec;
         this.daemonUser =
-                reachableByAnyone(spec.home()) ? List.of() : List.of("WORKING_USER = root", "WORKING_GROUP = root");
+                isWorldAccessible(spec.home()) ? List.of() : List.of("WORKING_USER = root", "WORKING_GROUP = root");
     }
 
     void write(Host host) throws IOException, InterruptedException {
@@ -48,15 +49,15 @@ final class HostFiles {
         Files.createDirectories(host.logDirectory());
         Files.createDirectories(host.controlSocket().getParent());
         Files.createDirectories(host.var("mfs"));
-        install(MooseFs.chosen(), host);
+        install(MooseFs.selected(), host);
         switch (host.kind()) {
             case CANDIDATE -> {
-                candidate(host);
-                agent(host);
+                writeMasterFiles(host);
+                writeAgentFiles(host);
             }
-            case WITNESS -> agent(host);
-            case CHUNKSERVER -> chunkserver(host);
-            case METALOGGER -> metalogger(host);
+            case WITNESS -> writeAgentFiles(host);
+            case CHUNKSERVER -> writeChunkserverFiles(host);
+            case METALOGGER -> writeMetaloggerFiles(host);
             case CLIENT -> Files.createDirectories(host.mountPoint());
         }
         chown(host.var(""));
@@ -85,7 +86,10 @@ final class HostFiles {
         }
     }
 
-    /** Replaces the open exports with one per client and candidate, and gives these hosts the password. */
+    /**
+     * Replaces the unrestricted exports with one export per client and candidate, and writes the password to these
+     * hosts.
+     */
     void restrictExports(String password) throws IOException {
         List<String> exports = new ArrayList<>();
         for (Host host : spec.hosts()) {
@@ -107,16 +111,16 @@ final class HostFiles {
         }
     }
 
-    /** What runs there goes on as it is, as with a package. */
+    /** Switches a host to another MooseFS version. As in a package upgrade, running processes are not affected. */
     static void install(MooseFs version, Host host) throws IOException {
         Path link = host.moosefs().root();
-        Path fresh = link.resolveSibling("moosefs.new");
-        Files.createSymbolicLink(fresh, version.root());
-        Files.move(fresh, link, StandardCopyOption.ATOMIC_MOVE);
+        Path newLink = link.resolveSibling("moosefs.new");
+        Files.createSymbolicLink(newLink, version.root());
+        Files.move(newLink, link, StandardCopyOption.ATOMIC_MOVE);
     }
 
-    private void candidate(Host host) throws IOException {
-        lines(
+    private void writeMasterFiles(Host host) throws IOException {
+        writeConfig(
                 host.etc("mfsmaster.cfg"),
                 "DATA_PATH = " + host.var("mfs"),
                 "EXPORTS_FILENAME = " + host.etc("mfsexports.cfg"),
@@ -127,11 +131,11 @@ final class HostFiles {
         Files.write(host.etc("mfsexports.cfg"), List.of("* / rw,alldirs,maproot=0:0", "* . rw"));
         Files.createFile(host.etc("mfstopology.cfg"));
         if (spec.bare() && host.name().equals(HostKind.CANDIDATE.hostName(1))) {
-            Files.writeString(host.var("mfs").resolve("metadata.mfs"), BRAND_NEW_METADATA);
+            Files.writeString(host.var("mfs").resolve("metadata.mfs"), EMPTY_METADATA);
         }
     }
 
-    private void agent(Host host) throws IOException {
+    private void writeAgentFiles(Host host) throws IOException {
         if (spec.bare()) {
             return;
         }
@@ -142,7 +146,7 @@ final class HostFiles {
                 "NODE_NAME = " + host.name(),
                 "CANDIDATES = " + members(HostKind.CANDIDATE),
                 "AGENT_PORT = 9430",
-                "SHARED_ADDRESS = " + LabNetwork.SHARED_ADDRESS + LabNetwork.PREFIX_LENGTH,
+                "VIRTUAL_IP = " + LabNetwork.VIRTUAL_IP + LabNetwork.PREFIX_LENGTH,
                 "INTERFACE = " + LabNetwork.INTERFACE,
                 "KEY_FILE = " + key,
                 "DATA_PATH = " + host.var("mfsha"),
@@ -161,29 +165,29 @@ final class HostFiles {
         Files.createDirectories(host.var("mfsha"));
     }
 
-    private void chunkserver(Host host) throws IOException {
+    private void writeChunkserverFiles(Host host) throws IOException {
         Path disk = Files.createDirectories(host.var("hdd"));
         Files.writeString(host.etc("mfshdd.cfg"), disk + "\n");
-        lines(
+        writeConfig(
                 host.etc("mfschunkserver.cfg"),
                 "DATA_PATH = " + host.var("mfs"),
                 "HDD_CONF_FILENAME = " + host.etc("mfshdd.cfg"),
                 "HDD_LEAVE_SPACE_DEFAULT = 16MiB",
-                "MASTER_HOST = " + LabNetwork.SHARED_ADDRESS,
+                "MASTER_HOST = " + LabNetwork.VIRTUAL_IP,
                 "MASTER_PORT = " + spec.ports().chunkservers(),
                 "MASTER_RECONNECTION_DELAY = 1");
     }
 
-    private void metalogger(Host host) throws IOException {
-        lines(
+    private void writeMetaloggerFiles(Host host) throws IOException {
+        writeConfig(
                 host.etc("mfsmetalogger.cfg"),
                 "DATA_PATH = " + host.var("mfs"),
-                "MASTER_HOST = " + LabNetwork.SHARED_ADDRESS,
+                "MASTER_HOST = " + LabNetwork.VIRTUAL_IP,
                 "MASTER_PORT = " + spec.ports().metaloggers(),
                 "MASTER_RECONNECTION_DELAY = 1");
     }
 
-    private void lines(Path file, String... settings) throws IOException {
+    private void writeConfig(Path file, String... settings) throws IOException {
         List<String> lines = new ArrayList<>(List.of(settings));
         lines.addAll(daemonUser);
         Files.write(file, lines);
@@ -196,7 +200,7 @@ final class HostFiles {
                 .collect(Collectors.joining(", "));
     }
 
-    private static boolean reachableByAnyone(Path directory) throws IOException {
+    private static boolean isWorldAccessible(Path directory) throws IOException {
         for (Path path = directory; path != null; path = path.getParent()) {
             if (!Files.getPosixFilePermissions(path, LinkOption.NOFOLLOW_LINKS)
                     .contains(PosixFilePermission.OTHERS_EXECUTE)) {

@@ -1,8 +1,8 @@
 package org.mfsha.lab;
 
-/** What a host of a lab is for. */
+/** The kinds of hosts in a lab, each with its name prefix and address range. */
 public enum HostKind {
-    /** Runs an agent, and mfsmaster under it. */
+    /** Runs an agent, which starts mfsmaster. */
     CANDIDATE("m", 10),
     /** Runs an agent that only votes. */
     WITNESS("w", 20),

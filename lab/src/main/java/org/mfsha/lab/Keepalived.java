@@ -5,7 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Runs keepalived as the external elector of a lab, with the configuration that mfsha ships. */
+/** Runs keepalived as the external failover manager of a lab, with the configuration that mfsha ships. */
 public final class Keepalived {
     private Keepalived() {}
 
@@ -23,19 +23,19 @@ public final class Keepalived {
     /**
      * Writes the host's configuration and returns the command that starts keepalived.
      *
-     * @param place 0 to 2; the lowest has the highest priority
+     * @param rank 0 to 2; the host with the lowest value gets the highest VRRP priority
      */
-    public static List<String> configure(Host host, int place) throws IOException {
+    public static List<String> configure(Host host, int rank) throws IOException {
         Path root = LabNames.root().toAbsolutePath();
         Path mfsha = root.resolve("bin/mfsha");
         Path shipped = root.resolve("packaging/keepalived");
         Path etc = host.etc("mfsha.cfg");
-        // enable_script_security refuses scripts below a directory that others than root may write to, as /tmp is.
+        // enable_script_security rejects scripts below a directory that non-root users can write to, such as /tmp.
         String text = Files.readString(shipped.resolve("keepalived.conf.example"))
                 .replace("    enable_script_security\n", "")
-                .replace("/usr/bin/mfsha elector-check", mfsha + " elector-check -c " + etc)
+                .replace("/usr/bin/mfsha external-check", mfsha + " external-check -c " + etc)
                 .replace("/usr/share/mfsha/keepalived", shipped.toString())
-                .replace("priority 100", "priority " + (150 - 50 * place));
+                .replace("priority 100", "priority " + (150 - 50 * rank));
         Path configuration = Files.writeString(host.etc("keepalived.conf"), text);
         Path pids = Files.createDirectories(host.var("keepalived"));
         return List.of(

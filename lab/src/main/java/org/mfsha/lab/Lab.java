@@ -10,17 +10,12 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
-import org.mfsha.lab.control.Agent;
+import org.mfsha.lab.control.AgentClient;
 import org.mfsha.lab.control.AgentStatus;
-import org.mfsha.lab.control.Takeover;
+import org.mfsha.lab.control.TakeoverInfo;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.HostProcess;
@@ -29,16 +24,16 @@ import org.mfsha.lab.system.NetworkNamespace;
 import org.mfsha.lab.system.Signals;
 
 /**
- * A running lab. Methods that do something to a host take its name. Not bound to the process that made it: several
- * processes may use one lab at once. Needs root.
+ * Controls a test cluster whose hosts are network namespaces: starts daemons, injects faults and queries the agents.
+ *
+ * <p>Hosts are identified by name. A lab is not tied to the process that created it, and several processes may use it
+ * concurrently. Requires root.
  */
 public final class Lab implements AutoCloseable {
-    /** The address that the leader has, in every lab. */
-    public static final String SHARED_ADDRESS = LabNetwork.SHARED_ADDRESS;
+    /** The virtual IP of the leader. It is the same in every lab. */
+    public static final String VIRTUAL_IP = LabNetwork.VIRTUAL_IP;
 
-    private static final Duration FIRST_LEADER_LIMIT = Duration.ofMinutes(1);
-    private static final Duration LEADER_LIMIT = Duration.ofSeconds(20);
-    private static final int CONCURRENT_STARTS = 8;
+    private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(20);
 
     private final LabSpec spec;
     private final List<Host> hosts;
@@ -54,46 +49,45 @@ public final class Lab implements AutoCloseable {
     }
 
     /**
-     * Makes a lab and starts everything in it. With agents it returns when there is a leader, with generated
-     * files when their chunks are registered. On failure nothing is
-     * left behind.
+     * Creates a lab and starts all its daemons. Waits for a leader if the lab has agents, and for chunk registration if
+     * it has generated files. On failure, the lab is removed.
      *
-     * @throws LabException if there is such a lab already, or a daemon does not start
+     * @throws LabException if a lab with this name already exists, or a daemon does not start
      */
     public static Lab up(LabSpec spec) throws IOException, InterruptedException {
         return up(spec, _ -> {});
     }
 
-    /** Makes a lab, changes something about it while nothing runs yet, and starts everything like {@link #up(LabSpec)}. */
+    /** Like {@link #up(LabSpec)}, but runs {@code preparation} before any daemon starts. */
     public static Lab up(LabSpec spec, Preparation preparation) throws IOException, InterruptedException {
-        return new LabCreation(spec).make(lab -> {
-            preparation.of(lab);
+        return new LabCreator(spec).create(lab -> {
+            preparation.apply(lab);
             new HostFiles(spec).populate(lab);
             lab.startAll();
         });
     }
 
-    /** What is done to a lab before anything in it runs. */
+    /** Modifies a newly created lab before any daemon starts. */
     public interface Preparation {
-        void of(Lab lab) throws IOException, InterruptedException;
+        void apply(Lab lab) throws IOException, InterruptedException;
     }
 
-    /** Makes a lab in which nothing runs yet, so that its hosts' files can still be changed. */
+    /** Creates a lab without starting any daemon, so that the caller can still modify the hosts' files. */
     public static Lab prepare(LabSpec spec) throws IOException, InterruptedException {
-        return new LabCreation(spec).make(lab -> new HostFiles(spec).populate(lab));
+        return new LabCreator(spec).create(lab -> new HostFiles(spec).populate(lab));
     }
 
-    /** Finds a lab made earlier, by this process or another one, in the default home. */
+    /** Opens an existing lab in the default home directory. The lab may have been created by another process. */
     public static Lab open(String name) throws IOException {
         return new Lab(LabSpec.load(LabNames.defaultHome(), name));
     }
 
-    /** Removes a lab of the default home, or what is left of one. None at all is no error. */
+    /** Removes a lab, or its remains, from the default home directory. Does nothing if the lab does not exist. */
     public static void down(String name) throws IOException, InterruptedException {
         new Teardown(LabNames.defaultHome(), name).run();
     }
 
-    /** What this lab consists of. */
+    /** Returns the specification from which this lab was created. */
     public LabSpec spec() {
         return spec;
     }
@@ -104,18 +98,18 @@ public final class Lab implements AutoCloseable {
                 .metadata(hosts.getFirst().moosefs(), spec.files());
     }
 
-    /** Its hosts, in the order in which they start. */
+    /** Returns all hosts, in start order. */
     public List<Host> hosts() {
         return hosts;
     }
 
-    /** Its hosts of this kind. */
+    /** Returns the hosts of one kind. */
     public List<Host> hosts(HostKind kind) {
         return hosts.stream().filter(host -> host.kind() == kind).toList();
     }
 
-    /** The first candidate that is not this one. */
-    public String besides(String candidate) {
+    /** Returns the name of the first candidate other than the given one. */
+    public String otherCandidate(String candidate) {
         return hosts(HostKind.CANDIDATE).stream()
                 .map(Host::name)
                 .filter(name -> !name.equals(candidate))
@@ -123,150 +117,114 @@ public final class Lab implements AutoCloseable {
                 .orElseThrow();
     }
 
-    /** The namespace with the bridge, where everything between hosts can be seen on {@code br0}. */
-    public NetworkNamespace wire() {
+    /**
+     * Returns the namespace that contains the bridge. All traffic between hosts can be captured there on {@code br0}.
+     */
+    public NetworkNamespace bridgeNamespace() {
         return LabNames.network(spec.name());
     }
 
-    /** The host of this name. */
+    /** Returns the host with this name. */
     public Host host(String name) throws LabException {
         return hosts.stream()
                 .filter(host -> host.name().equals(name))
                 .findFirst()
-                .orElseThrow(() -> new LabException("no host \"" + name + "\" in lab " + spec.name() + "; there are "
-                        + hosts.stream().map(Host::name).collect(Collectors.joining(" "))));
+                .orElseThrow(() -> new LabException("host \"" + name + "\" does not exist in lab " + spec.name()
+                        + "; valid hosts: " + hosts.stream().map(Host::name).collect(Collectors.joining(" "))));
     }
 
-    /** Whether a host has the shared address, which every tool gives to whoever shall serve next. */
-    public boolean hasSharedAddress(String host) throws IOException, InterruptedException {
-        return network.hasSharedAddress(host(host));
+    /**
+     * Returns whether a host holds the virtual IP. Every failover tool assigns it to the host that is to serve next.
+     */
+    public boolean hasVirtualIp(String host) throws IOException, InterruptedException {
+        return network.hasVirtualIp(host(host));
     }
 
-    /** Cuts the host off the network; the host itself keeps its carrier. */
+    /** Isolates a host from the network. Its interface keeps the carrier. */
     public void cut(String host) throws IOException, InterruptedException {
         network.cut(host(host));
     }
 
-    /** Pulls the host's cable: its carrier goes too. */
+    /** Simulates an unplugged cable: the host is isolated and its interface loses the carrier. */
     public void unplug(String host) throws IOException, InterruptedException {
         network.unplug(host(host));
     }
 
-    /** Mends the link of a host that was cut off or unplugged; nothing else changes there. */
+    /** Restores the link of a host after {@link #cut} or {@link #unplug}. Nothing else on the host is changed. */
     public void heal(String host) throws IOException, InterruptedException {
         network.heal(host(host));
     }
 
     /**
-     * Kills processes (SIGKILL), without waiting until they are gone.
+     * Sends SIGKILL to the selected processes. Does not wait for them to exit.
      *
-     * @return how many there were
+     * @return the number of selected processes
      */
     public int kill(String host, ProcessSelector selector) throws IOException, InterruptedException {
         return signal(host, selector, Signals.KILL);
     }
 
-    /** Stops processes (SIGSTOP); returns how many there were. */
+    /** Sends SIGSTOP to the selected processes and returns their number. */
     public int freeze(String host, ProcessSelector selector) throws IOException, InterruptedException {
         return signal(host, selector, Signals.STOP);
     }
 
-    /** Fails when what was done to processes on a host has met none. */
-    public static void requireMet(int processes, ProcessSelector selector, String host) throws LabException {
-        if (processes == 0) {
-            throw new LabException("no " + selector + " runs on " + host);
+    /** Throws an exception if a signal was sent to no process, that is, if {@code processes} is 0. */
+    public static void requireMatch(int matched, ProcessSelector selector, String host) throws LabException {
+        if (matched == 0) {
+            throw new LabException("no process on " + host + " matches \"" + selector + "\"");
         }
     }
 
-    /** Stops processes for a moment that is no longer than this on a busy machine either. */
-    public void pause(String host, ProcessSelector selector, Duration length) throws IOException, InterruptedException {
-        Signals.pause(pids(host, selector), length);
+    /** Freezes the selected processes for the given time. The time is not exceeded even on a busy machine. */
+    public void freezeFor(String host, ProcessSelector selector, Duration duration)
+            throws IOException, InterruptedException {
+        Signals.freezeFor(pids(host, selector), duration);
     }
 
-    /** Continues processes (SIGCONT); returns how many there were. */
+    /** Sends SIGCONT to the selected processes and returns their number. */
     public int thaw(String host, ProcessSelector selector) throws IOException, InterruptedException {
         return signal(host, selector, Signals.CONT);
     }
 
     /**
-     * Takes the host's power away: its link is cut, so that nobody hears it die, every process is killed, and what only
-     * a running kernel knows (addresses besides its own, packet filters) is gone. Its files stay.
+     * Simulates a power failure. First cuts the link, so that other hosts receive no packets caused by the shutdown.
+     * Then kills all processes and clears the volatile kernel state (additional addresses, firewall rules). Files are
+     * preserved.
      */
     public void powerOff(String host) throws IOException, InterruptedException {
         Host victim = host(host);
         network.cut(victim);
         victim.namespace().killAll();
-        network.forgetRuntimeState(victim);
+        network.resetRuntimeState(victim);
     }
 
-    /** Brings a host back: its link is mended, and what belongs there is started. */
+    /** Restores the link of a host and starts its daemons. */
     public void powerOn(String host) throws IOException, InterruptedException {
         heal(host);
         start(host);
     }
 
-    /** Starts what belongs on the host and does not run. Waits for daemons of MooseFS, not for agents. */
+    /**
+     * Starts the daemons of a host that are not running. Waits until MooseFS daemons are ready, but does not wait for
+     * an agent.
+     */
     public void start(String host) throws IOException, InterruptedException {
         daemons.start(host(host));
     }
 
     /**
-     * Starts everything, agents first. With agents the rest waits until there is a leader.
+     * Starts all daemons, agents first. In a lab with agents, the other daemons start after a leader has been elected.
      *
-     * @throws LabException if no agent leads within a minute, or a daemon does not start
+     * @throws LabException if no leader is elected within a minute, or a daemon does not start
      */
     public void startAll() throws IOException, InterruptedException {
-        for (Host host : hosts) {
-            if (host.hasAgent()) {
-                start(host.name());
-            }
-        }
-        if (!spec.bare()) {
-            awaitFirstLeader();
-        }
-        startHostsWithoutAgents();
-        if (spec.files() > 0) {
-            try {
-                RecoveryWait.awaitSteadyState(this, spec.scaled(FIRST_LEADER_LIMIT));
-            } catch (TimeoutException timeout) {
-                throw new LabException(timeout.getMessage(), timeout);
-            }
-        }
+        new LabStartup(this, daemons).startAll();
     }
 
     /** Starts chunkservers, metaloggers and clients, in this order; in a lab with generated files, several at a time. */
     public void startHostsWithoutAgents() throws IOException, InterruptedException {
-        List<Callable<Host>> starts = hosts.stream()
-                .filter(host -> !host.hasAgent())
-                .<Callable<Host>>map(host -> () -> {
-                    daemons.start(host);
-                    return host;
-                })
-                .toList();
-        try (ExecutorService pool = Executors.newFixedThreadPool(spec.files() > 0 ? CONCURRENT_STARTS : 1)) {
-            try {
-                for (Future<Host> started : starts.stream().map(pool::submit).toList()) {
-                    started.get(); // Each start has its own timeout.
-                }
-            } catch (ExecutionException failed) {
-                throw new LabException(String.valueOf(failed.getCause().getMessage()), failed);
-            } finally {
-                pool.shutdownNow();
-            }
-        }
-    }
-
-    private void awaitFirstLeader() throws IOException, InterruptedException {
-        Duration timeout = spec.scaled(FIRST_LEADER_LIMIT);
-        try {
-            awaitLeader(0, timeout);
-        } catch (TimeoutException none) {
-            StringBuilder story = new StringBuilder("no agent leads within " + timeout.toSeconds() + " s");
-            for (Host host : hosts) {
-                logTail(host.name(), 15).forEach(line -> story.append('\n').append(line));
-            }
-            throw new LabException(story.toString(), none);
-        }
+        new LabStartup(this, daemons).startHostsWithoutAgents();
     }
 
     /**
@@ -277,11 +235,11 @@ public final class Lab implements AutoCloseable {
         new HostFiles(spec).restrictExports(password);
     }
 
-    /** Mounts the file system on a client, unless it is mounted; returns where. */
+    /** Mounts the file system on a client unless it is already mounted, and returns the mount point. */
     public Path mount(String client) throws IOException, InterruptedException {
         Host host = host(client);
         if (host.kind() != HostKind.CLIENT) {
-            throw new LabException(client + " is no client");
+            throw new LabException(client + " is not a client");
         }
         daemons.start(host);
         return host.mountPoint();
@@ -304,7 +262,7 @@ public final class Lab implements AutoCloseable {
      * @param path its mount point
      */
     public record TemporaryMount(Path path) implements AutoCloseable {
-        /** Unmounts it. Does not wait for its mfsmount, which takes two more seconds to exit (4.59.2). */
+        /** Unmounts the file system. Does not wait for mfsmount, which takes two more seconds to exit (4.59.2). */
         @Override
         public void close() throws IOException {
             try {
@@ -317,44 +275,47 @@ public final class Lab implements AutoCloseable {
         }
     }
 
-    /** Installs another MooseFS on a host. What runs there goes on as it is until it is started again. */
+    /** Installs another MooseFS version on a host. Running daemons are not affected until they are restarted. */
     public void install(String host, MooseFs version) throws IOException {
         HostFiles.install(version, host(host));
     }
 
-    /** The processes on a host that are meant. */
+    /** Returns the processes on a host that match the selector. */
     public List<HostProcess> processes(String host, ProcessSelector selector) throws IOException {
         return host(host).processes(selector);
     }
 
     /**
-     * A host as it was when looked at.
+     * The observed state of one host.
      *
-     * @param linked whether its network link is whole
-     * @param agent what its agent says; empty when none answers
+     * @param linked whether the host is connected to the bridge
+     * @param agent the status reported by the host's agent; empty if no agent replied
      */
-    public record HostView(Host host, boolean linked, List<HostProcess> processes, Optional<AgentStatus> agent) {}
+    public record HostStatus(Host host, boolean linked, List<HostProcess> processes, Optional<AgentStatus> agent) {}
 
-    /** Every host as it is now. A hanging agent costs a second. */
-    public List<HostView> status() throws IOException, InterruptedException {
+    /** Returns the current state of every host. An unresponsive agent delays the call by one second. */
+    public List<HostStatus> status() throws IOException, InterruptedException {
         Set<String> linked = network.attached();
-        List<HostView> views = new ArrayList<>();
+        List<HostStatus> statuses = new ArrayList<>();
         for (Host host : hosts) {
-            views.add(new HostView(
+            statuses.add(new HostStatus(
                     host,
                     linked.contains(host.name()),
                     host.processes(ProcessSelector.ALL),
                     host.hasAgent() ? status(host) : Optional.empty()));
         }
-        return views;
+        return statuses;
     }
 
-    /** What the agent says that leads by its own word: the one with the highest epoch if several do. */
+    /**
+     * Returns the status of the agent that reports itself as the leader. If several do, selects the one with the
+     * highest epoch.
+     */
     public Optional<AgentStatus> leader() throws InterruptedException {
-        return agents().stream().filter(AgentStatus::leads).max(Comparator.comparingLong(AgentStatus::epoch));
+        return agents().stream().filter(AgentStatus::isLeader).max(Comparator.comparingLong(AgentStatus::epoch));
     }
 
-    /** What every agent that answers says. One that hangs costs a second. */
+    /** Returns the status of every agent that replies. An unresponsive agent delays the call by one second. */
     public List<AgentStatus> agents() {
         return hosts.stream()
                 .filter(Host::hasAgent)
@@ -365,67 +326,69 @@ public final class Lab implements AutoCloseable {
 
     private static Optional<AgentStatus> status(Host host) {
         try {
-            return Optional.of(new Agent(host.controlSocket()).status());
-        } catch (IOException silent) {
+            return Optional.of(new AgentClient(host.controlSocket()).status());
+        } catch (IOException unreachable) {
             return Optional.empty();
         }
     }
 
-    /** The agent of a host. */
-    public Agent agent(String host) throws LabException {
-        return new Agent(host(host).controlSocket());
+    /** Returns a client for the agent on a host. */
+    public AgentClient agent(String host) throws LabException {
+        return new AgentClient(host(host).controlSocket());
     }
 
-    /** The leaderships so far, oldest first, as the leader knows them. */
-    public List<Takeover> history() throws IOException, InterruptedException {
-        AgentStatus leader = someLeader();
+    /** Returns the leader's takeover history, oldest first. */
+    public List<TakeoverInfo> history() throws IOException, InterruptedException {
+        AgentStatus leader = awaitAnyLeader();
         return agent(leader.node()).history();
     }
 
-    /** The first takeover of a later epoch whose mfsmaster came to listen, if the leader knows of one. */
-    public Optional<Takeover> takeoverSince(long epoch) throws IOException, InterruptedException {
-        return agent(someLeader().node()).takeoverSince(epoch);
+    /**
+     * Returns the first takeover in the leader's history that has a higher epoch and whose mfsmaster started listening.
+     */
+    public Optional<TakeoverInfo> takeoverSince(long epoch) throws IOException, InterruptedException {
+        return agent(awaitAnyLeader().node()).takeoverSince(epoch);
     }
 
-    /** Asks the leader to hand over, to this candidate or to whoever is best. */
+    /** Requests a switchover to the given candidate, or to the best candidate if {@code target} is empty. */
     public void switchover(Optional<String> target) throws IOException, InterruptedException {
-        AgentStatus leader = someLeader();
+        AgentStatus leader = awaitAnyLeader();
         agent(leader.node()).switchover(target);
     }
 
-    /** A busy machine's agent may not answer the first question. */
-    private AgentStatus someLeader() throws IOException, InterruptedException {
+    /** Returns the leader's status. Polls, because on a busy machine the first request may time out. */
+    private AgentStatus awaitAnyLeader() throws IOException, InterruptedException {
         try {
-            return awaitLeader(0, LEADER_LIMIT);
+            return awaitLeader(0, LEADER_TIMEOUT);
         } catch (TimeoutException e) {
-            throw new LabException("nobody leads", e);
+            throw new LabException("the cluster has no leader", e);
         }
     }
 
-    /** Waits until some agent leads an epoch above this one; returns what it says. */
-    public AgentStatus awaitLeader(long aboveEpoch, Duration limit)
+    /** Waits until an agent is the leader in a higher epoch and holds a lease. Returns the status of that agent. */
+    public AgentStatus awaitLeader(long aboveEpoch, Duration timeout)
             throws IOException, InterruptedException, TimeoutException {
         return Await.value(
-                "a leader above epoch " + aboveEpoch,
-                limit,
+                "a leader with an epoch above " + aboveEpoch,
+                timeout,
                 () -> leader().filter(status -> status.epoch() > aboveEpoch && status.leaseRemainingMillis() > 0));
     }
 
-    /** Waits until the leader knows this candidate as a hot standby. */
-    public void awaitHot(String host, Duration limit) throws IOException, InterruptedException, TimeoutException {
+    /** Waits until the leader reports this candidate as a hot standby. */
+    public void awaitHot(String host, Duration timeout) throws IOException, InterruptedException, TimeoutException {
         Await.until(
-                host + " as a hot standby",
-                limit,
+                host + " to become a hot standby",
+                timeout,
                 () -> leader().flatMap(status -> status.node(host))
                         .filter(AgentStatus.Node::hot)
                         .isPresent());
     }
 
-    /** Waits until clients are told of nothing that some standby lacks. */
-    public void awaitSynchronous(Duration limit) throws IOException, InterruptedException, TimeoutException {
+    /** Waits until the leader reports at least one synchronous standby. */
+    public void awaitSynchronous(Duration timeout) throws IOException, InterruptedException, TimeoutException {
         Await.until(
                 "a synchronous standby",
-                limit,
+                timeout,
                 () -> leader().filter(status -> !status.synchronous().isEmpty()).isPresent());
     }
 
@@ -439,7 +402,7 @@ public final class Lab implements AutoCloseable {
         }
     }
 
-    /** The last lines of each log of a host, under the file's name. */
+    /** Returns the last lines of each log file of a host, each preceded by a header with the file's path. */
     public List<String> logTail(String host, int lines) throws IOException {
         List<String> tail = new ArrayList<>();
         for (Path log : host(host).logs()) {
@@ -456,7 +419,7 @@ public final class Lab implements AutoCloseable {
             new Teardown(spec.home(), spec.name()).run();
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
-            throw new LabException("lab " + spec.name() + " is not removed", interrupted);
+            throw new LabException("interrupted while removing lab " + spec.name(), interrupted);
         }
     }
 

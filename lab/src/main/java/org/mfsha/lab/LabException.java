@@ -2,14 +2,14 @@ package org.mfsha.lab;
 
 import java.io.IOException;
 
-/** Something the user of a lab can understand and act upon: the message says what failed and why. */
+/** Reports a failed lab operation. The message is intended for the user and states what failed and why. */
 public final class LabException extends IOException {
-    /** An error with this message. */
+    /** Creates an exception with a message. */
     public LabException(String message) {
         super(message);
     }
 
-    /** An error with this message, caused by another one. */
+    /** Creates an exception with a message and a cause. */
     public LabException(String message, Throwable cause) {
         super(message, cause);
     }

@@ -6,8 +6,8 @@ import java.util.regex.Pattern;
 import org.mfsha.lab.system.NetworkNamespace;
 
 /**
- * Names and places of labs. A lab's name has no hyphen, so that no lab's namespaces look like another one's, and is
- * short, so that the control sockets' paths are.
+ * Derives the namespace names and directories of a lab from its name. The name must not contain a hyphen, so that the
+ * namespace prefixes of two labs cannot overlap. Its length is limited, because it is part of the control socket paths.
  */
 final class LabNames {
     private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9_]{0,23}");
@@ -15,9 +15,11 @@ final class LabNames {
 
     private LabNames() {}
 
-    static String checked(String lab) throws LabException {
+    static String validate(String lab) throws LabException {
         if (!NAME.matcher(lab).matches()) {
-            throw new LabException("a lab's name is a letter and up to 23 letters, digits or _, not \"" + lab + "\"");
+            throw new LabException(
+                    "invalid lab name \"" + lab
+                            + "\": expected a lower-case letter followed by up to 23 lower-case letters, digits or underscores");
         }
         return lab;
     }
@@ -38,12 +40,12 @@ final class LabNames {
         return Path.of("/run/mfsha-lab", lab);
     }
 
-    /** The checkout: system property {@code mfsha.root}, else the working directory. */
+    /** Returns the root of the checkout: the system property {@code mfsha.root}, or the working directory. */
     static Path root() {
         return Path.of(System.getProperty("mfsha.root", "")).toAbsolutePath().normalize();
     }
 
-    /** Where labs live: {@code MFSHA_LAB_HOME}, else {@code build/lab} of the checkout. */
+    /** Returns the directory that contains the labs: {@code MFSHA_LAB_HOME}, or {@code build/lab} of the checkout. */
     static Path defaultHome() {
         return Optional.ofNullable(System.getenv("MFSHA_LAB_HOME"))
                 .map(home -> Path.of(home).toAbsolutePath().normalize())

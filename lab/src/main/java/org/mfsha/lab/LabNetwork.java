@@ -7,9 +7,12 @@ import java.util.stream.Collectors;
 import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.NetworkNamespace;
 
-/** The network of a lab: a bridge in a namespace of its own, with one port per host, named like the host. */
+/**
+ * Manages the network of a lab: a bridge in a separate namespace, with one port per host. Each port has the name of its
+ * host.
+ */
 final class LabNetwork {
-    static final String SHARED_ADDRESS = "10.77.0.100";
+    static final String VIRTUAL_IP = "10.77.0.100";
     static final String PREFIX_LENGTH = "/24";
     static final String INTERFACE = "eth0";
     private static final String BRIDGE = "br0";
@@ -22,8 +25,8 @@ final class LabNetwork {
 
     void create() throws IOException, InterruptedException {
         network.create();
-        // A switch asks no packet filter, but a bridge does where containers run (br_netfilter): 7 % of a busy leader's
-        // processor.
+        // A real switch bypasses netfilter, but a bridge calls it on machines that run containers (br_netfilter). That
+        // costs 7 % of a busy leader's CPU time.
         Commands.run(network.inside(List.of(
                 "sh",
                 "-c",
@@ -42,14 +45,14 @@ final class LabNetwork {
     }
 
     /**
-     * Cuts a host off. Its port leaves the bridge but stays up: the host keeps its carrier and notices nothing, as when
-     * a switch fails further away.
+     * Isolates a host. Its port is removed from the bridge but stays up, so the host keeps its carrier, as when a
+     * remote switch fails.
      */
     void cut(Host host) throws IOException, InterruptedException {
         network.ip("link", "set", host.name(), "nomaster");
     }
 
-    /** Pulls the cable: the host loses its carrier as well. */
+    /** Simulates an unplugged cable: isolates the host and takes its carrier down. */
     void unplug(Host host) throws IOException, InterruptedException {
         network.ip("link", "set", host.name(), "nomaster", "down");
     }
@@ -58,7 +61,7 @@ final class LabNetwork {
         network.ip("link", "set", host.name(), "master", BRIDGE, "up");
     }
 
-    /** The names of the hosts whose ports are part of the bridge. */
+    /** Returns the names of the hosts whose ports are attached to the bridge. */
     Set<String> attached() throws IOException, InterruptedException {
         // Each line begins with PORT@PEER.
         return network.ip("-brief", "link", "show", "master", BRIDGE)
@@ -67,21 +70,21 @@ final class LabNetwork {
                 .collect(Collectors.toSet());
     }
 
-    /** Puts a host's interface and filters back to what they are after a boot. */
-    void forgetRuntimeState(Host host) throws IOException, InterruptedException {
+    /** Resets a host's addresses and firewall rules to their state after a boot. */
+    void resetRuntimeState(Host host) throws IOException, InterruptedException {
         host.namespace().ip("addr", "flush", "dev", INTERFACE);
         host.namespace().ip("addr", "flush", "dev", "lo", "scope", "global");
         host.namespace().ip("addr", "add", host.address() + PREFIX_LENGTH, "dev", INTERFACE);
-        Commands.attempt(host.namespace().inside(List.of("nft", "flush", "ruleset")));
+        Commands.tryRun(host.namespace().inside(List.of("nft", "flush", "ruleset")));
     }
 
-    void addSharedAddress(Host host) throws IOException, InterruptedException {
-        if (!hasSharedAddress(host)) {
-            host.namespace().ip("addr", "add", SHARED_ADDRESS + PREFIX_LENGTH, "dev", INTERFACE);
+    void addVirtualIp(Host host) throws IOException, InterruptedException {
+        if (!hasVirtualIp(host)) {
+            host.namespace().ip("addr", "add", VIRTUAL_IP + PREFIX_LENGTH, "dev", INTERFACE);
         }
     }
 
-    boolean hasSharedAddress(Host host) throws IOException, InterruptedException {
-        return host.namespace().ip("addr", "show", "dev", INTERFACE).contains(" " + SHARED_ADDRESS + "/");
+    boolean hasVirtualIp(Host host) throws IOException, InterruptedException {
+        return host.namespace().ip("addr", "show", "dev", INTERFACE).contains(" " + VIRTUAL_IP + "/");
     }
 }

@@ -11,21 +11,22 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.mfsha.lab.control.Fields;
+import org.mfsha.lab.control.JsonFields;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterPorts;
 import tools.jackson.jr.ob.JSON;
 
 /**
- * What a lab shall consist of.
+ * Specifies the hosts, programs and contents of a lab to be created.
  *
- * @param name lower-case letters, digits and _, 24 at most
- * @param home directory that will hold a directory of that name
- * @param counts number of hosts of each kind: at least one candidate; at most 60 chunkservers, 100 clients and 9 of each other kind
- * @param bare without agents: mfsmaster starts directly on the first candidate, which holds the shared address
- * @param masterProgram the mfsmaster to run, if it is not that of the host's MooseFS
- * @param agentProgram what starts the agent: {@code bin/mfsha} of this checkout
- * @param ports where mfsmaster listens
+ * @param name at most 24 lower-case letters, digits and underscores
+ * @param home the directory in which the lab's own directory is created
+ * @param counts number of hosts of each kind: at least one candidate; at most 60 chunkservers, 100 clients and 9 of
+ *     each other kind
+ * @param bare if true, no agents run: mfsmaster starts directly on the first candidate, which holds the virtual IP
+ * @param masterProgram the mfsmaster executable; empty for that of the MooseFS installed on the host
+ * @param agentProgram the launcher of the agent, by default {@code bin/mfsha} of this checkout
+ * @param ports the ports on which mfsmaster listens
  * @param files number of generated files, see {@link Installation}; 0 for an empty file system
  */
 public record LabSpec(
@@ -40,14 +41,15 @@ public record LabSpec(
     private static final String FILE = "lab.json";
     private static final int LOAD_SECONDS_PER_MILLION_FILES = 30;
 
-    /** Two candidates, a witness, two chunkservers, two clients. */
+    /** Returns the default specification: two candidates, one witness, two chunkservers and two clients. */
     public static LabSpec named(String name) {
         Path mfsha = LabNames.root().resolve("bin").resolve("mfsha");
-        return new LabSpec(name, LabNames.defaultHome(), Map.of(), false, Optional.empty(), mfsha, MasterPorts.USUAL, 0)
+        return new LabSpec(
+                        name, LabNames.defaultHome(), Map.of(), false, Optional.empty(), mfsha, MasterPorts.DEFAULT, 0)
                 .withHosts(2, 1, 2, 2);
     }
 
-    /** The same with other numbers of hosts. */
+    /** Returns a copy with these numbers of hosts. */
     public LabSpec withHosts(int candidates, int witnesses, int chunkservers, int clients) {
         return with(Map.of(
                 HostKind.CANDIDATE, candidates,
@@ -56,42 +58,42 @@ public record LabSpec(
                 HostKind.CLIENT, clients));
     }
 
-    /** The same with this many stock metaloggers. */
+    /** Returns a copy with this many stock metaloggers. */
     public LabSpec withMetaloggers(int count) {
         return with(Map.of(HostKind.METALOGGER, count));
     }
 
-    private LabSpec with(Map<HostKind, Integer> others) {
+    private LabSpec with(Map<HostKind, Integer> overrides) {
         Map<HostKind, Integer> all = new EnumMap<>(HostKind.class);
         all.putAll(counts);
-        all.putAll(others);
+        all.putAll(overrides);
         return new LabSpec(name, home, all, bare, masterProgram, agentProgram, ports, files);
     }
 
-    /** The same without agents. */
+    /** Returns a copy without agents. */
     public LabSpec asBare() {
         return new LabSpec(name, home, counts, true, masterProgram, agentProgram, ports, files);
     }
 
-    /** The same with another home. */
-    public LabSpec at(Path other) {
-        Path absolute = other.toAbsolutePath().normalize();
+    /** Returns a copy with another home directory. */
+    public LabSpec withHome(Path newHome) {
+        Path absolute = newHome.toAbsolutePath().normalize();
         return new LabSpec(name, absolute, counts, bare, masterProgram, agentProgram, ports, files);
     }
 
-    /** The same with another mfsmaster. */
+    /** Returns a copy with another mfsmaster executable. */
     public LabSpec withMasterProgram(Path program) {
         return new LabSpec(name, home, counts, bare, Optional.of(program), agentProgram, ports, files);
     }
 
-    /** The same with another launcher of the agent. */
+    /** Returns a copy with another launcher for the agent. */
     public LabSpec withAgentProgram(Path program) {
         return new LabSpec(name, home, counts, bare, masterProgram, program, ports, files);
     }
 
-    /** The same with an mfsmaster that listens elsewhere, and everybody who looks for it. */
-    public LabSpec withPorts(MasterPorts others) {
-        return new LabSpec(name, home, counts, bare, masterProgram, agentProgram, others, files);
+    /** Returns a copy with other mfsmaster ports. All daemons and mounts are configured to use them. */
+    public LabSpec withPorts(MasterPorts newPorts) {
+        return new LabSpec(name, home, counts, bare, masterProgram, agentProgram, newPorts, files);
     }
 
     /** Returns a copy with this many generated files, whose chunks the chunkservers register; see {@link Installation}. */
@@ -113,12 +115,12 @@ public record LabSpec(
         return masterProgram.orElseGet(() -> host.moosefs().program("mfsmaster"));
     }
 
-    /** Where everything of this lab is. */
+    /** Returns the directory that contains the lab's files. */
     public Path directory() {
         return home.resolve(name);
     }
 
-    /** Its hosts, in the order in which they start. */
+    /** Returns all hosts, in start order. */
     public List<Host> hosts() {
         List<Host> hosts = new ArrayList<>();
         for (HostKind kind : HostKind.values()) {
@@ -131,13 +133,14 @@ public record LabSpec(
         return hosts;
     }
 
-    void check() throws LabException {
-        LabNames.checked(name);
+    void validate() throws LabException {
+        LabNames.validate(name);
         for (HostKind kind : HostKind.values()) {
-            int least = kind == HostKind.CANDIDATE ? 1 : 0;
+            int minimum = kind == HostKind.CANDIDATE ? 1 : 0;
             int count = counts.getOrDefault(kind, 0);
-            if (count < least || count > kind.maxHosts()) {
-                throw new LabException("a lab has " + least + " to " + kind.maxHosts() + " hosts of kind " + kind);
+            if (count < minimum || count > kind.maxHosts()) {
+                throw new LabException(
+                        "a lab must have " + minimum + " to " + kind.maxHosts() + " hosts of kind " + kind);
             }
         }
         if (files != 0 && (files < 2 || installation().chunkservers() < Installation.COPIES)) {
@@ -157,9 +160,9 @@ public record LabSpec(
     }
 
     static LabSpec load(Path home, String name) throws IOException {
-        Path directory = home.resolve(LabNames.checked(name));
+        Path directory = home.resolve(LabNames.validate(name));
         try {
-            Fields fields = Fields.of(JSON.std.mapFrom(Files.readString(directory.resolve(FILE))));
+            JsonFields fields = JsonFields.of(JSON.std.mapFrom(Files.readString(directory.resolve(FILE))));
             Map<HostKind, Integer> counts = new EnumMap<>(HostKind.class);
             for (HostKind kind : HostKind.values()) {
                 counts.put(kind, (int) fields.number(kind.name()));
@@ -175,7 +178,8 @@ public record LabSpec(
                     MasterPorts.of(MasterConfigFile.read(first.resolve("etc").resolve("mfsmaster.cfg"))),
                     fields.number("files"));
         } catch (NoSuchFileException noLab) {
-            throw new LabException("no lab \"" + name + "\" under " + home + " (`bin/lab up` makes one)", noLab);
+            throw new LabException(
+                    "lab \"" + name + "\" does not exist in " + home + "; create it with `bin/lab up`", noLab);
         }
     }
 }

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.HostProcess;
-import org.mfsha.moosefs.files.BaseFile;
+import org.mfsha.moosefs.files.MetadataFile;
 
 /**
  * Generates and caches the metadata of an {@link Installation}. It writes the changelog that creating the files would have
@@ -39,7 +39,7 @@ record MetadataGenerator(Path cache) {
                 Commands.run("rm", "-r", work.toString());
             }
         }
-        return BaseFile.open(cached).path();
+        return MetadataFile.open(cached).path();
     }
 
     /**
@@ -80,14 +80,14 @@ record MetadataGenerator(Path cache) {
             Await.until(
                     "mfsmaster restore",
                     RESTORE_TIMEOUT,
-                    () -> HostProcess.look(pid).isEmpty());
+                    () -> HostProcess.read(pid).isEmpty());
         } catch (TimeoutException timeout) {
-            throw new LabException("cannot generate metadata: " + timeout.getMessage(), timeout);
+            throw new LabException("could not generate metadata: " + timeout.getMessage(), timeout);
         } finally {
             ProcessHandle.of(pid).ifPresent(ProcessHandle::destroyForcibly);
         }
         Path result = work.resolve("metadata.mfs");
-        if (BaseFile.isNeverSaved(result)) {
+        if (MetadataFile.isNeverSaved(result)) {
             throw new LabException("mfsmaster restore failed: " + Files.readString(log, StandardCharsets.ISO_8859_1));
         }
         return result;

@@ -7,37 +7,42 @@ import org.mfsha.lab.system.Commands;
 import org.mfsha.moosefs.wire.MooseVersion;
 
 /**
- * MooseFS's programs in one version.
+ * Locates the programs of one MooseFS version.
  *
- * @param root {@code /} for what is installed, or a directory of {@code bin/moosefs}
+ * @param root {@code /} for the system-wide installation, or a directory created by {@code bin/moosefs}
  */
 public record MooseFs(Path root) {
-    /** What {@code bin/moosefs VERSION COMMAND} chose for this process, else what is installed. */
-    public static MooseFs chosen() {
+    /**
+     * Returns the version that {@code bin/moosefs VERSION COMMAND} selected for this process, or else the system-wide
+     * installation.
+     */
+    public static MooseFs selected() {
         return new MooseFs(Path.of(System.getenv().getOrDefault("MFSHA_MOOSEFS", "/")));
     }
 
     /**
-     * Another version, fetched when it was never used before.
+     * Returns the given version, and downloads it on first use.
      *
-     * @param wanted what {@code bin/moosefs} understands: {@code 3}, {@code 4.57}, {@code stable}
-     * @throws IOException if it is not to be had
+     * @param requested a version as accepted by {@code bin/moosefs}, such as {@code 3}, {@code 4.57} or {@code stable}
+     * @throws IOException if the version is not available
      */
-    public static MooseFs version(String wanted) throws IOException, InterruptedException {
+    public static MooseFs version(String requested) throws IOException, InterruptedException {
         String tool = LabNames.root().resolve("bin").resolve("moosefs").toString();
-        String said = Commands.run(tool, wanted);
-        return new MooseFs(Path.of(said.substring(said.lastIndexOf('\n') + 1)));
+        String output = Commands.run(tool, requested);
+        return new MooseFs(Path.of(output.substring(output.lastIndexOf('\n') + 1)));
     }
 
-    /** Where a program such as {@code mfsmaster} or {@code mfsmount} is. */
+    /** Returns the path of a program such as {@code mfsmaster} or {@code mfsmount}. */
     public Path program(String name) {
         Path daemon = root.resolve("usr/sbin").resolve(name);
         return Files.exists(daemon) ? daemon : root.resolve("usr/bin").resolve(name);
     }
 
-    /** The version that its mfsmaster tells. */
+    /** Returns the version that {@code mfsmaster -v} prints. */
     public MooseVersion version() throws IOException, InterruptedException {
-        String told = Commands.run(program("mfsmaster").toString(), "-v");
-        return MooseVersion.told(told).orElseThrow(() -> new IOException("mfsmaster -v tells no version: " + told));
+        String output = Commands.run(program("mfsmaster").toString(), "-v");
+        return MooseVersion.parse(output)
+                .orElseThrow(
+                        () -> new IOException("could not find a version in the output of mfsmaster -v: " + output));
     }
 }

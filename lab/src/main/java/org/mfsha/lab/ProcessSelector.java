@@ -2,21 +2,21 @@ package org.mfsha.lab;
 
 import org.mfsha.lab.system.HostProcess;
 
-/** Which processes of a host a fault is meant for. */
+/** Selects processes on a host, for example as the targets of a fault. */
 public interface ProcessSelector {
-    /** Every process of the host. */
+    /** Selects every process on the host. */
     ProcessSelector ALL = new Named("all");
 
-    /** The Java process of mfsha only: neither its guard nor mfsmaster. */
+    /** Selects only the agent's JVM, not the guard or mfsmaster. */
     ProcessSelector AGENT = new Named("agent");
 
-    /** mfsmaster, serving or standing by, with the children it forks to save metadata. */
+    /** Selects mfsmaster, serving or standby, including the children that it forks to save metadata. */
     ProcessSelector MFSMASTER = new Named("mfsmaster");
 
-    /** Whether this process of this host is meant. */
+    /** Returns whether this process on this host is selected. */
     boolean matches(Host host, HostProcess process);
 
-    /** {@code all}, {@code agent}, or the name of a program such as {@code mfsmaster}. */
+    /** Selects processes by name: {@code all}, {@code agent}, or a program such as {@code mfsmaster}. */
     record Named(String name) implements ProcessSelector {
         @Override
         public boolean matches(Host host, HostProcess process) {

@@ -69,8 +69,8 @@ public final class RecoveryWait {
             throws IOException, InterruptedException, TimeoutException {
         try {
             Await.until("chunk registration", timeout, recovery::poll);
-        } catch (TimeoutException late) {
-            throw new TimeoutException(late.getMessage() + "; last progress: "
+        } catch (TimeoutException timedOut) {
+            throw new TimeoutException(timedOut.getMessage() + "; last progress: "
                     + (recovery.progress.isEmpty() ? "none" : recovery.progress.getLast()) + "; last error: "
                     + recovery.lastError);
         }
@@ -88,8 +88,7 @@ public final class RecoveryWait {
     }
 
     private boolean poll() throws InterruptedException {
-        var master =
-                new InetSocketAddress(Lab.SHARED_ADDRESS, lab.spec().ports().clients());
+        var master = new InetSocketAddress(Lab.VIRTUAL_IP, lab.spec().ports().clients());
         Host origin = lab.hosts(HostKind.CHUNKSERVER).getFirst();
         try (MasterProbe probe = origin.namespace().call(() -> MasterProbe.connect(master, PROBE_TIMEOUT))) {
             if (isComplete(probe)) {

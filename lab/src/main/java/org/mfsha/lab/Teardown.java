@@ -8,19 +8,20 @@ import org.mfsha.lab.system.Mounts;
 import org.mfsha.lab.system.NetworkNamespace;
 
 /**
- * Removes a lab, whole or half: it looks for what is there instead of believing lab.json. Order matters: mounts are
- * detached before their servers die, and no file is deleted while anything is mounted below the lab's directory.
+ * Removes a lab, even a partially created one. It discovers the existing mounts and namespaces instead of relying on
+ * lab.json. The order matters: mounts are detached before their servers are killed, and no file is deleted while
+ * anything is mounted below the lab's directory.
  */
 final class Teardown {
     private final Path directory;
     private final String lab;
 
     Teardown(Path home, String lab) throws LabException {
-        this.lab = LabNames.checked(lab);
+        this.lab = LabNames.validate(lab);
         this.directory = home.resolve(lab);
     }
 
-    /** Removes everything of this lab; nothing there is no error. */
+    /** Removes the lab's mounts, processes, namespaces and files. Does nothing if the lab does not exist. */
     void run() throws IOException, InterruptedException {
         List<NetworkNamespace> namespaces = NetworkNamespace.startingWith(LabNames.namespacePrefix(lab));
         for (Path mount : Mounts.under(directory)) {
@@ -33,7 +34,8 @@ final class Teardown {
             namespace.delete();
         }
         if (!Mounts.under(directory).isEmpty()) {
-            throw new LabException("still mounted, so nothing is deleted: " + Mounts.under(directory));
+            throw new LabException("could not delete the lab's files, because these directories are still mounted: "
+                    + Mounts.under(directory));
         }
         Commands.run("rm", "-rf", LabNames.runDirectory(lab).toString(), directory.toString());
     }

@@ -1,17 +1,18 @@
 /**
- * Whole MooseFS clusters on one machine, for people and for tests.
+ * Runs complete MooseFS clusters on one machine, for tests and for interactive use. Such a cluster is called a
+ * <em>lab</em>.
  *
- * <p>A lab is a set of hosts: candidates {@code m1 m2 ...}, witnesses {@code w1 ...}, chunkservers {@code cs1 ...},
- * metaloggers {@code ml1 ...} and clients {@code client1 ...}. Each is a network namespace {@code mfsha-LAB-HOST} with
- * an {@code eth0}, an address in 10.77.0.0/24, directories and processes of its own. A bridge in one more namespace,
- * {@code mfsha-LAB-net}, joins them. Nothing leads from there to the machine's own network or to another lab, so all
- * labs use the same addresses. The daemons are real and unmodified.
+ * <p>A lab consists of hosts: candidates {@code m1 m2 ...}, witnesses {@code w1 ...}, chunkservers {@code cs1 ...},
+ * metaloggers {@code ml1 ...} and clients {@code client1 ...}. Each host is a network namespace {@code mfsha-LAB-HOST}
+ * with an {@code eth0}, an address in 10.77.0.0/24, and its own directories and processes. A bridge in an additional
+ * namespace, {@code mfsha-LAB-net}, connects the hosts. A lab has no route to the machine's network or to other labs,
+ * so all labs use the same addresses. The daemons are real and unmodified.
  *
- * <p>{@link org.mfsha.lab.Lab} is the way in: {@code Lab.up(LabSpec)}, faults, questions, {@code close()}. A lab
- * outlives the process that made it; {@code Lab.open} finds it again by its name. What is not a default of MooseFS is
- * listed at {@code HostFiles}.
+ * <p>{@link org.mfsha.lab.Lab} is the entry point: create a lab with {@code Lab.up}, inject faults, query the agents,
+ * and remove the lab with {@code close()}. A lab outlives the process that created it, and {@code Lab.open} opens it by
+ * name. {@code HostFiles} lists the settings that differ from MooseFS's defaults.
  *
- * <p>{@link org.mfsha.lab.Installation} describes a lab with many generated files. {@link org.mfsha.lab.RecoveryWait} waits until
- * their chunks are registered, and {@code load.ColdLoad} measures the latency of operations on them.
+ * <p>{@link org.mfsha.lab.Installation} describes a lab with many generated files. {@link org.mfsha.lab.RecoveryWait}
+ * waits until their chunks are registered, and {@code load.ColdLoad} measures the latency of operations on them.
  */
 package org.mfsha.lab;

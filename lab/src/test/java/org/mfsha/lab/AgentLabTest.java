@@ -15,11 +15,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.Await;
 
-/** How a lab treats its agents, with stubs in their place. */
+/** Tests how a lab configures, starts and queries its agents, using stub agents. */
 @RequiresLab
 @Timeout(60)
 class AgentLabTest {
-    private static final Duration LIMIT = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     @TempDir
     private Path home;
@@ -27,15 +27,15 @@ class AgentLabTest {
     private Lab lab;
 
     @BeforeEach
-    void makeLab() throws Exception {
+    void createLab() throws Exception {
         Path stub = home.resolve("mfsha");
         Files.writeString(
                 stub,
                 "#!/bin/sh\nexec '" + System.getProperty("java.home") + "/bin/java' -XX:TieredStopAtLevel=1 -cp '"
                         + System.getProperty("java.class.path") + "' " + StubAgent.class.getName() + " \"$@\"\n");
         Files.setPosixFilePermissions(stub, PosixFilePermissions.fromString("rwxr-xr-x"));
-        lab = Lab.up(LabSpec.named(TestLabs.freshName())
-                .at(home)
+        lab = Lab.up(LabSpec.named(TestLabs.uniqueName())
+                .withHome(home)
                 .withHosts(1, 1, 0, 0)
                 .withAgentProgram(stub));
     }
@@ -46,12 +46,12 @@ class AgentLabTest {
     }
 
     @Test
-    void theLeaderIsTheAgentThatSaysSoOfItself() throws Exception {
-        assertThat(lab.awaitLeader(0, LIMIT)).returns("m1", AgentStatus::node).returns(7L, AgentStatus::epoch);
+    void findsAgentThatReportsItselfAsLeader() throws Exception {
+        assertThat(lab.awaitLeader(0, TIMEOUT)).returns("m1", AgentStatus::node).returns(7L, AgentStatus::epoch);
     }
 
     @Test
-    void everyAgentHasTheClustersKeyForItselfAlone() throws Exception {
+    void installsClusterKeyWithOwnerOnlyPermissionsOnEveryNode() throws Exception {
         for (String host : new String[] {"m1", "w1"}) {
             Path key = lab.host(host).etc("mfsha.key");
             assertThat(key).hasContent("secret");
@@ -61,33 +61,37 @@ class AgentLabTest {
     }
 
     @Test
-    void aCandidatesConfigurationNamesEverybodyAndItsMaster() throws Exception {
+    void configuresMembershipAndOmitsMasterSettingsOnWitness() throws Exception {
         assertThat(lab.host("m1").etc("mfsha.cfg"))
                 .content()
                 .contains("CANDIDATES = m1@10.77.0.11\n")
                 .contains("WITNESSES = w1@10.77.0.21\n")
-                .contains("SHARED_ADDRESS = 10.77.0.100/24\n")
+                .contains("VIRTUAL_IP = 10.77.0.100/24\n")
                 .contains("MASTER_CFG = ");
         assertThat(lab.host("w1").etc("mfsha.cfg")).content().doesNotContain("MASTER_");
     }
 
     @Test
-    void aKilledAgentIsStartedAgainAndARunningOneIsNotDoubled() throws Exception {
+    void startRestartsKilledAgentButDoesNotDuplicateRunningAgent() throws Exception {
         assertThat(lab.kill("w1", ProcessSelector.AGENT)).isEqualTo(1);
         Await.until(
-                "end", LIMIT, () -> lab.processes("w1", ProcessSelector.AGENT).isEmpty());
+                "the agent on w1 to exit",
+                TIMEOUT,
+                () -> lab.processes("w1", ProcessSelector.AGENT).isEmpty());
 
         lab.start("w1");
         Await.until(
-                "start", LIMIT, () -> lab.processes("w1", ProcessSelector.AGENT).size() == 1);
+                "the agent on w1 to start",
+                TIMEOUT,
+                () -> lab.processes("w1", ProcessSelector.AGENT).size() == 1);
         lab.start("w1");
         assertThat(lab.processes("w1", ProcessSelector.ALL)).hasSize(1);
     }
 
     @Test
-    void aFrozenLeaderIsNoLeader() throws Exception {
+    void reportsNoLeaderWhenLeaderAgentIsFrozen() throws Exception {
         lab.freeze("m1", ProcessSelector.AGENT);
 
-        Await.until("no leader", LIMIT, () -> lab.leader().isEmpty());
+        Await.until("the lab to report no leader", TIMEOUT, () -> lab.leader().isEmpty());
     }
 }

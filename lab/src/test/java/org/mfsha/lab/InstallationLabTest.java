@@ -23,8 +23,8 @@ class InstallationLabTest {
     private Path home;
 
     private LabSpec spec(int chunkservers) {
-        return LabSpec.named(TestLabs.freshName())
-                .at(home)
+        return LabSpec.named(TestLabs.uniqueName())
+                .withHome(home)
                 .asBare()
                 .withHosts(1, 0, chunkservers, 2)
                 .withFiles(FILES);

@@ -8,24 +8,24 @@ import org.junit.jupiter.api.extension.ConditionEvaluationResult;
 import org.junit.jupiter.api.extension.ExecutionCondition;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
-/** A lab needs root, FUSE and the programs of MooseFS. */
+/** Disables a test unless this machine can run a lab, which requires root, FUSE and the MooseFS programs. */
 final class LabCondition implements ExecutionCondition {
-    private static final List<Path> NEEDED = List.of(
+    private static final List<Path> REQUIRED_PATHS = List.of(
             Path.of("/dev/fuse"),
-            MooseFs.chosen().program("mfsmaster"),
-            MooseFs.chosen().program("mfschunkserver"),
-            MooseFs.chosen().program("mfsmount"),
+            MooseFs.selected().program("mfsmaster"),
+            MooseFs.selected().program("mfschunkserver"),
+            MooseFs.selected().program("mfsmount"),
             Path.of("/usr/bin/nsenter"),
             Path.of("/sbin/ip"));
 
     @Override
     public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
         if (!System.getProperty("user.name").equals("root")) {
-            return ConditionEvaluationResult.disabled("a lab needs root");
+            return ConditionEvaluationResult.disabled("a lab requires root privileges");
         }
         Optional<Path> absent =
-                NEEDED.stream().filter(path -> !Files.exists(path)).findFirst();
-        return absent.map(path -> ConditionEvaluationResult.disabled("a lab needs " + path))
-                .orElseGet(() -> ConditionEvaluationResult.enabled("a lab can be made here"));
+                REQUIRED_PATHS.stream().filter(path -> !Files.exists(path)).findFirst();
+        return absent.map(path -> ConditionEvaluationResult.disabled("a lab requires " + path))
+                .orElseGet(() -> ConditionEvaluationResult.enabled("all prerequisites for a lab are met"));
     }
 }

@@ -20,14 +20,14 @@ import org.mfsha.lab.system.HostProcess;
 import org.mfsha.lab.system.Mounts;
 import org.mfsha.lab.system.NetworkNamespace;
 
-/** Labs without agents: what a lab is made of, its faults and its clean-up. */
+/** Tests the creation, fault injection and cleanup of labs without agents. */
 @Tag("long")
 @RequiresLab
 @Timeout(60)
 class LabTest {
-    private static final Duration LIMIT = Duration.ofSeconds(10);
-    private final String name = TestLabs.freshName();
-    private final String otherName = TestLabs.freshName();
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private final String name = TestLabs.uniqueName();
+    private final String otherName = TestLabs.uniqueName();
 
     @TempDir
     private Path home;
@@ -39,7 +39,7 @@ class LabTest {
     }
 
     @Test
-    void whatOneClientWritesTheOtherOneReads() throws Exception {
+    void clientReadsFileWrittenByAnotherClient() throws Exception {
         Lab lab = Lab.up(bare(name));
 
         Files.writeString(lab.mount("client1").resolve("greeting"), "hello");
@@ -48,61 +48,67 @@ class LabTest {
     }
 
     @Test
-    void aCutHostKeepsItsCarrierButReachesNobodyUntilItIsHealed() throws Exception {
-        Lab lab = Lab.up(clusterless(name));
-        assertThat(arpAnswers(lab, "w1", "10.77.0.11")).isTrue();
+    void isolatedHostKeepsCarrierButHasNoConnectivityUntilHealed() throws Exception {
+        Lab lab = Lab.up(withoutChunkserversAndClients(name));
+        assertThat(receivesArpReply(lab, "w1", "10.77.0.11")).isTrue();
 
         lab.cut("w1");
-        assertThat(arpAnswers(lab, "w1", "10.77.0.11")).isFalse();
-        assertThat(carrier(lab, "w1")).contains("LOWER_UP");
-        assertThat(linked(lab, "w1")).isFalse();
+        assertThat(receivesArpReply(lab, "w1", "10.77.0.11")).isFalse();
+        assertThat(linkState(lab, "w1")).contains("LOWER_UP");
+        assertThat(isLinked(lab, "w1")).isFalse();
 
         lab.heal("w1");
-        assertThat(arpAnswers(lab, "w1", "10.77.0.11")).isTrue();
-        assertThat(linked(lab, "w1")).isTrue();
+        assertThat(receivesArpReply(lab, "w1", "10.77.0.11")).isTrue();
+        assertThat(isLinked(lab, "w1")).isTrue();
     }
 
     @Test
-    void anUnpluggedHostLosesItsCarrierUntilItIsHealed() throws Exception {
-        Lab lab = Lab.up(clusterless(name));
+    void unpluggedHostHasNoCarrierUntilHealed() throws Exception {
+        Lab lab = Lab.up(withoutChunkserversAndClients(name));
 
         lab.unplug("w1");
-        assertThat(carrier(lab, "w1")).doesNotContain("LOWER_UP");
+        assertThat(linkState(lab, "w1")).doesNotContain("LOWER_UP");
 
         lab.heal("w1");
-        assertThat(carrier(lab, "w1")).contains("LOWER_UP");
+        assertThat(linkState(lab, "w1")).contains("LOWER_UP");
     }
 
     @Test
-    void aFrozenMasterIsStoppedAndAThawedOneRuns() throws Exception {
-        Lab lab = Lab.up(clusterless(name));
+    void freezeSuspendsMasterProcessAndThawResumesIt() throws Exception {
+        Lab lab = Lab.up(withoutChunkserversAndClients(name));
 
         assertThat(lab.freeze("m1", ProcessSelector.MFSMASTER)).isPositive();
-        Await.until("stop", LIMIT, () -> masterStates(lab).stream().allMatch(state -> state == 'T'));
+        Await.until(
+                "mfsmaster to be suspended",
+                TIMEOUT,
+                () -> masterStates(lab).stream().allMatch(state -> state == 'T'));
 
         lab.thaw("m1", ProcessSelector.MFSMASTER);
-        Await.until("run", LIMIT, () -> masterStates(lab).stream().noneMatch(state -> state == 'T'));
+        Await.until(
+                "mfsmaster to resume", TIMEOUT, () -> masterStates(lab).stream().noneMatch(state -> state == 'T'));
     }
 
     @Test
-    void aHostThatLostItsPowerComesBackWithItsFiles() throws Exception {
+    void hostKeepsItsFilesAcrossPowerCycle() throws Exception {
         Lab lab = Lab.up(bare(name));
         Path mount = lab.mount("client1");
         Files.createDirectory(mount.resolve("kept"));
         Path changelog = lab.host("m1").var("mfs").resolve("changelog.0.mfs");
         Await.until(
-                "the changelog's line", LIMIT, () -> Files.readString(changelog).contains("kept"));
+                "the changelog entry of the new directory",
+                TIMEOUT,
+                () -> Files.readString(changelog).contains("kept"));
 
         lab.powerOff("m1");
         assertThat(lab.processes("m1", ProcessSelector.ALL)).isEmpty();
-        assertThat(lab.host("m1").namespace().ip("addr")).doesNotContain(LabNetwork.SHARED_ADDRESS);
+        assertThat(lab.host("m1").namespace().ip("addr")).doesNotContain(LabNetwork.VIRTUAL_IP);
 
         lab.powerOn("m1");
         assertThat(mount.resolve("kept")).isDirectory();
     }
 
     @Test
-    void twoLabsHaveTheirOwnFilesUnderTheSameAddresses() throws Exception {
+    void labsWithSameAddressesHaveSeparateFileSystems() throws Exception {
         Lab lab = Lab.up(bare(name).withHosts(1, 0, 0, 1));
         Lab other = Lab.up(bare(otherName).withHosts(1, 0, 0, 1));
 
@@ -114,7 +120,7 @@ class LabTest {
     }
 
     @Test
-    void nothingIsLeftOfALabThatWasRemoved() throws Exception {
+    void closeRemovesAllResourcesAndIsIdempotent() throws Exception {
         Lab lab = Lab.up(bare(name));
         List<Long> pids = lab.processes("m1", ProcessSelector.ALL).stream()
                 .map(process -> process.pid())
@@ -123,47 +129,47 @@ class LabTest {
         lab.close();
         lab.close();
 
-        assertNothingLeft(name);
+        assertLabRemoved(name);
         assertThat(pids).isNotEmpty();
         Await.until(
-                "the last process to vanish",
-                LIMIT,
-                () -> pids.stream().noneMatch(pid -> HostProcess.look(pid).isPresent()));
+                "all processes of m1 to exit",
+                TIMEOUT,
+                () -> pids.stream().noneMatch(pid -> HostProcess.read(pid).isPresent()));
     }
 
     @Test
-    void nothingIsLeftOfALabThatDidNotComeUp() throws Exception {
+    void removesAllResourcesWhenLabFailsToStart() throws Exception {
         LabSpec broken = bare(name).withMasterProgram(Path.of("/bin/false"));
 
         assertThatThrownBy(() -> Lab.up(broken))
                 .isInstanceOf(LabException.class)
-                .hasMessageContaining("mfsmaster on m1 ended early");
-        assertNothingLeft(name);
+                .hasMessageContaining("mfsmaster on m1 exited during startup");
+        assertLabRemoved(name);
     }
 
     @Test
-    void aSecondLabOfTheSameNameIsRefusedAndTheFirstOneLivesOn() throws Exception {
+    void rejectsDuplicateLabNameAndKeepsExistingLabRunning() throws Exception {
         Lab first = Lab.up(bare(name).withHosts(1, 0, 0, 1));
 
         assertThatThrownBy(() -> Lab.up(bare(name))).hasMessageContaining("already");
-        assertThatThrownBy(() -> Lab.up(bare(name).at(home.resolve("elsewhere"))))
+        assertThatThrownBy(() -> Lab.up(bare(name).withHome(home.resolve("elsewhere"))))
                 .hasMessageContaining("already");
         assertThat(first.mount("client1")).isEmptyDirectory();
     }
 
     @Test
-    void leftoversWithoutAnyDescriptionAreRemovedToo() throws Exception {
+    void teardownRemovesLabWhoseSpecFileIsMissing() throws Exception {
         Lab lab = Lab.up(bare(name).withHosts(1, 0, 0, 1));
         Files.delete(lab.spec().directory().resolve("lab.json"));
 
         new Teardown(home, name).run();
 
-        assertNothingLeft(name);
+        assertLabRemoved(name);
     }
 
     @Test
-    void aRemovedLabTakesNoFileOutsideWithItThroughALink() throws Exception {
-        Lab lab = Lab.up(clusterless(name));
+    void teardownDoesNotFollowSymbolicLinks() throws Exception {
+        Lab lab = Lab.up(withoutChunkserversAndClients(name));
         Path outside = Files.createDirectory(home.resolve("outside"));
         Files.writeString(outside.resolve("precious"), "data");
         Files.createSymbolicLink(lab.spec().directory().resolve("link"), outside);
@@ -174,21 +180,21 @@ class LabTest {
     }
 
     @Test
-    void anUnknownHostIsNamedTogetherWithTheKnownOnes() throws Exception {
-        Lab lab = Lab.up(clusterless(name));
+    void errorForUnknownHostListsValidHosts() throws Exception {
+        Lab lab = Lab.up(withoutChunkserversAndClients(name));
 
         assertThatThrownBy(() -> lab.cut("m9")).hasMessageContaining("m9").hasMessageContaining("m1 w1");
     }
 
     private LabSpec bare(String lab) {
-        return LabSpec.named(lab).at(home).asBare();
+        return LabSpec.named(lab).withHome(home).asBare();
     }
 
-    private LabSpec clusterless(String lab) {
+    private LabSpec withoutChunkserversAndClients(String lab) {
         return bare(lab).withHosts(1, 1, 0, 0);
     }
 
-    private void assertNothingLeft(String lab) throws IOException {
+    private void assertLabRemoved(String lab) throws IOException {
         assertThat(NetworkNamespace.startingWith(LabNames.namespacePrefix(lab))).isEmpty();
         assertThat(Mounts.under(home)).isEmpty();
         assertThat(home.resolve(lab)).doesNotExist();
@@ -201,15 +207,15 @@ class LabTest {
                 .toList();
     }
 
-    private static boolean linked(Lab lab, String host) throws Exception {
+    private static boolean isLinked(Lab lab, String host) throws Exception {
         return lab.status().stream().anyMatch(view -> view.host().name().equals(host) && view.linked());
     }
 
-    private static String carrier(Lab lab, String host) throws Exception {
+    private static String linkState(Lab lab, String host) throws Exception {
         return lab.host(host).namespace().ip("link", "show", "dev", LabNetwork.INTERFACE);
     }
 
-    private static boolean arpAnswers(Lab lab, String from, String address) throws Exception {
+    private static boolean receivesArpReply(Lab lab, String from, String address) throws Exception {
         List<String> command = List.of("arping", "-c", "2", "-w", "1", "-I", LabNetwork.INTERFACE, address);
         Process arping = new ProcessBuilder(lab.host(from).namespace().inside(command))
                 .redirectErrorStream(true)

@@ -13,9 +13,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.Commands.Result;
 
-/** Runs {@code bin/moosefs} with the real apt against a local mirror whose index of testing has expired. */
+/**
+ * Runs {@code bin/moosefs} with the real apt against a local mirror in which the index of Debian testing has expired.
+ */
 class MooseFsScriptTest {
-    /** Arguments: the directory, the script. The versions are ones that cannot be installed on this machine. */
+    /**
+     * A script that creates the mirror. Its arguments are the test directory and the path of {@code bin/moosefs}. It
+     * uses fictitious versions, so none of them can be installed on this machine already.
+     */
     private static final String CREATE_MIRROR = """
             set -eu
             cd "$1"
@@ -75,7 +80,7 @@ class MooseFsScriptTest {
 
     @Test
     void newestFallsBackToTheNextSuite() throws Exception {
-        assumeThat(Commands.attempt(List.of("/usr/sbin/mfsmaster", "-v")).output())
+        assumeThat(Commands.tryRun(List.of("/usr/sbin/mfsmaster", "-v")).output())
                 .as("an installed MooseFS 4 is used without any lookup")
                 .doesNotContainPattern("version: [4-9]");
         assertThat(assertProvides("newest", "9.2.0")).contains("skipping Debian testing");
@@ -91,15 +96,15 @@ class MooseFsScriptTest {
         assertThat(assertProvides("stable", "9.2.0")).contains("using its last known version");
     }
 
-    private String assertProvides(String wanted, String version) throws IOException, InterruptedException {
-        Result result = moosefs(wanted);
+    private String assertProvides(String request, String version) throws IOException, InterruptedException {
+        Result result = moosefs(request);
         assertThat(result.exit()).as(result.output()).isZero();
         assertThat(result.output()).endsWith("/build/moosefs/" + version);
         return result.output();
     }
 
     private Result moosefs(String argument) throws IOException, InterruptedException {
-        return Commands.attempt(
+        return Commands.tryRun(
                 List.of("env", "APT_CONFIG=" + root.resolve("apt.conf"), root + "/bin/moosefs", argument));
     }
 }

@@ -9,8 +9,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Marks tests with a lab. They are skipped, and it is said why, where none can be made. Each has three minutes, unless its
- * class says otherwise: a machine that others use too may be slow.
+ * Marks a test class that needs a lab. If the prerequisites are missing, its tests are skipped and the reason is
+ * reported. Unless the class overrides it, the timeout is three minutes per test, because a shared machine may be slow.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)

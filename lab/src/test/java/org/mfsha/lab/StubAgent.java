@@ -14,7 +14,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Properties;
 
-/** Takes the place of {@code mfsha}: {@code keygen FILE}, and {@code run -c FILE}, where m1 leads for ever. */
+/**
+ * A stub for {@code mfsha} that supports {@code keygen FILE} and {@code run -c FILE}. It always reports m1 as the
+ * leader.
+ */
 final class StubAgent {
     private StubAgent() {}
 
@@ -29,14 +32,14 @@ final class StubAgent {
     }
 
     private static void serve(String node, Path socket) throws IOException {
-        String answer = "{\"ok\":true,\"result\":{\"node\":\"" + node
+        String reply = "{\"ok\":true,\"result\":{\"node\":\"" + node
                 + "\",\"leader\":\"m1\",\"epoch\":7,\"leaseRemainingMillis\":400}}\n";
         try (ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             server.bind(UnixDomainSocketAddress.of(socket));
             while (true) {
                 try (SocketChannel client = server.accept()) {
                     new BufferedReader(Channels.newReader(client, StandardCharsets.UTF_8)).readLine();
-                    client.write(ByteBuffer.wrap(answer.getBytes(StandardCharsets.UTF_8)));
+                    client.write(ByteBuffer.wrap(reply.getBytes(StandardCharsets.UTF_8)));
                 }
             }
         }

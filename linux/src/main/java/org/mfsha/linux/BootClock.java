@@ -6,11 +6,14 @@ import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 
 /**
- * The lease's clock: CLOCK_BOOTTIME (clock_gettime(2)). It never jumps, and it counts the time a
- * suspended machine slept, which {@link System#nanoTime} does not. The guard uses the same clock.
+ * The clock used for leases: {@code CLOCK_BOOTTIME} (clock_gettime(2)). It is monotonic and, unlike
+ * {@link System#nanoTime}, includes the time during which the machine was suspended. The guard uses the same clock.
  */
 public final class BootClock {
-    /** Every event is looked at with this clock: a call in the usual way took four times as long. */
+    /**
+     * Bound as a critical call because the clock is read for every event. A regular native call took four times as
+     * long.
+     */
     private static final MethodHandle CLOCK_GETTIME = NativeFunction.handle(
             Linker.nativeLinker().defaultLookup(),
             "clock_gettime",
@@ -21,11 +24,11 @@ public final class BootClock {
 
     private BootClock() {}
 
-    /** Nanoseconds since the machine's boot. Thread-safe. */
+    /** Returns the nanoseconds since the machine booted. Thread-safe. */
     public static long nanos() {
         long[] time = new long[2];
         if (read(MemorySegment.ofArray(time)) != 0) {
-            throw new IllegalStateException("there is no CLOCK_BOOTTIME: Linux before 2.6.39");
+            throw new IllegalStateException("CLOCK_BOOTTIME is not available; it requires Linux 2.6.39 or later");
         }
         return time[0] * 1_000_000_000 + time[1];
     }
@@ -34,7 +37,7 @@ public final class BootClock {
         try {
             return (int) CLOCK_GETTIME.invokeExact(CLOCK_BOOTTIME, time);
         } catch (Throwable e) {
-            throw new IllegalStateException("clock_gettime cannot be called", e);
+            throw new IllegalStateException("could not call clock_gettime", e);
         }
     }
 }

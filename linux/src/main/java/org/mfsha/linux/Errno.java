@@ -1,6 +1,6 @@
 package org.mfsha.linux;
 
-/** The error numbers that callers tell apart; the same on all of Linux's 64-bit architectures. */
+/** The errno values that callers check for. They are the same on all 64-bit Linux architectures. */
 public final class Errno {
     public static final int EPERM = 1;
     public static final int ENOENT = 2;

@@ -13,8 +13,8 @@ import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * An open file descriptor that this process owns. Reading and writing are as thread-safe as the
- * kernel's; closing takes effect once, and no other thread may be using the descriptor then.
+ * An open file descriptor owned by this process. Reads and writes are as thread-safe as the underlying system calls.
+ * Closing is idempotent, but no other thread may be using the descriptor at that time.
  */
 public final class FileDescriptor implements AutoCloseable {
     private static final NativeFunction READ = NativeFunction.bind("read", LONG, INT, POINTER, LONG);
@@ -31,24 +31,25 @@ public final class FileDescriptor implements AutoCloseable {
         this.number = number;
     }
 
-    /** Takes over the ownership of a descriptor by its number. */
+    /** Takes ownership of a raw file descriptor. */
     public static FileDescriptor owning(long number) {
         return new FileDescriptor(Math.toIntExact(number));
     }
 
-    /** Its number, for calls of this process. */
+    /** Returns the raw descriptor number, for use in native calls. */
     public int number() {
         return number;
     }
 
     /**
-     * Reads once.
+     * Performs a single read(2).
      *
-     * @return the number of bytes, or empty when nothing is there yet (a non-blocking descriptor)
+     * @return the number of bytes read; empty if no data is available yet (non-blocking descriptor) or a signal
+     *     interrupted the call
      */
-    public OptionalInt read(MemorySegment into) throws LinuxException {
+    public OptionalInt read(MemorySegment buffer) throws LinuxException {
         try {
-            return OptionalInt.of((int) READ.call(number, into, into.byteSize()));
+            return OptionalInt.of((int) READ.call(number, buffer, buffer.byteSize()));
         } catch (LinuxException e) {
             if (e.errno() == Errno.EAGAIN || e.errno() == Errno.EINTR) {
                 return OptionalInt.empty();
@@ -57,26 +58,26 @@ public final class FileDescriptor implements AutoCloseable {
         }
     }
 
-    /** Writes once. */
-    public void write(MemorySegment from) throws LinuxException {
-        WRITE.call(number, from, from.byteSize());
+    /** Performs a single write(2). */
+    public void write(MemorySegment buffer) throws LinuxException {
+        WRITE.call(number, buffer, buffer.byteSize());
     }
 
     /**
-     * Waits until one of the descriptors can be read, or the time is over.
+     * Waits until one of the descriptors is readable or the timeout expires.
      *
-     * @return whether one can be read; false also when a signal ended the wait early
+     * @return whether a descriptor is readable; also false if a signal interrupted the wait
      */
-    public static boolean awaitReadable(List<FileDescriptor> descriptors, Duration time) throws LinuxException {
+    public static boolean awaitReadable(List<FileDescriptor> descriptors, Duration timeout) throws LinuxException {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment set = arena.allocate((long) POLLFD_BYTES * descriptors.size(), 4);
+            MemorySegment pollFds = arena.allocate((long) POLLFD_BYTES * descriptors.size(), 4);
             for (int i = 0; i < descriptors.size(); i++) {
-                set.set(ValueLayout.JAVA_INT, (long) POLLFD_BYTES * i, descriptors.get(i).number);
-                set.set(ValueLayout.JAVA_SHORT, (long) POLLFD_BYTES * i + 4, (short) POLLIN);
+                pollFds.set(ValueLayout.JAVA_INT, (long) POLLFD_BYTES * i, descriptors.get(i).number);
+                pollFds.set(ValueLayout.JAVA_SHORT, (long) POLLFD_BYTES * i + 4, (short) POLLIN);
             }
-            // Rounded up: a wait that ends too early would make its caller spin.
-            long millis = Math.min(Integer.MAX_VALUE, time.plusNanos(999_999).toMillis());
-            return POLL.call(set, (long) descriptors.size(), (int) Math.max(0, millis)) > 0;
+            // Round up, because returning too early would make the caller busy-wait.
+            long millis = Math.min(Integer.MAX_VALUE, timeout.plusNanos(999_999).toMillis());
+            return POLL.call(pollFds, (long) descriptors.size(), (int) Math.max(0, millis)) > 0;
         } catch (LinuxException e) {
             if (e.errno() != Errno.EINTR) {
                 throw e;

@@ -2,22 +2,22 @@ package org.mfsha.linux;
 
 import java.io.IOException;
 
-/** A call of the C library that failed. Its message is "CALL: TEXT OF ERRNO". */
+/** Signals that a C library call failed. The message has the form "CALL: ERROR DESCRIPTION". */
 public final class LinuxException extends IOException {
     private final int errno;
 
-    /** A failure of {@code call} with {@code errno}, explained by {@code text}. */
-    public LinuxException(String call, int errno, String text) {
-        super(call + ": " + text);
+    /** Creates an exception for a failed call, with a custom description of the error. */
+    public LinuxException(String call, int errno, String description) {
+        super(call + ": " + description);
         this.errno = errno;
     }
 
-    /** The same with the C library's text. */
+    /** Creates an exception for a failed call, with the description from strerror(3). */
     public static LinuxException of(String call, int errno) {
         return new LinuxException(call, errno, NativeFunction.describe(errno));
     }
 
-    /** The error number, see {@link Errno}. */
+    /** Returns the error number; see {@link Errno}. */
     public int errno() {
         return errno;
     }

@@ -13,10 +13,7 @@ import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodType;
 import java.lang.invoke.VarHandle;
 
-/**
- * One function of the C library that answers -1 and sets errno when it fails. Immutable and safe for
- * use by many threads.
- */
+/** A binding to a C library function that returns -1 and sets errno on failure. Immutable and thread-safe. */
 public final class NativeFunction {
     /** C's {@code int}. */
     public static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT;
@@ -39,17 +36,17 @@ public final class NativeFunction {
     }
 
     /**
-     * Binds a function.
+     * Binds a function of the C library.
      *
-     * @param name its symbol in the C library
-     * @param result {@link #INT} or {@link #LONG}
-     * @throws IllegalStateException when the C library has no such symbol
+     * @param name the function's symbol name
+     * @param result the return type: {@link #INT} or {@link #LONG}
+     * @throws IllegalStateException if the C library has no such symbol
      */
     public static NativeFunction bind(String name, MemoryLayout result, MemoryLayout... arguments) {
         return bind(Linker.nativeLinker().defaultLookup(), name, result, arguments);
     }
 
-    /** Binds a function of another library that tells of a failure in the same way. */
+    /** Binds a function of another library that also reports failure through -1 and errno. */
     static NativeFunction bind(SymbolLookup library, String name, MemoryLayout result, MemoryLayout... arguments) {
         MethodHandle exact = handle(
                 library, name, FunctionDescriptor.of(result, arguments), Linker.Option.captureCallState("errno"));
@@ -61,16 +58,16 @@ public final class NativeFunction {
     /**
      * Calls the function.
      *
-     * @return its result, never negative
-     * @throws LinuxException when the result is negative
+     * @return the function's result, never negative
+     * @throws LinuxException if the result is negative
      */
     public long call(Object... arguments) throws LinuxException {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment captured = arena.allocate(CAPTURED);
-            Object[] all = new Object[arguments.length + 1];
-            all[0] = captured;
-            System.arraycopy(arguments, 0, all, 1, arguments.length);
-            long result = invoke(all);
+            Object[] allArguments = new Object[arguments.length + 1];
+            allArguments[0] = captured;
+            System.arraycopy(arguments, 0, allArguments, 1, arguments.length);
+            long result = invoke(allArguments);
             if (result < 0) {
                 int errno = (int) ERRNO.get(captured, 0L);
                 throw new LinuxException(name, errno, describe(errno));
@@ -79,8 +76,11 @@ public final class NativeFunction {
         }
     }
 
-    /** Calls a function that never fails when it is called so. */
-    public long callSafely(Object... arguments) {
+    /**
+     * Calls a function that cannot fail with the given arguments. A failure is thrown as an
+     * {@link IllegalStateException}.
+     */
+    public long callUnchecked(Object... arguments) {
         try {
             return call(arguments);
         } catch (LinuxException e) {
@@ -92,24 +92,25 @@ public final class NativeFunction {
         try {
             return (long) handle.invokeExact(arguments);
         } catch (Throwable e) {
-            // The handle itself throws only when it is called with arguments it was not bound for.
-            throw new IllegalArgumentException(name + " cannot be called so", e);
+            // The method handle throws only if the arguments do not match the bound signature.
+            throw new IllegalArgumentException(name + " was called with arguments that do not match its signature", e);
         }
     }
 
-    /** The C library's text for an error number. */
+    /** Returns the description of an error number, from strerror(3). */
     static String describe(int errno) {
         try {
             MemorySegment text = (MemorySegment) STRERROR.invokeExact(errno);
             return text.reinterpret(Long.MAX_VALUE).getString(0);
         } catch (Throwable e) {
-            throw new IllegalStateException("strerror cannot be called", e);
+            throw new IllegalStateException("could not call strerror", e);
         }
     }
 
     static MethodHandle handle(
             SymbolLookup library, String name, FunctionDescriptor descriptor, Linker.Option... options) {
-        MemorySegment symbol = library.find(name).orElseThrow(() -> new IllegalStateException("there is no " + name));
+        MemorySegment symbol = library.find(name)
+                .orElseThrow(() -> new IllegalStateException("could not find native function " + name));
         return Linker.nativeLinker().downcallHandle(symbol, descriptor, options);
     }
 }

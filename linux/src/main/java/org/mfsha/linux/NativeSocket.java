@@ -11,7 +11,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** A non-blocking socket of a family that Java has no class for. As thread-safe as the kernel's. */
+/**
+ * A non-blocking socket for address families that the JDK does not support. As thread-safe as the underlying system
+ * calls.
+ */
 public final class NativeSocket implements AutoCloseable {
     private static final NativeFunction SOCKET = NativeFunction.bind("socket", INT, INT, INT, INT);
     private static final NativeFunction BIND = NativeFunction.bind("bind", INT, INT, POINTER, INT);
@@ -26,19 +29,19 @@ public final class NativeSocket implements AutoCloseable {
         this.descriptor = descriptor;
     }
 
-    /** Opens a socket; the numbers are those of socket(2). */
+    /** Opens a socket. The arguments are those of socket(2). */
     public static NativeSocket open(int family, int type, int protocol) throws LinuxException {
         return new NativeSocket(FileDescriptor.owning(SOCKET.call(family, type | SOCK_CLOEXEC_NONBLOCK, protocol)));
     }
 
-    /** Binds to an address in the kernel's form. */
+    /** Binds the socket to an address, given as a raw struct sockaddr. */
     public void bind(byte[] address) throws LinuxException {
         try (Arena arena = Arena.ofConfined()) {
             BIND.call(descriptor.number(), arena.allocateFrom(ValueLayout.JAVA_BYTE, address), address.length);
         }
     }
 
-    /** Sends one datagram to an address in the kernel's form. */
+    /** Sends one datagram to an address, given as a raw struct sockaddr. */
     public void send(byte[] data, byte[] address) throws LinuxException {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment from = arena.allocateFrom(ValueLayout.JAVA_BYTE, data);
@@ -47,14 +50,14 @@ public final class NativeSocket implements AutoCloseable {
         }
     }
 
-    /** The next datagram, or empty when none came in time (or a signal ended the wait early). */
-    public Optional<byte[]> receive(Duration time) throws LinuxException {
-        FileDescriptor.awaitReadable(List.of(descriptor), time);
+    /** Returns the next datagram; empty if none arrived before the timeout or a signal interrupted the wait. */
+    public Optional<byte[]> receive(Duration timeout) throws LinuxException {
+        FileDescriptor.awaitReadable(List.of(descriptor), timeout);
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment into = arena.allocate(MAX_DATAGRAM);
-            var length = descriptor.read(into);
+            MemorySegment buffer = arena.allocate(MAX_DATAGRAM);
+            var length = descriptor.read(buffer);
             return length.isPresent()
-                    ? Optional.of(into.asSlice(0, length.getAsInt()).toArray(ValueLayout.JAVA_BYTE))
+                    ? Optional.of(buffer.asSlice(0, length.getAsInt()).toArray(ValueLayout.JAVA_BYTE))
                     : Optional.empty();
         }
     }

@@ -10,15 +10,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Any process, held by its descriptor (pidfd_open(2)): what is asked of it never reaches another one that got its number
- * meanwhile. Thread-safe, but for closing.
+ * A handle to an arbitrary process, backed by a pidfd (pidfd_open(2)). Operations never affect another process that has
+ * reused the PID. Thread-safe, except for {@link #close}.
  */
 public final class PinnedProcess implements AutoCloseable {
     private static final NativeFunction PIDFD_OPEN = NativeFunction.bind("syscall", LONG, LONG, INT, INT);
     private static final NativeFunction PIDFD_SEND_SIGNAL =
             NativeFunction.bind("syscall", LONG, LONG, INT, INT, POINTER, INT);
 
-    /** The same on all architectures (asm-generic/unistd.h). */
+    /** These system call numbers are the same on all architectures (asm-generic/unistd.h). */
     private static final long SYS_PIDFD_OPEN = 434;
 
     private static final long SYS_PIDFD_SEND_SIGNAL = 424;
@@ -32,7 +32,7 @@ public final class PinnedProcess implements AutoCloseable {
         this.descriptor = descriptor;
     }
 
-    /** The process that has this number now; empty when none has. */
+    /** Opens a handle to the process that currently has this PID; empty if there is no such process. */
     public static Optional<PinnedProcess> of(long pid) throws LinuxException {
         try {
             long descriptor = PIDFD_OPEN.call(SYS_PIDFD_OPEN, Math.toIntExact(pid), 0);
@@ -45,31 +45,33 @@ public final class PinnedProcess implements AutoCloseable {
         }
     }
 
-    /** Its number; another process may have it after the end of this one. */
+    /** Returns the PID. It may be reused after this process has exited. */
     public long pid() {
         return pid;
     }
 
-    /** Whether it has ended. One that nobody has reaped yet has: it has no sockets and runs nothing. */
-    public boolean hasEnded() throws LinuxException {
+    /**
+     * Returns whether the process has exited. A zombie counts as exited, because it holds no sockets and runs no code.
+     */
+    public boolean hasExited() throws LinuxException {
         return FileDescriptor.awaitReadable(List.of(descriptor), Duration.ZERO);
     }
 
     /**
-     * Waits for its end.
+     * Waits for the process to exit.
      *
-     * @return whether it has ended in time
+     * @return whether the process exited before the timeout
      */
-    public boolean awaitEnd(Duration limit) throws LinuxException {
-        long deadline = System.nanoTime() + limit.toNanos();
-        boolean ended = false;
-        for (long left = limit.toNanos(); !ended && left >= 0; left = deadline - System.nanoTime()) {
-            ended = FileDescriptor.awaitReadable(List.of(descriptor), Duration.ofNanos(left));
+    public boolean awaitExit(Duration timeout) throws LinuxException {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        boolean exited = false;
+        for (long remaining = timeout.toNanos(); !exited && remaining >= 0; remaining = deadline - System.nanoTime()) {
+            exited = FileDescriptor.awaitReadable(List.of(descriptor), Duration.ofNanos(remaining));
         }
-        return ended;
+        return exited;
     }
 
-    /** Sends it SIGKILL; nothing happens when it has ended. */
+    /** Sends SIGKILL to the process. Does nothing if the process has already exited. */
     public void kill() throws LinuxException {
         try {
             PIDFD_SEND_SIGNAL.call(SYS_PIDFD_SEND_SIGNAL, descriptor.number(), SIGKILL, MemorySegment.NULL, 0);

@@ -11,8 +11,8 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
 /**
- * Blocks that a file has beyond its end (fallocate(2)). Whoever appends to it finds them there, also when the disk is full by then.
- * Its size and content stay as they are. For one thread.
+ * Reserves disk blocks beyond the end of a file (fallocate(2)), so that appends succeed even if the disk fills up
+ * later. The size and content of the file do not change. Not thread-safe.
  */
 public final class Preallocation implements AutoCloseable {
     private static final NativeFunction OPEN = NativeFunction.bind("open", INT, POINTER, INT);
@@ -31,7 +31,7 @@ public final class Preallocation implements AutoCloseable {
         this.file = file;
     }
 
-    /** Opens a file that is there; a link is refused. */
+    /** Opens an existing file. Fails if the path is a symbolic link. */
     public static Preallocation of(Path file) throws LinuxException {
         try (Arena arena = Arena.ofConfined()) {
             return new Preallocation(FileDescriptor.owning(
@@ -39,32 +39,36 @@ public final class Preallocation implements AutoCloseable {
         }
     }
 
-    /** Whether the file is still there under a name. */
-    public boolean isAt(Path name) throws IOException {
+    /** Returns whether the given path still refers to the open file. */
+    public boolean isAt(Path path) throws IOException {
         try {
-            return Files.isSameFile(Path.of("/proc/self/fd", Integer.toString(file.number())), name);
+            return Files.isSameFile(Path.of("/proc/self/fd", Integer.toString(file.number())), path);
         } catch (NoSuchFileException _) {
             return false;
         }
     }
 
-    /** Where the file ends. */
-    public long end() throws LinuxException {
+    /** Returns the current size of the file in bytes. */
+    public long size() throws LinuxException {
         return SEEK.call(file.number(), 0L, SEEK_END);
     }
 
     /**
-     * Reserves blocks behind a place.
+     * Reserves blocks, starting at the given offset.
      *
-     * @throws LinuxException when there are not as many, or with {@link Errno#EOPNOTSUPP} where the file system cannot do that
+     * @throws LinuxException if there is not enough free space, or with {@link Errno#EOPNOTSUPP} if the file system
+     *     does not support preallocation
      */
-    public void reserve(long from, long bytes) throws LinuxException {
-        ALLOCATE.call(file.number(), KEEP_SIZE, from, bytes);
+    public void reserve(long offset, long bytes) throws LinuxException {
+        ALLOCATE.call(file.number(), KEEP_SIZE, offset, bytes);
     }
 
-    /** Gives back what is left. Nobody may append to the file any more: what comes in this moment would be cut off. */
-    public void giveBack() throws LinuxException {
-        TRUNCATE.call(file.number(), end());
+    /**
+     * Frees the unused reserved blocks by truncating the file to its size. All writers must have stopped, because a
+     * concurrent append would be cut off.
+     */
+    public void releaseUnused() throws LinuxException {
+        TRUNCATE.call(file.number(), size());
     }
 
     @Override

@@ -2,7 +2,7 @@ package org.mfsha.linux;
 
 import static org.mfsha.linux.NativeFunction.INT;
 
-/** All processes that one process has started, as long as they stay in its group (setpgid(2)). */
+/** Sends signals to a process group: a process and all its descendants that have not left the group (setpgid(2)). */
 public final class ProcessGroup {
     private static final NativeFunction KILL = NativeFunction.bind("kill", INT, INT, INT);
     private static final int SIGKILL = 9;
@@ -10,22 +10,23 @@ public final class ProcessGroup {
 
     private ProcessGroup() {}
 
-    /** Asks them to end. A group that has nobody left is no error. */
-    public static void terminate(long leader) throws LinuxException {
-        signal(leader, SIGTERM);
+    /** Sends SIGTERM to the group. An empty group is not an error. */
+    public static void terminate(long groupId) throws LinuxException {
+        signal(groupId, SIGTERM);
     }
 
-    /** Ends them. A group that has nobody left is no error. */
-    public static void kill(long leader) throws LinuxException {
-        signal(leader, SIGKILL);
+    /** Sends SIGKILL to the group. An empty group is not an error. */
+    public static void kill(long groupId) throws LinuxException {
+        signal(groupId, SIGKILL);
     }
 
-    private static void signal(long leader, int signal) throws LinuxException {
-        if (leader <= 1) {
-            throw new IllegalArgumentException("no group of its own: " + leader); // kill(2) takes -1 for everybody.
+    private static void signal(long groupId, int signal) throws LinuxException {
+        if (groupId <= 1) {
+            throw new IllegalArgumentException(
+                    "invalid process group ID: " + groupId); // kill(-1) would signal all processes.
         }
         try {
-            KILL.call(Math.toIntExact(-leader), signal);
+            KILL.call(Math.toIntExact(-groupId), signal);
         } catch (LinuxException e) {
             if (e.errno() != Errno.ESRCH) {
                 throw e;

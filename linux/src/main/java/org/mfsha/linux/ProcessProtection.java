@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Protects this process from being swapped out, outrun and killed by the out-of-memory killer, and its files from other users.
- * What the kernel does not permit is told, never fatal.
+ * Protects this process against swapping, CPU starvation and the OOM killer, and protects its files from other users.
+ * If the kernel denies a measure, the failure is returned as a message and is never fatal.
  */
 public final class ProcessProtection {
     private static final NativeFunction MLOCKALL = NativeFunction.bind("mlockall", INT, INT);
@@ -22,8 +22,8 @@ public final class ProcessProtection {
     private static final NativeFunction SCHED_SETSCHEDULER =
             NativeFunction.bind("sched_setscheduler", INT, INT, INT, POINTER);
     private static final NativeFunction UMASK = NativeFunction.bind("umask", INT, INT);
-    /** Nothing for other users, and no writing for the group. */
-    private static final int OTHERS = 0027;
+    /** No permissions for other users, and no write permission for the group. */
+    private static final int RESTRICTIVE_UMASK = 0027;
 
     private static final int MCL_CURRENT_FUTURE_ONFAULT = 1 | 2 | 4;
     private static final int PRIO_PROCESS = 0;
@@ -35,59 +35,61 @@ public final class ProcessProtection {
 
     private ProcessProtection() {}
 
-    /** Does all of it; the answer says what was not permitted, one entry each. */
+    /** Applies all protections. Returns one message for each protection that could not be applied. */
     public static List<String> apply() {
-        List<String> refused = new ArrayList<>();
-        lockMemory().ifPresent(refused::add);
-        raisePriority().ifPresent(refused::add);
-        avoidOomKiller().ifPresent(refused::add);
-        attempt("keep files from others", () -> umask(OTHERS)).ifPresent(refused::add);
-        return List.copyOf(refused);
+        List<String> failures = new ArrayList<>();
+        lockMemory().ifPresent(failures::add);
+        raisePriority().ifPresent(failures::add);
+        avoidOomKiller().ifPresent(failures::add);
+        attempt("set the umask", () -> umask(RESTRICTIVE_UMASK)).ifPresent(failures::add);
+        return List.copyOf(failures);
     }
 
-    /** Keeps every page in memory from its first use on (mlockall(2), MCL_ONFAULT). */
+    /** Locks every page in memory once it has been accessed (mlockall(2), MCL_ONFAULT). */
     public static Optional<String> lockMemory() {
         return attempt("lock memory", () -> MLOCKALL.call(MCL_CURRENT_FUTURE_ONFAULT));
     }
 
     /**
-     * Nice -19, as mfsmaster itself, for all threads there are and those they start.
+     * Sets nice -19, the same as mfsmaster, for all existing threads. New threads inherit the value.
      *
-     * <p>Where the kernel shares the processor between sessions first ("The autogroup feature", sched(7)), nice values count
-     * within a session alone; so the session gets the same, if it is this process's own.
+     * <p>With autogroup scheduling, the kernel first divides CPU time between sessions, and nice values apply only
+     * within a session ("The autogroup feature", sched(7)). If this process is the session leader, the session
+     * therefore gets the same nice value.
      */
     public static Optional<String> raisePriority() {
-        return attempt("raise priority", () -> {
-            // Linux keeps the nice value per thread (setpriority(2), "C library/kernel differences").
+        return attempt("raise the scheduling priority", () -> {
+            // On Linux the nice value is a per-thread attribute (setpriority(2), "C library/kernel differences").
             try (var threads = Files.newDirectoryStream(Path.of("/proc/self/task"))) {
                 for (Path thread : threads) {
                     SETPRIORITY.call(
                             PRIO_PROCESS, Integer.parseInt(thread.getFileName().toString()), NICE);
                 }
             }
-            if (Files.exists(AUTOGROUP) && leadsItsSession()) {
+            if (Files.exists(AUTOGROUP) && isSessionLeader()) {
                 Files.writeString(AUTOGROUP, Integer.toString(NICE));
             }
         });
     }
 
-    /** A session's leader has its number (setsid(2)). */
-    private static boolean leadsItsSession() throws IOException {
-        // "pid (name) state parent group session ..." (proc_pid_stat(5)); the name may hold anything.
+    /** A process is a session leader if the session ID equals its PID (setsid(2)). */
+    private static boolean isSessionLeader() throws IOException {
+        // The format is "pid (name) state parent group session ..." (proc_pid_stat(5)). The name may contain any
+        // character.
         String stat = Files.readString(Path.of("/proc/self/stat"));
         String[] afterName = stat.substring(stat.lastIndexOf(") ") + 2).split(" ", -1);
         return Long.parseLong(afterName[3]) == ProcessHandle.current().pid();
     }
 
-    /** Nice 19 for the calling thread and the processes it starts: it runs when nobody else wants to. */
-    public static Optional<String> lowerPriorityOfThread() {
-        // 0 is the calling thread, see above.
-        return attempt("lower priority", () -> SETPRIORITY.call(PRIO_PROCESS, 0, LOWEST_PRIORITY));
+    /** Sets nice 19, the lowest priority, for the calling thread and the processes it starts. */
+    public static Optional<String> lowerThreadPriority() {
+        // ID 0 selects the calling thread, because the nice value is a per-thread attribute.
+        return attempt("lower the scheduling priority", () -> SETPRIORITY.call(PRIO_PROCESS, 0, LOWEST_PRIORITY));
     }
 
-    /** What any process has, for the calling thread and the processes it starts: the usual scheduler, nice 0. */
-    public static Optional<String> ordinaryPriorityOfThread() {
-        return attempt("give up priority", () -> {
+    /** Restores the default scheduling policy and nice 0 for the calling thread and the processes it starts. */
+    public static Optional<String> resetThreadPriority() {
+        return attempt("reset the scheduling priority", () -> {
             try (Arena arena = Arena.ofConfined()) {
                 // struct sched_param has one member, the real-time priority, which must be 0 here.
                 SCHED_SETSCHEDULER.call(0, SCHED_OTHER, arena.allocate(ValueLayout.JAVA_INT));
@@ -96,7 +98,7 @@ public final class ProcessProtection {
         });
     }
 
-    /** Puts this process behind nearly all others when the kernel must kill one. */
+    /** Makes this process one of the last that the OOM killer selects. */
     public static Optional<String> avoidOomKiller() {
         return attempt(
                 "set oom_score_adj",
@@ -104,21 +106,20 @@ public final class ProcessProtection {
     }
 
     /**
-     * Chooses what files and directories that this process makes from now on are not permitted (umask(2)). Processes that it starts
-     * inherit that.
+     * Sets the file mode creation mask of this process (umask(2)). Child processes inherit it.
      *
-     * @return what was chosen before
+     * @return the previous mask
      */
     public static int umask(int mask) throws LinuxException {
         return (int) UMASK.call(mask);
     }
 
-    private static Optional<String> attempt(String what, Attempt attempt) {
+    private static Optional<String> attempt(String action, Attempt attempt) {
         try {
             attempt.run();
             return Optional.empty();
         } catch (IOException e) {
-            return Optional.of("cannot " + what + ": " + e.getMessage());
+            return Optional.of("could not " + action + ": " + e.getMessage());
         }
     }
 

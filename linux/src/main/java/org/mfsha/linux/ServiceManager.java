@@ -8,8 +8,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The service manager (systemd) that started this process and wants to hear of it: sd_notify(3). A message is one datagram of
- * lines like {@code READY=1} to the unix socket that {@code NOTIFY_SOCKET} names. Thread-safe; never waits.
+ * Sends notifications to the service manager (systemd) that started this process; see sd_notify(3). Each notification
+ * is one datagram with lines such as {@code READY=1}, sent to the Unix socket named by {@code NOTIFY_SOCKET}.
+ * Thread-safe and non-blocking.
  */
 public final class ServiceManager implements AutoCloseable {
     private static final int AF_UNIX = 1;
@@ -17,31 +18,34 @@ public final class ServiceManager implements AutoCloseable {
 
     private final NativeSocket socket;
     private final byte[] address;
-    private final Optional<Duration> patience;
+    private final Optional<Duration> watchdogTimeout;
 
-    private ServiceManager(NativeSocket socket, byte[] address, Optional<Duration> patience) {
+    private ServiceManager(NativeSocket socket, byte[] address, Optional<Duration> watchdogTimeout) {
         this.socket = socket;
         this.address = address;
-        this.patience = patience;
+        this.watchdogTimeout = watchdogTimeout;
     }
 
     /**
-     * Finds it.
+     * Opens a socket to the service manager named in the environment.
      *
-     * @param environment of this process
-     * @return empty when nobody wants to hear anything
+     * @param environment the environment of this process
+     * @return empty if no service manager expects notifications
      */
-    public static Optional<ServiceManager> in(Map<String, String> environment) throws LinuxException {
+    public static Optional<ServiceManager> fromEnvironment(Map<String, String> environment) throws LinuxException {
         String name = environment.getOrDefault("NOTIFY_SOCKET", "");
-        // There is one more kind, vsock: for the first process of a virtual machine.
+        // The third address type, vsock, is only for the init process of a virtual machine and is not supported.
         if (!name.startsWith("/") && !name.startsWith("@")) {
             return Optional.empty();
         }
-        return Optional.of(
-                new ServiceManager(NativeSocket.open(AF_UNIX, SOCK_DGRAM, 0), address(name), patience(environment)));
+        return Optional.of(new ServiceManager(
+                NativeSocket.open(AF_UNIX, SOCK_DGRAM, 0), address(name), watchdogTimeout(environment)));
     }
 
-    /** struct sockaddr_un, unix(7): an abstract name, written with @, begins with a zero byte instead of ending with one. */
+    /**
+     * Builds a struct sockaddr_un (unix(7)). An abstract name, written with a leading at sign, starts with a NUL byte
+     * instead of ending with one.
+     */
     private static byte[] address(String name) {
         boolean isAbstract = name.startsWith("@");
         String path = isAbstract ? "\0" + name.substring(1) : name + "\0";
@@ -53,8 +57,8 @@ public final class ServiceManager implements AutoCloseable {
                 .array();
     }
 
-    /** sd_watchdog_enabled(3). */
-    private static Optional<Duration> patience(Map<String, String> environment) {
+    /** Reads the watchdog timeout as described in sd_watchdog_enabled(3). */
+    private static Optional<Duration> watchdogTimeout(Map<String, String> environment) {
         String self = Long.toString(ProcessHandle.current().pid());
         return Optional.ofNullable(environment.get("WATCHDOG_USEC"))
                 .filter(micros -> micros.matches("[0-9]{1,15}"))
@@ -62,18 +66,21 @@ public final class ServiceManager implements AutoCloseable {
                 .map(micros -> Duration.ofNanos(Long.parseLong(micros) * 1_000));
     }
 
-    /** How long it waits for the next {@code WATCHDOG=1} before it takes this process for dead; empty when it does not. */
-    public Optional<Duration> patience() {
-        return patience;
+    /**
+     * Returns how long the service manager waits for the next {@code WATCHDOG=1} before it considers this process hung;
+     * empty if the watchdog is disabled.
+     */
+    public Optional<Duration> watchdogTimeout() {
+        return watchdogTimeout;
     }
 
     /**
-     * Tells something.
+     * Sends a notification.
      *
-     * @param lines {@code NAME=VALUE}, one or more, separated by newlines
-     * @throws LinuxException when it does not listen, or has too much to read already
+     * @param lines one or more {@code NAME=VALUE} lines, separated by newlines
+     * @throws LinuxException if the service manager is not listening or its receive queue is full
      */
-    public void tell(String lines) throws LinuxException {
+    public void send(String lines) throws LinuxException {
         socket.send(lines.getBytes(StandardCharsets.UTF_8), address);
     }
 

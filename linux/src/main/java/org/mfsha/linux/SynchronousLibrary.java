@@ -5,9 +5,12 @@ import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.SymbolLookup;
 import java.nio.file.Path;
 
-/** The functions of {@code guard/synchronous}: a library in C for what must be quick while clients wait. */
+/**
+ * Loads the C library built from {@code guard/synchronous}, which implements the latency-critical parts of synchronous
+ * replication.
+ */
 public final class SynchronousLibrary {
-    /** System property that names the file. */
+    /** The system property that overrides the path of the library. */
     public static final String PROPERTY = "mfsha.synchronous";
 
     private static final SymbolLookup LIBRARY = SymbolLookup.libraryLookup(
@@ -16,9 +19,9 @@ public final class SynchronousLibrary {
     private SynchronousLibrary() {}
 
     /**
-     * Binds a function.
+     * Binds a function of the library.
      *
-     * @throws IllegalStateException when the library has no such function
+     * @throws IllegalStateException if the library has no such function
      */
     public static NativeFunction bind(String name, MemoryLayout result, MemoryLayout... arguments) {
         return NativeFunction.bind(LIBRARY, name, result, arguments);

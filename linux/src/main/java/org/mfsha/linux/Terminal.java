@@ -10,20 +10,20 @@ import java.lang.foreign.ValueLayout;
 import java.util.Optional;
 
 /**
- * The terminal that standard output leads to.
+ * The size of the terminal that standard output is connected to.
  *
- * @param rows how many lines it shows now, at least 1
- * @param columns how many characters fit into one, at least 1
+ * @param rows the height in lines, at least 1
+ * @param columns the width in characters, at least 1
  */
 public record Terminal(int rows, int columns) {
     private static final NativeFunction IOCTL = NativeFunction.bind("ioctl", INT, INT, LONG, POINTER);
     private static final long TIOCGWINSZ = 0x5413;
     private static final int STANDARD_OUTPUT = 1;
     private static final int WINSIZE_BYTES = 8;
-    private static final int USUAL_ROWS = 24;
-    private static final int USUAL_COLUMNS = 80;
+    private static final int DEFAULT_ROWS = 24;
+    private static final int DEFAULT_COLUMNS = 80;
 
-    /** The terminal as it is now; empty when output goes into a file or to another program. */
+    /** Returns the current terminal size; empty if standard output is not a terminal, such as a file or a pipe. */
     public static Optional<Terminal> ofOutput() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment size = arena.allocate(WINSIZE_BYTES, Short.BYTES);
@@ -33,9 +33,9 @@ public record Terminal(int rows, int columns) {
             return Optional.of(
                     rows > 0 && columns > 0
                             ? new Terminal(rows, columns)
-                            : new Terminal(USUAL_ROWS, USUAL_COLUMNS)); // A serial line does not know.
+                            : new Terminal(DEFAULT_ROWS, DEFAULT_COLUMNS)); // A serial line reports no size.
         } catch (LinuxException e) {
-            return Optional.empty(); // ENOTTY, or output is closed.
+            return Optional.empty(); // ENOTTY, or standard output is closed.
         }
     }
 }

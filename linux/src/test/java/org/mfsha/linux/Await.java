@@ -3,16 +3,16 @@ package org.mfsha.linux;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Assertions;
 
-/** Waits for what announces itself by no event. */
+/** Polls for a condition that is not signalled by any event. */
 public final class Await {
-    private static final long DEADLINE_NANOS = 15_000_000_000L;
+    private static final long TIMEOUT_NANOS = 15_000_000_000L;
 
     private Await() {}
 
-    public static void until(String what, Callable<Boolean> condition) throws InterruptedException {
-        long deadline = System.nanoTime() + DEADLINE_NANOS;
+    public static void until(String description, Callable<Boolean> condition) throws InterruptedException {
+        long deadline = System.nanoTime() + TIMEOUT_NANOS;
         while (!holds(condition)) {
-            Assertions.assertTrue(System.nanoTime() < deadline, "in vain waited until " + what);
+            Assertions.assertTrue(System.nanoTime() < deadline, "timed out waiting until " + description);
             Thread.sleep(5);
         }
     }

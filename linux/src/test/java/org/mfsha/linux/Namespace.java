@@ -8,7 +8,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 
-/** Runs code of this JVM inside a network namespace, on a thread of its own. */
+/** Runs a task of this JVM inside a network namespace, on a dedicated thread. */
 public final class Namespace {
     private static final NativeFunction OPEN = NativeFunction.bind("open", INT, POINTER, INT);
     private static final NativeFunction SETNS = NativeFunction.bind("setns", INT, INT, INT);

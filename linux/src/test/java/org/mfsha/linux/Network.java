@@ -8,9 +8,12 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Assertions;
 
-/** Two hosts, network namespaces joined by one cable: 10.0.0.1/24 and 10.0.0.2/24, both on "e0". */
+/**
+ * Two test hosts, implemented as network namespaces connected by a veth pair: 10.0.0.1/24 and 10.0.0.2/24, both on
+ * interface "e0".
+ */
 public final class Network implements AutoCloseable {
-    public static final String SHARED = "10.0.0.100";
+    public static final String VIRTUAL_IP = "10.0.0.100";
 
     private final String tag =
             "lx" + Integer.toHexString(ThreadLocalRandom.current().nextInt(0x1000000));
@@ -43,7 +46,7 @@ public final class Network implements AutoCloseable {
         return client;
     }
 
-    /** A command line that runs in that host. */
+    /** Returns a command line that runs the command in the host's namespace. */
     public static List<String> in(String host, List<String> command) {
         List<String> all = new ArrayList<>(List.of("ip", "netns", "exec", host));
         all.addAll(command);
@@ -70,7 +73,7 @@ public final class Network implements AutoCloseable {
         return run(command.toArray(String[]::new));
     }
 
-    /** Runs a program to its good end, and answers what it wrote. */
+    /** Runs a command, asserts that its exit status is zero, and returns its output. */
     public static String run(String... command) throws IOException {
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -13,7 +13,7 @@ class ProcessProtectionTest {
     private Path directory;
 
     @Test
-    void filesAreMadeWithoutWhatIsMasked() throws Exception {
+    void umaskAppliesToNewFiles() throws Exception {
         int before = ProcessProtection.umask(0027);
         try {
             Path file = Files.createFile(directory.resolve("file"));

@@ -13,14 +13,14 @@ import org.junit.jupiter.api.Test;
 
 class ProcessTest {
     @Test
-    void theBootClockIsTheKernelsUptime() throws Exception {
+    void bootClockMatchesKernelUptime() throws Exception {
         double uptimeSeconds =
                 Double.parseDouble(Files.readString(Path.of("/proc/uptime")).split(" ", 2)[0]);
         assertThat(BootClock.nanos() / 1e9).isBetween(uptimeSeconds - 0.02, uptimeSeconds + 60);
     }
 
     @Test
-    void aFailedCallSaysItsNameAndTheReason() {
+    void failedNativeCallReportsFunctionNameAndError() {
         NativeFunction close = NativeFunction.bind("close", NativeFunction.INT, NativeFunction.INT);
         assertThatThrownBy(() -> close.call(-1))
                 .isInstanceOf(LinuxException.class)
@@ -28,34 +28,34 @@ class ProcessTest {
     }
 
     @Test
-    void raisedPriorityShowsInEveryThread() throws Exception {
+    void raisePriorityAppliesToCallingThread() throws Exception {
         assertThat(ProcessProtection.raisePriority()).isEmpty();
         String stat = Files.readString(Path.of("/proc/thread-self/stat")).replaceFirst(".*\\) ", "");
         assertThat(stat.split(" ", -1)[16]).isEqualTo("-19");
     }
 
     @Test
-    void raisedPriorityIsTheSessionsTooIfItIsTheProcesssOwn() throws Exception {
-        assertThat(sessionOfARaisedProcess("setsid")).contains("nice -19");
-        assertThat(sessionOfARaisedProcess("env")).isEqualTo(Files.readString(Path.of("/proc/self/autogroup")));
+    void raisePriorityAppliesToAutogroupOnlyForSessionLeader() throws Exception {
+        assertThat(autogroupAfterRaisingPriority("setsid")).contains("nice -19");
+        assertThat(autogroupAfterRaisingPriority("env")).isEqualTo(Files.readString(Path.of("/proc/self/autogroup")));
     }
 
-    private static String sessionOfARaisedProcess(String starter) throws IOException {
+    private static String autogroupAfterRaisingPriority(String launcher) throws IOException {
         Process raised = new ProcessBuilder(
-                        starter,
+                        launcher,
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "--enable-native-access=ALL-UNNAMED",
                         "-cp",
                         System.getProperty("java.class.path"),
-                        Raised.class.getName())
+                        RaisePriorityMain.class.getName())
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         return new String(raised.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
     }
 
-    /** Raises its own priority and prints what became of its session. */
-    static final class Raised {
-        private Raised() {}
+    /** Raises its own priority and prints the autogroup settings of its session. */
+    static final class RaisePriorityMain {
+        private RaisePriorityMain() {}
 
         public static void main(String[] arguments) throws IOException {
             assertThat(ProcessProtection.raisePriority()).isEmpty();
@@ -64,13 +64,13 @@ class ProcessTest {
     }
 
     @Test
-    void loweredPriorityIsTheCallingThreadsAndItsProcessesAlone() throws Exception {
+    void loweredPriorityAppliesOnlyToCallingThreadAndItsChildProcesses() throws Exception {
         String before = niceOfThisThread();
         AtomicReference<String> lowered = new AtomicReference<>("");
         AtomicReference<String> child = new AtomicReference<>("");
         Thread thread = Thread.ofPlatform().start(() -> {
             try {
-                assertThat(ProcessProtection.lowerPriorityOfThread()).isEmpty();
+                assertThat(ProcessProtection.lowerThreadPriority()).isEmpty();
                 lowered.set(niceOfThisThread());
                 Process nice = new ProcessBuilder("nice").start();
                 child.set(new String(nice.getInputStream().readAllBytes(), StandardCharsets.US_ASCII).strip());
@@ -86,14 +86,14 @@ class ProcessTest {
     }
 
     @Test
-    void ordinaryPriorityIsThatOfAnyProcess() throws Exception {
+    void resetThreadPriorityRestoresDefaultPolicyAndNiceValue() throws Exception {
         AtomicReference<String> child = new AtomicReference<>("");
         Thread thread = Thread.ofPlatform().start(() -> {
             try {
                 String id =
                         Path.of("/proc/thread-self").toRealPath().getFileName().toString();
                 run("chrt", "--rr", "-p", "1", id);
-                assertThat(ProcessProtection.ordinaryPriorityOfThread()).isEmpty();
+                assertThat(ProcessProtection.resetThreadPriority()).isEmpty();
                 child.set(run("sh", "-c", "ps -o cls=,ni= -p $$"));
             } catch (IOException e) {
                 throw new UncheckedIOException(e);

@@ -10,7 +10,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Assertions;
 
-/** A directory, a configuration and a loopback address for a real mfsmaster, which runs as user mfs. */
+/** Provides a data directory, a configuration and a loopback address for a real mfsmaster, which runs as user mfs. */
 public final class RealMaster implements AutoCloseable {
     private static final List<Integer> PORTS = List.of(9419, 9420, 9421);
 
@@ -21,12 +21,15 @@ public final class RealMaster implements AutoCloseable {
     private RealMaster(Path root) {
         var random = ThreadLocalRandom.current();
         this.root = root;
-        // Of its own, so that nobody else draws its ports.
+        // A random loopback address avoids port conflicts with other processes.
         this.host = "127." + random.nextInt(1, 255) + "." + random.nextInt(1, 255) + "." + random.nextInt(1, 255);
     }
 
-    /** Made ready, with a base of version 2 that a real mfsmaster has saved, and nothing running. */
-    public static RealMaster withBase() throws IOException, InterruptedException {
+    /**
+     * Prepares a standby directory with a checkpoint at version 2, saved by a real mfsmaster. No process is left
+     * running.
+     */
+    public static RealMaster withCheckpoint() throws IOException, InterruptedException {
         RealMaster master = new RealMaster(Files.createTempDirectory("mfsha-linux-"));
         Files.createDirectory(master.data());
         Files.copy(Path.of("/var/lib/mfs/metadata.mfs.empty"), master.data().resolve("metadata.mfs"));
@@ -36,8 +39,9 @@ public final class RealMaster implements AutoCloseable {
         Process first = master.start("-f", "start");
         master.awaitLog("initialized", first);
         first.destroy();
-        Assertions.assertTrue(first.waitFor(2, TimeUnit.MINUTES), "the first mfsmaster saves and ends");
-        master.makeStandbyDirectory();
+        Assertions.assertTrue(
+                first.waitFor(2, TimeUnit.MINUTES), "the first mfsmaster did not save its metadata and exit in time");
+        master.prepareStandbyDirectory();
         return master;
     }
 
@@ -67,18 +71,18 @@ public final class RealMaster implements AutoCloseable {
     }
 
     public void awaitListening() throws Exception {
-        Await.until("the three ports listen", this::isListening);
+        Await.until("mfsmaster listens on all three ports", this::isListening);
     }
 
-    private void makeStandbyDirectory() throws IOException, InterruptedException {
-        Path base = root.resolve("base");
-        Files.move(data().resolve("metadata.mfs"), base, StandardCopyOption.REPLACE_EXISTING);
+    private void prepareStandbyDirectory() throws IOException, InterruptedException {
+        Path checkpoint = root.resolve("base");
+        Files.move(data().resolve("metadata.mfs"), checkpoint, StandardCopyOption.REPLACE_EXISTING);
         try (var files = Files.list(data())) {
             for (Path file : files.toList()) {
                 Files.delete(file);
             }
         }
-        Files.move(base, data().resolve("metadata.mfs.back"));
+        Files.move(checkpoint, data().resolve("metadata.mfs.back"));
         Files.createFile(changelog());
         run("chown", "-R", "mfs:mfs", root.toString());
     }
@@ -105,8 +109,8 @@ public final class RealMaster implements AutoCloseable {
     }
 
     private void awaitLog(String text, Process process) throws IOException, InterruptedException {
-        Await.until("mfsmaster's log has " + text, () -> {
-            Assertions.assertTrue(process.isAlive(), () -> "mfsmaster ended: " + root);
+        Await.until("mfsmaster's log contains " + text, () -> {
+            Assertions.assertTrue(process.isAlive(), () -> "mfsmaster exited unexpectedly; its directory is " + root);
             return log().contains(text);
         });
     }

@@ -22,51 +22,53 @@ class ServiceManagerTest {
     private Path directory;
 
     @Test
-    void whatIsToldArrivesAtASocketInTheFileSystem() throws Exception {
+    void sendsNotificationToFileSystemSocket() throws Exception {
         String name = directory.resolve("notify").toString();
-        assertThat(arrives(name, name + "\0", "READY=1\nSTATUS=grün")).isEqualTo("READY=1\nSTATUS=grün");
+        assertThat(sendAndReceive(name, name + "\0", "READY=1\nSTATUS=grün")).isEqualTo("READY=1\nSTATUS=grün");
     }
 
     @Test
-    void whatIsToldArrivesAtAnAbstractSocket() throws Exception {
+    void sendsNotificationToAbstractSocket() throws Exception {
         String name = "mfsha-test-" + ThreadLocalRandom.current().nextLong(Long.MAX_VALUE);
-        assertThat(arrives("@" + name, "\0" + name, "WATCHDOG=1")).isEqualTo("WATCHDOG=1");
+        assertThat(sendAndReceive("@" + name, "\0" + name, "WATCHDOG=1")).isEqualTo("WATCHDOG=1");
     }
 
-    private static String arrives(String name, String path, String message) throws LinuxException {
+    private static String sendAndReceive(String name, String path, String message) throws LinuxException {
         try (NativeSocket receiver = NativeSocket.open(1, 2, 0);
-                ServiceManager manager =
-                        ServiceManager.in(Map.of("NOTIFY_SOCKET", name)).orElseThrow()) {
+                ServiceManager manager = ServiceManager.fromEnvironment(Map.of("NOTIFY_SOCKET", name))
+                        .orElseThrow()) {
             byte[] bytes = path.getBytes(StandardCharsets.UTF_8);
             receiver.bind(ByteBuffer.allocate(2 + bytes.length)
                     .order(ByteOrder.nativeOrder())
                     .putShort((short) 1)
                     .put(bytes)
                     .array());
-            manager.tell(message);
+            manager.send(message);
             return new String(receiver.receive(Duration.ofSeconds(5)).orElseThrow(), StandardCharsets.UTF_8);
         }
     }
 
     @Test
-    void aManagerThatDoesNotListenIsAnError() throws Exception {
-        try (ServiceManager manager = ServiceManager.in(Map.of("NOTIFY_SOCKET", directory + "/nobody"))
+    void sendFailsWhenSocketDoesNotExist() throws Exception {
+        try (ServiceManager manager = ServiceManager.fromEnvironment(Map.of("NOTIFY_SOCKET", directory + "/absent"))
                 .orElseThrow()) {
-            assertThatThrownBy(() -> manager.tell("READY=1")).hasMessageContaining("No such file");
+            assertThatThrownBy(() -> manager.send("READY=1")).hasMessageContaining("No such file");
         }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "vsock:2:9999"})
-    void whoWasStartedByHandHasNobodyToTell(String name) throws Exception {
-        assertThat(ServiceManager.in(Map.of())).isEmpty();
-        assertThat(ServiceManager.in(Map.of("NOTIFY_SOCKET", name))).isEmpty();
+    void findsNoServiceManagerWhenNotifySocketIsUnsetOrUnsupported(String name) throws Exception {
+        assertThat(ServiceManager.fromEnvironment(Map.of())).isEmpty();
+        assertThat(ServiceManager.fromEnvironment(Map.of("NOTIFY_SOCKET", name)))
+                .isEmpty();
     }
 
     @ParameterizedTest
     @CsvSource({"30000000,,30000", "30000000,self,30000", "30000000,1,", "soon,,", ",,"})
-    void theWatchdogsPatienceIsThisProcesssAlone(String micros, String pid, Long millis) throws Exception {
-        var environment = new HashMap<>(Map.of("NOTIFY_SOCKET", "@nobody"));
+    void usesWatchdogTimeoutOnlyIfValidAndIntendedForThisProcess(String micros, String pid, Long millis)
+            throws Exception {
+        var environment = new HashMap<>(Map.of("NOTIFY_SOCKET", "@absent"));
         if (micros != null) {
             environment.put("WATCHDOG_USEC", micros);
         }
@@ -75,8 +77,10 @@ class ServiceManagerTest {
                     "WATCHDOG_PID",
                     pid.replace("self", Long.toString(ProcessHandle.current().pid())));
         }
-        try (ServiceManager manager = ServiceManager.in(environment).orElseThrow()) {
-            assertThat(manager.patience().map(Duration::toMillis).orElse(null)).isEqualTo(millis);
+        try (ServiceManager manager =
+                ServiceManager.fromEnvironment(environment).orElseThrow()) {
+            assertThat(manager.watchdogTimeout().map(Duration::toMillis).orElse(null))
+                    .isEqualTo(millis);
         }
     }
 }

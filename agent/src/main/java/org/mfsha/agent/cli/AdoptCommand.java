@@ -7,10 +7,9 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "adopt",
-        description = "Take over from the mfsmaster that runs on this host and that mfsha did not start. Clients"
-                + " wait for a moment. No changelog entry is lost. The old master's directory is not"
-                + " changed.")
-final class AdoptCommand extends Order {
+        description =
+                "Take over from an unmanaged mfsmaster, that is, one that runs on this host but was not started by mfsha. Clients are blocked briefly. No changelog entry is lost, and the data directory of the unmanaged mfsmaster is not modified.")
+final class AdoptCommand extends SimpleCommand {
     @Option(
             names = "--force",
             description =

@@ -9,13 +9,10 @@ import picocli.CommandLine.Command;
             "Apply this host's mfsexports.cfg, mfstopology.cfg, mfsipmap.cfg and mfsmaster.cfg to the whole cluster, without"
                     + " a restart.",
             "",
-            "Every reachable candidate validates the files with its own mfsmaster first; if one has a warning, nothing"
-                    + " changes. Paths, addresses, ports and process settings in mfsmaster.cfg stay as they are on each"
-                    + " host. On the other candidates the previous files are kept as FILE.old. A candidate that is down"
-                    + " fetches the configuration when it returns, and cannot take over before that.",
+            "Every reachable candidate first validates the files with its own mfsmaster. If any of them reports a warning, nothing is changed. Paths, addresses, ports and process settings in mfsmaster.cfg keep their local values on each host. On the other candidates, the previous files are saved as FILE.old. A candidate that is down fetches the configuration when it comes back, and cannot take over until it has done so.",
             ""
         })
-final class ApplyCommand extends Order {
+final class ApplyCommand extends SimpleCommand {
     ApplyCommand() {
         super(Duration.ofSeconds(60));
     }

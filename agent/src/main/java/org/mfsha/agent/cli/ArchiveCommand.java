@@ -5,6 +5,7 @@ import picocli.CommandLine.Command;
 @Command(
         name = "archive",
         synopsisSubcommandLabel = "COMMAND",
-        description = "List or check the archive of former metadata. Needs no agent.",
+        description =
+                "List or verify the archive of metadata checkpoints and changelogs. Does not require a running agent.",
         subcommands = {ArchiveListCommand.class, ArchiveVerifyCommand.class})
 final class ArchiveCommand {}

@@ -8,14 +8,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import org.mfsha.agent.archive.Archive;
-import org.mfsha.agent.archive.Catalogue;
-import org.mfsha.agent.archive.Moment;
-import org.mfsha.agent.archive.Segment;
-import org.mfsha.agent.archive.Timeline;
+import org.mfsha.agent.backup.archive.Archive;
+import org.mfsha.agent.backup.archive.Catalogue;
+import org.mfsha.agent.backup.archive.Segment;
+import org.mfsha.agent.backup.archive.Timeline;
+import org.mfsha.agent.backup.archive.Timestamps;
+import org.mfsha.agent.cluster.status.TextTable;
 import org.mfsha.agent.config.ByteSize;
-import org.mfsha.agent.progress.FilesRead;
-import org.mfsha.agent.status.TextTable;
+import org.mfsha.agent.storage.progress.FileReadTracker;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -23,12 +23,12 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 import tools.jackson.jr.ob.JSON;
 
-@Command(name = "list", description = "Show which versions and times can be restored, and every file.")
+@Command(name = "list", description = "List the versions and times that can be restored, and all files in the archive.")
 final class ArchiveListCommand implements Callable<Integer> {
     @Mixin
-    private Past past;
+    private ArchiveOptions archiveOptions;
 
-    @Option(names = "--json", description = "print it as JSON, for programs")
+    @Option(names = "--json", description = "print the output as JSON")
     private boolean json;
 
     @Spec
@@ -36,14 +36,14 @@ final class ArchiveListCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws CommandException {
-        return past.use(this::list);
+        return archiveOptions.withCatalogue(this::list);
     }
 
     private int list(Catalogue catalogue) throws IOException {
-        Timeline timeline = catalogue.ending(past.epoch());
+        Timeline timeline = catalogue.timelineEndingAt(archiveOptions.epoch());
         PrintWriter out = spec.commandLine().getOut();
         if (json) {
-            out.println(JSON.std.with(JSON.Feature.PRETTY_PRINT_OUTPUT).asString(map(catalogue, timeline)));
+            out.println(JSON.std.with(JSON.Feature.PRETTY_PRINT_OUTPUT).asString(toJson(catalogue, timeline)));
         } else {
             print(catalogue, timeline, out);
         }
@@ -52,65 +52,67 @@ final class ArchiveListCommand implements Callable<Integer> {
     }
 
     private static void print(Catalogue catalogue, Timeline timeline, PrintWriter out) {
-        var stretches = new TextTable("Versions", "From", "To");
-        for (Timeline.Stretch each : timeline.stretches()) {
-            stretches.add(each.first() + " to " + each.last(), Moment.tell(each.from()), Moment.tell(each.to()));
+        var ranges = new TextTable("Versions", "From", "To");
+        for (Timeline.RestorableRange each : timeline.restorableRanges()) {
+            ranges.add(
+                    each.first() + " to " + each.last(), Timestamps.format(each.from()), Timestamps.format(each.to()));
         }
-        var files = new TextTable("Epoch", "Kind", "Version or changes", "From", "To", "Size", "File");
+        var files = new TextTable("Epoch", "Kind", "Versions", "From", "To", "Size", "File");
         for (Segment each : catalogue.archived()) {
             files.add(
                     Long.toString(each.epoch()),
-                    each.isBase() ? "base" : "changes",
-                    each.first() + (each.isBase() ? "" : " to " + (each.next() - 1)),
-                    each.isBase() ? "" : Moment.tell(each.earliest()),
-                    Moment.tell(each.latest()),
-                    ByteSize.inWords(FilesRead.size(each.file())),
+                    each.isCheckpoint() ? "checkpoint" : "changelog",
+                    each.first() + (each.isCheckpoint() ? "" : " to " + (each.next() - 1)),
+                    each.isCheckpoint() ? "" : Timestamps.format(each.earliest()),
+                    Timestamps.format(each.latest()),
+                    ByteSize.format(FileReadTracker.size(each.file())),
                     catalogue.root().relativize(each.file()).toString());
         }
         out.println("Archive " + catalogue.root() + ": " + catalogue.archived().size() + " files, "
-                + ByteSize.inWords(catalogue.archivedBytes()) + ", and " + catalogue.unarchivedImages()
-                + " images that are not archived yet");
+                + ByteSize.format(catalogue.archivedBytes()) + "; replicas not yet fully archived: "
+                + catalogue.unarchivedReplicas());
         out.println();
-        out.println("What can be restored, up to epoch " + timeline.branch().epoch() + " (times: "
+        out.println("Restorable versions up to epoch " + timeline.branch().epoch() + " (time zone: "
                 + ZoneId.systemDefault() + "):");
-        stretches.lines().forEach(out::println);
-        List<Long> besides = catalogue.besides(timeline.branch());
-        if (!besides.isEmpty()) {
+        ranges.lines().forEach(out::println);
+        List<Long> divergedEpochs = catalogue.divergedEpochs(timeline.branch());
+        if (!divergedEpochs.isEmpty()) {
             out.println();
-            out.println("Changes that never became part of this history (mfsha restore --epoch):");
-            besides.forEach(epoch -> out.println("  epoch " + epoch));
+            out.println(
+                    "Epochs with entries that diverged from this history (restore them with mfsha restore --epoch):");
+            divergedEpochs.forEach(epoch -> out.println("  epoch " + epoch));
         }
         out.println();
         files.lines().forEach(out::println);
         catalogue.problems().forEach(note -> out.println("Note: " + note));
     }
 
-    /** Times are seconds since 1970. */
-    private static Map<String, Object> map(Catalogue catalogue, Timeline timeline) throws IOException {
+    /** Builds the JSON output. Times are in seconds since the Unix epoch. */
+    private static Map<String, Object> toJson(Catalogue catalogue, Timeline timeline) throws IOException {
         List<Map<String, Object>> files = new ArrayList<>();
         for (Segment each : catalogue.archived()) {
             Map<String, Object> file = new LinkedHashMap<>();
             file.put("file", each.file().toString());
             file.put("epoch", each.epoch());
-            file.put("kind", each.isBase() ? "base" : "changes");
-            file.put(each.isBase() ? "version" : "first", each.first());
-            file.put(each.isBase() ? "taken" : "latest", each.latest());
-            if (!each.isBase()) {
-                file.put("next", each.next());
+            file.put("kind", each.isCheckpoint() ? "checkpoint" : "changelog");
+            file.put(each.isCheckpoint() ? "version" : "firstVersion", each.first());
+            file.put(each.isCheckpoint() ? "savedAt" : "latest", each.latest());
+            if (!each.isCheckpoint()) {
+                file.put("nextVersion", each.next());
                 file.put("earliest", each.earliest());
             }
-            file.put("bytes", FilesRead.size(each.file()));
-            file.put("archived", Archive.modified(each.file()));
+            file.put("bytes", FileReadTracker.size(each.file()));
+            file.put("archivedAt", Archive.modified(each.file()));
             files.add(file);
         }
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("archive", catalogue.root().toString());
         map.put("epoch", timeline.branch().epoch());
         map.put("metadataId", Long.toHexString(timeline.branch().metadataId()));
-        map.put("restorable", timeline.stretches());
-        map.put("otherEpochs", catalogue.besides(timeline.branch()));
+        map.put("restorable", timeline.restorableRanges());
+        map.put("divergedEpochs", catalogue.divergedEpochs(timeline.branch()));
         map.put("files", files);
-        map.put("notes", catalogue.problems());
+        map.put("problems", catalogue.problems());
         return map;
     }
 }

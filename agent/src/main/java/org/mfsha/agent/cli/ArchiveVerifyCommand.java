@@ -3,46 +3,50 @@ package org.mfsha.agent.cli;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
-import org.mfsha.agent.archive.Catalogue;
-import org.mfsha.agent.archive.Segment;
-import org.mfsha.agent.progress.FilesRead;
-import org.mfsha.agent.progress.Progress;
+import org.mfsha.agent.backup.archive.Catalogue;
+import org.mfsha.agent.backup.archive.Segment;
+import org.mfsha.agent.storage.progress.FileReadTracker;
+import org.mfsha.agent.storage.progress.Progress;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-@Command(name = "verify", description = "Read every file of the archive and check it. Exit status 8 if one is damaged.")
+@Command(
+        name = "verify",
+        description = "Check the integrity of every file in the archive. The exit status is 8 if any file is corrupt.")
 final class ArchiveVerifyCommand implements Callable<Integer> {
     @Mixin
-    private Past past;
+    private ArchiveOptions archiveOptions;
 
     @Spec
     private CommandSpec spec;
 
     @Override
     public Integer call() throws CommandException {
-        return past.use(this::verify);
+        return archiveOptions.withCatalogue(this::verify);
     }
 
     private int verify(Catalogue catalogue) throws IOException {
         List<Segment> files = catalogue.archived();
         var progress = new Progress();
-        try (Meter meter = Meter.of(spec.commandLine(), progress::inWords)) {
-            progress.begin(
-                    "reading", FilesRead.here(files.stream().map(Segment::file).toList()));
-            int damaged = catalogue.problems().size();
-            catalogue.problems().forEach(each -> meter.say("DAMAGED: " + each));
+        try (ProgressBar progressBar = ProgressBar.start(spec.commandLine(), progress::format)) {
+            progress.start(
+                    "reading",
+                    FileReadTracker.byThisProcess(
+                            files.stream().map(Segment::file).toList()));
+            int corrupt = catalogue.problems().size();
+            catalogue.problems().forEach(each -> progressBar.println("CORRUPT: " + each));
             for (Segment each : files) {
                 try {
                     each.check();
-                } catch (Segment.DamagedException e) {
-                    damaged++;
-                    meter.say("DAMAGED: " + e.getMessage());
+                } catch (Segment.CorruptSegmentException e) {
+                    corrupt++;
+                    progressBar.println("CORRUPT: " + e.getMessage());
                 }
             }
-            meter.say(files.size() + " files read, " + damaged + " damaged");
-            return damaged == 0 ? ExitStatus.OK : ExitStatus.DAMAGED;
+            progressBar.println(files.size() + " files checked, " + corrupt + " corrupt");
+            return corrupt == 0 ? ExitStatus.OK : ExitStatus.CORRUPT;
         }
     }
 }

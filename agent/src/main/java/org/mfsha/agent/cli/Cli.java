@@ -5,7 +5,7 @@ import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** The command {@code mfsha}. */
+/** The top-level {@code mfsha} command. Dispatches to the subcommands and maps their failures to exit statuses. */
 @Command(
         name = "mfsha",
         mixinStandardHelpOptions = false,
@@ -14,27 +14,27 @@ import picocli.CommandLine.Command;
         commandListHeading = "Commands:%n",
         exitCodeListHeading = "%nExit status:%n",
         exitCodeList = {
-            "0:done",
-            "1:the command was understood and failed",
-            "2:wrong options or arguments",
-            "3:no agent answers on this host",
-            "4:the configuration or the key file is wrong",
+            "0:success",
+            "1:the command failed",
+            "2:invalid options or arguments",
+            "3:the agent on this host is not reachable",
+            "4:invalid configuration file or key file",
             "5:status only: the cluster has no leader",
-            "6:verify only: the image differs from the leader's metadata",
-            "7:verify only: nothing could be compared now",
-            "8:archive verify only: a file is damaged",
-            "9:doctor only: something should be corrected",
-            "10:doctor only: something critical was found"
+            "6:verify only: the replica differs from the leader's metadata",
+            "7:verify only: no comparison was possible at this time",
+            "8:archive verify only: an archived file is corrupt",
+            "9:doctor only: warnings were found",
+            "10:doctor only: critical problems were found"
         },
-        // These are not here: bin/mfsha has a program without a JVM do them (guard/ask).
+        // These are not subcommands: bin/mfsha passes them to a native program (guard/hook-client) that needs no JVM.
         footer = {
             "",
-            "For the hooks of ucarp, keepalived or Pacemaker (ELECTION = external):",
-            "  promote        the shared address is here: become master",
-            "  demote         the shared address goes away: stop being master",
-            "  elector-check  fail when the shared address should go to another machine",
+            "Commands for ucarp, keepalived or Pacemaker hooks (ELECTION = external):",
+            "  promote         become the leader; call when this host gets the virtual IP",
+            "  demote          stop being the leader; call when it loses the virtual IP",
+            "  external-check  fail if the virtual IP should move to another host",
             "",
-            "mfsha COMMAND --help tells more about one command."
+            "Run mfsha COMMAND --help for details about a command."
         })
 public final class Cli {
     @SuppressWarnings("UnusedVariable") // picocli sets and reads it
@@ -48,36 +48,36 @@ public final class Cli {
     private Cli() {}
 
     /**
-     * Runs one command.
+     * Runs the command given by the arguments.
      *
-     * @return its exit status, see {@link ExitStatus}
+     * @return the exit status, see {@link ExitStatus}
      */
     public static int run(Daemon daemon, PrintWriter out, PrintWriter err, String... arguments) {
         List<Object> commands = commands(daemon);
-        List<Object> asked = commands.stream()
+        List<Object> selected = commands.stream()
                 .filter(command -> arguments.length > 0 && name(command).equals(arguments[0]))
                 .toList();
-        // Whoever names a command does not wait until picocli knows all the others.
-        CommandLine line = line(asked.isEmpty() ? commands : asked)
+        // Register only the requested subcommand, because building picocli's model of all of them slows down startup.
+        CommandLine commandLine = commandLine(selected.isEmpty() ? commands : selected)
                 .setOut(out)
                 .setErr(err)
-                .setExecutionExceptionHandler((e, command, _) -> report(e, command));
-        return line.execute(arguments);
+                .setExecutionExceptionHandler((e, command, _) -> reportFailure(e, command));
+        return commandLine.execute(arguments);
     }
 
     private static String name(Object command) {
         return command.getClass().getAnnotation(Command.class).name();
     }
 
-    /** With all that it can do. */
-    static CommandLine whole(Daemon daemon) {
-        return line(commands(daemon));
+    /** Returns the command line model with all subcommands registered. */
+    static CommandLine withAllCommands(Daemon daemon) {
+        return commandLine(commands(daemon));
     }
 
-    private static CommandLine line(List<Object> commands) {
-        CommandLine line = new CommandLine(new Cli());
-        commands.forEach(line::addSubcommand);
-        return line;
+    private static CommandLine commandLine(List<Object> commands) {
+        CommandLine commandLine = new CommandLine(new Cli());
+        commands.forEach(commandLine::addSubcommand);
+        return commandLine;
     }
 
     private static List<Object> commands(Daemon daemon) {
@@ -106,10 +106,10 @@ public final class Cli {
                 new KeygenCommand(),
                 new VersionCommand(),
                 new WarmUpCommand(daemon),
-                new ManualCommand(() -> whole(daemon)));
+                new ManualCommand(() -> withAllCommands(daemon)));
     }
 
-    private static int report(Exception e, CommandLine command) {
+    private static int reportFailure(Exception e, CommandLine command) {
         String name = command.getCommandSpec().qualifiedName();
         if (e instanceof CommandException failure) {
             e.getMessage().lines().forEach(text -> command.getErr().println(name + ": " + text));
@@ -117,7 +117,7 @@ public final class Cli {
             return failure.exitStatus();
         }
         e.printStackTrace(command.getErr());
-        command.getErr().println(name + ": mfsha's own fault, please report the lines above");
+        command.getErr().println(name + ": internal error; please report the stack trace above as a bug");
         command.getErr().flush();
         return ExitStatus.FAILED;
     }

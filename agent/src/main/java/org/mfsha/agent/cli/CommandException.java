@@ -2,7 +2,9 @@ package org.mfsha.agent.cli;
 
 import java.io.Serial;
 
-/** A command ends with this message on standard error and this exit status. */
+/**
+ * Thrown when a command fails. The message is printed to standard error, and the process exits with the given status.
+ */
 final class CommandException extends Exception {
     @Serial
     private static final long serialVersionUID = 1L;

@@ -3,16 +3,16 @@ package org.mfsha.agent.cli;
 import java.io.IOException;
 import org.mfsha.agent.config.Config;
 
-/** The daemon, as the command line sees it. */
+/** The interface through which the command line runs the agent. */
 @FunctionalInterface
 public interface Daemon {
     /**
-     * Runs until it is told to stop.
+     * Runs the agent until it is asked to stop.
      *
      * @return the exit status
      */
     int run(Config config);
 
-    /** Loads and exercises what a takeover needs, for the start-up cache; touches nothing outside this process. */
-    default void rehearse() throws IOException {}
+    /** Loads and runs the takeover code to train the AOT cache. Has no effects outside this process. */
+    default void warmUp() throws IOException {}
 }

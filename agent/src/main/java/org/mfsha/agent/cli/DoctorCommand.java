@@ -6,16 +6,16 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.mfsha.agent.admin.doctor.Check;
+import org.mfsha.agent.admin.doctor.ClusterChecks;
+import org.mfsha.agent.admin.doctor.ConfigurationCheck;
+import org.mfsha.agent.admin.doctor.DoctorReport;
+import org.mfsha.agent.admin.doctor.HostChecks;
+import org.mfsha.agent.cluster.rpc.ControlClient;
+import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
-import org.mfsha.agent.control.ControlClient;
-import org.mfsha.agent.doctor.Check;
-import org.mfsha.agent.doctor.ClusterChecks;
-import org.mfsha.agent.doctor.ConfigurationCheck;
-import org.mfsha.agent.doctor.DoctorReport;
-import org.mfsha.agent.doctor.HostChecks;
-import org.mfsha.agent.status.RecordJson;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -24,16 +24,15 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "doctor",
-        description = "Check everything that mfsha needs on this host and, if its agent runs, in the cluster. Says"
-                + " what is wrong, why it matters and how to correct it. Changes nothing. Exit status 10 if"
-                + " something is critical, 9 if something should be corrected, 0 otherwise.")
+        description =
+                "Check that this host meets the requirements of mfsha and, if the agent is running, check the cluster too. Prints each problem with its impact and a remedy. Nothing is modified. The exit status is 10 if there are critical problems, 9 if there are only warnings, and 0 otherwise.")
 final class DoctorCommand implements Callable<Integer> {
-    private static final Duration LIMIT = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     @Mixin
-    private Asking asking;
+    private AgentOptions agent;
 
-    @Option(names = "--json", description = "print it as JSON, for programs")
+    @Option(names = "--json", description = "print the output as JSON")
     private boolean json;
 
     @Spec
@@ -48,7 +47,7 @@ final class DoctorCommand implements Callable<Integer> {
         return report.worst()
                 .map(severity -> switch (severity) {
                     case CRITICAL -> ExitStatus.CRITICAL;
-                    case WARNING -> ExitStatus.DOUBTFUL;
+                    case WARNING -> ExitStatus.WARNINGS;
                     case NOTE -> ExitStatus.OK;
                 })
                 .orElse(ExitStatus.OK);
@@ -56,13 +55,13 @@ final class DoctorCommand implements Callable<Integer> {
 
     private List<Check> checks() {
         try {
-            Config config = new ConfigReader().read(asking.file());
-            boolean worked = Files.exists(config.local().dataPath().resolve("ballot"));
-            ClusterChecks agent =
-                    ClusterChecks.of(new ControlClient(config.local().controlSocket(), LIMIT));
-            List<Check> checks = new ArrayList<>(agent.checks(config.cluster(), worked));
-            // First what this host knows itself: the agent tells some of it again.
-            checks.addAll(0, HostChecks.of(config, agent.situation(worked)));
+            Config config = new ConfigReader().read(agent.configFile());
+            boolean hasRunBefore = Files.exists(config.local().dataPath().resolve("voter-state"));
+            ClusterChecks clusterChecks =
+                    ClusterChecks.of(new ControlClient(config.local().controlSocket(), TIMEOUT));
+            List<Check> checks = new ArrayList<>(clusterChecks.checks(config.cluster(), hasRunBefore));
+            // Host checks come first, because the agent reports some of the same problems again.
+            checks.addAll(0, HostChecks.of(config, clusterChecks.agentState(hasRunBefore)));
             return checks;
         } catch (ConfigException e) {
             return List.of(new ConfigurationCheck(e.problems(), ""));

@@ -1,29 +1,29 @@
 package org.mfsha.agent.cli;
 
-/** What a command's exit status means; {@code mfsha --help} lists them. */
+/** Exit statuses of the {@code mfsha} commands, as listed by {@code mfsha --help}. */
 public final class ExitStatus {
     public static final int OK = 0;
-    /** The command was understood and failed. */
+    /** The command line was valid, but the command failed. */
     public static final int FAILED = 1;
-    /** Wrong options or arguments. */
+    /** The options or arguments are invalid. */
     public static final int USAGE = 2;
-    /** No daemon answers on this host. */
+    /** The agent on this host is not reachable. */
     public static final int UNREACHABLE = 3;
-    /** The configuration or the key file is wrong. */
+    /** The configuration file or the key file is invalid. */
     public static final int CONFIGURATION = 4;
     /** {@code status}: the cluster has no leader. */
     public static final int NO_LEADER = 5;
 
-    /** {@code verify}: the image differs from the leader's metadata. */
+    /** {@code verify}: the replica differs from the leader's metadata. */
     public static final int DIFFERENT = 6;
-    /** {@code verify}: nothing could be compared now; the reason is told. */
+    /** {@code verify}: no comparison was possible at this time; the output gives the reason. */
     public static final int NOT_COMPARED = 7;
-    /** {@code archive verify}: a file of the archive is damaged. */
-    public static final int DAMAGED = 8;
+    /** {@code archive verify}: an archived file is corrupt. */
+    public static final int CORRUPT = 8;
 
-    /** {@code doctor}: something should be mended. */
-    public static final int DOUBTFUL = 9;
-    /** {@code doctor}: something critical was found. */
+    /** {@code doctor}: warnings were found, but no critical problems. */
+    public static final int WARNINGS = 9;
+    /** {@code doctor}: critical problems were found. */
     public static final int CRITICAL = 10;
 
     private ExitStatus() {}

@@ -7,7 +7,7 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import org.mfsha.agent.status.LossStatus;
+import org.mfsha.agent.cluster.status.FailoverPreview;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -16,16 +16,15 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "failover",
-        description = "Let this node lead although CHANGES ARE LOST, when nobody leads because the nodes that have"
-                + " these changes do not come back. Says first what would be lost. A majority of the nodes is"
-                + " still needed. Changes that a reachable node has are kept.")
+        description =
+                "Force this node to become the leader, ACCEPTING DATA LOSS. Use this when the cluster has no leader because the nodes that have the most recent changes will not come back. The command first shows what would be lost. A quorum is still required. Changes that any reachable node has are preserved.")
 final class FailoverCommand implements Callable<Integer> {
-    private static final Duration LIMIT = Duration.ofSeconds(50);
+    private static final Duration TIMEOUT = Duration.ofSeconds(50);
 
     @Mixin
-    private Asking asking;
+    private AgentOptions agent;
 
-    @Option(names = "--yes", description = "accept the loss without a question")
+    @Option(names = "--yes", description = "accept the data loss without asking for confirmation")
     private boolean yes;
 
     @Spec
@@ -34,25 +33,27 @@ final class FailoverCommand implements Callable<Integer> {
     @Override
     public Integer call() throws CommandException {
         PrintWriter out = spec.commandLine().getOut();
-        LossStatus loss = asking.ask(LossStatus.class, "failover", Map.of(), LIMIT);
-        out.println(loss.inWords(Instant.now()));
+        FailoverPreview preview = agent.request(FailoverPreview.class, "failover", Map.of(), TIMEOUT);
+        out.println(preview.format(Instant.now()));
         out.flush();
         if (!yes) {
-            confirm(loss.node());
+            confirm(preview.node());
         }
-        asking.orderInSteps(out, "failover", Map.of("accept", loss.loss()), LIMIT);
+        agent.executeWithProgress(out, "failover", Map.of("accept", preview.reason()), TIMEOUT);
         return ExitStatus.OK;
     }
 
     private static void confirm(String node) throws CommandException {
         Console console = Optional.ofNullable(System.console())
                 .filter(Console::isTerminal)
-                .orElseThrow(() -> new CommandException(
-                        ExitStatus.FAILED, "nothing was done: nobody is there to accept the loss; --yes does"));
-        String typed = Optional.ofNullable(console.readLine("Type %s to accept this: ", node))
+                .orElseThrow(
+                        () -> new CommandException(
+                                ExitStatus.FAILED,
+                                "failover cancelled: there is no terminal to ask for confirmation; use --yes to accept the data loss"));
+        String typed = Optional.ofNullable(console.readLine("Type %s to accept the data loss: ", node))
                 .orElse("");
         if (!typed.strip().equals(node)) {
-            throw new CommandException(ExitStatus.FAILED, "nothing was done");
+            throw new CommandException(ExitStatus.FAILED, "failover cancelled: the data loss was not confirmed");
         }
     }
 }

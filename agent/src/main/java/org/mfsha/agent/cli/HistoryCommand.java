@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import org.mfsha.agent.status.LostStatus;
-import org.mfsha.agent.status.RecordJson;
-import org.mfsha.agent.status.StatusText;
-import org.mfsha.agent.status.TakeoverRecord;
-import org.mfsha.agent.status.Verification;
+import org.mfsha.agent.cluster.status.LostChangeList;
+import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.agent.cluster.status.StatusText;
+import org.mfsha.agent.cluster.status.TakeoverRecord;
+import org.mfsha.agent.cluster.status.Verification;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -21,31 +21,28 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "history",
         description = {
-            "Show the takeovers that this node knows of, with their phases, recovery and lost changes, and the latest"
-                    + " verifications of this node's metadata.",
-            "",
-            "Reasons: first-start; adoption (of a master that ran without mfsha); lease-lost (the leader was"
-                    + " not heard); master-lost (its mfsmaster ended or did not answer); switchover; forced (with `mfsha"
-                    + " failover`).",
-            ""
+            "Show the takeovers known to this node, with their phases, recovery and lost changes, followed by the most recent verifications of this node's replica.",
+                    "",
+            "Takeover reasons: first-start (the cluster started for the first time); adoption (mfsha replaced an unmanaged mfsmaster); lease-lost (the leader became unreachable); master-lost (the leader's mfsmaster exited or stopped responding); switchover (a planned change of leader); forced (an operator ran `mfsha failover`).",
+                    ""
         })
 final class HistoryCommand implements Callable<Integer> {
-    private static final Duration LIMIT = Duration.ofSeconds(5);
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final int MAX_VERIFICATIONS = 10;
 
     @Mixin
-    private Asking asking;
+    private AgentOptions agent;
 
-    @Option(names = "--json", description = "print it as JSON, for programs")
+    @Option(names = "--json", description = "print the output as JSON")
     private boolean json;
 
-    @SuppressWarnings("OptionalUsedAsFieldOrParameterType") // picocli's way to say that an option was not given
+    @SuppressWarnings("OptionalUsedAsFieldOrParameterType") // picocli leaves the Optional empty if the option is absent
     @Option(
             names = "--lost",
             paramLabel = "EPOCH",
             description =
-                    "list every change that was lost with the takeover of this epoch; ask the node that lost them")
-    private Optional<Long> lost = Optional.empty();
+                    "list every change that was lost in the takeover that started this epoch; run this on the node that had the changes")
+    private Optional<Long> lostEpoch = Optional.empty();
 
     @Spec
     private CommandSpec spec;
@@ -53,8 +50,8 @@ final class HistoryCommand implements Callable<Integer> {
     @Override
     public Integer call() throws CommandException {
         PrintWriter out = spec.commandLine().getOut();
-        if (lost.isPresent()) {
-            printLost(lost.get(), out);
+        if (lostEpoch.isPresent()) {
+            printLost(lostEpoch.get(), out);
         } else {
             printTakeovers(out);
         }
@@ -63,38 +60,38 @@ final class HistoryCommand implements Callable<Integer> {
     }
 
     private void printTakeovers(PrintWriter out) throws CommandException {
-        List<TakeoverRecord> takeovers = asking.askForAll(TakeoverRecord.class, "history", LIMIT);
+        List<TakeoverRecord> takeovers = agent.requestList(TakeoverRecord.class, "history", TIMEOUT);
         if (json) {
             out.println(RecordJson.pretty(takeovers));
             return;
         }
         if (takeovers.isEmpty()) {
-            out.println("No takeover yet.");
+            out.println("No takeovers recorded.");
         }
         takeovers.stream().map(StatusText::render).forEach(out::print);
-        List<Verification> verifications = asking.askForAll(Verification.class, "verifications", LIMIT);
+        List<Verification> verifications = agent.requestList(Verification.class, "verifications", TIMEOUT);
         if (!verifications.isEmpty()) {
-            out.println("Verifications of this node's image:");
+            out.println("Verifications of this node's replica:");
             verifications.stream()
                     .skip(Math.max(0, verifications.size() - MAX_VERIFICATIONS))
-                    .forEach(each -> out.println(each.finishedAt() + " " + each.inWords()));
+                    .forEach(each -> out.println(each.finishedAt() + " " + each.format()));
         }
     }
 
     private void printLost(long epoch, PrintWriter out) throws CommandException {
         if (epoch < 1) {
-            throw new ParameterException(spec.commandLine(), "--lost " + epoch + ": epochs are numbers from 1 on");
+            throw new ParameterException(spec.commandLine(), "--lost " + epoch + ": the epoch must be at least 1");
         }
-        LostStatus all = lost(epoch, 0);
-        LostStatus more = all;
-        while (!more.changes().isEmpty()) { // The daemon tells some at a time.
-            more = lost(epoch, all.changes().size());
-            all = all.and(more.changes());
+        LostChangeList all = fetchLostChanges(epoch, 0);
+        LostChangeList page = all;
+        while (!page.changes().isEmpty()) { // The agent returns the list in pages.
+            page = fetchLostChanges(epoch, all.changes().size());
+            all = all.append(page.changes());
         }
         out.print(json ? RecordJson.pretty(all) + "\n" : all.render());
     }
 
-    private LostStatus lost(long epoch, long from) throws CommandException {
-        return asking.ask(LostStatus.class, "lost", Map.of("epoch", epoch, "from", from), LIMIT);
+    private LostChangeList fetchLostChanges(long epoch, long from) throws CommandException {
+        return agent.request(LostChangeList.class, "lost", Map.of("epoch", epoch, "from", from), TIMEOUT);
     }
 }

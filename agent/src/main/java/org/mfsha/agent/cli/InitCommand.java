@@ -10,15 +10,15 @@ import java.security.SecureRandom;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import org.mfsha.agent.cli.setup.ClusterInit;
+import org.mfsha.agent.cli.setup.HostNetwork;
+import org.mfsha.agent.cli.setup.InitOptions;
+import org.mfsha.agent.cli.setup.NewNode;
+import org.mfsha.agent.cli.setup.SetupException;
+import org.mfsha.agent.cli.setup.SetupReport;
+import org.mfsha.agent.cluster.crypto.KeyException;
+import org.mfsha.agent.cluster.crypto.KeyFile;
 import org.mfsha.agent.config.ConfigException;
-import org.mfsha.agent.security.KeyException;
-import org.mfsha.agent.security.KeyFile;
-import org.mfsha.agent.setup.Founding;
-import org.mfsha.agent.setup.Neighbourhood;
-import org.mfsha.agent.setup.NewNode;
-import org.mfsha.agent.setup.Report;
-import org.mfsha.agent.setup.SetupException;
-import org.mfsha.agent.setup.Wishes;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -27,39 +27,39 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "init",
-        description = "Make this host the first node of a new cluster. If an mfsmaster serves already, run this on"
-                + " its host. Writes the configuration and the cluster's key, and says what to do next. Starts"
-                + " nothing and replaces nothing. Asks for what the options do not say.")
+        description =
+                "Set up this host as the first node of a new cluster. If an mfsmaster is already running, run this command on its host. Writes the configuration file and the cluster key, and prints the next steps. It does not start any service or overwrite existing settings. Prompts for values that are not given as options.")
 final class InitCommand implements Callable<Integer> {
     @Mixin
-    private Settings settings;
+    private SetupOptions setupOptions;
 
     @Option(
             names = {"-y", "--yes"},
-            description = "ask nothing: take what the options say and what is found")
+            description = "do not prompt; use the given options and the detected defaults")
     private boolean yes;
 
-    @Option(names = "--name", paramLabel = "NAME", description = "name of this node (default: the host's)")
+    @Option(names = "--name", paramLabel = "NAME", description = "name of this node (default: the host name)")
     private Optional<String> name = Optional.empty();
 
     @Option(
-            names = "--shared-address",
+            names = "--virtual-ip",
             paramLabel = "ADDRESS[/PREFIX]",
-            description = "where clients find the master (default: what mfsmaster resolves to)")
-    private Optional<String> shared = Optional.empty();
+            description =
+                    "virtual IP at which clients reach the master (default: the address that the name mfsmaster resolves to)")
+    private Optional<String> virtualIp = Optional.empty();
 
     @Option(
             names = "--candidate",
             split = ",",
             paramLabel = "NAME[@ADDRESS]",
-            description = "another host that can be the master; may be repeated")
+            description = "another host that can run mfsmaster; may be repeated")
     private List<String> candidates = List.of();
 
     @Option(
             names = "--witness",
             split = ",",
             paramLabel = "NAME[@ADDRESS]",
-            description = "a host that only votes; may be repeated")
+            description = "a host that votes but does not run mfsmaster; may be repeated")
     private List<String> witnesses = List.of();
 
     @Spec
@@ -69,15 +69,15 @@ final class InitCommand implements Callable<Integer> {
     public Integer call() throws CommandException {
         PrintWriter out = spec.commandLine().getOut();
         try {
-            NewNode.requireNone(settings.file());
-            Neighbourhood here = Neighbourhood.ofThisHost();
-            Wishes wishes = new Wishes(name, candidates, witnesses, shared, settings.more());
+            NewNode.requireUnconfigured(setupOptions.configFile());
+            HostNetwork network = HostNetwork.ofThisHost();
+            InitOptions options = new InitOptions(name, candidates, witnesses, virtualIp, setupOptions.extraSettings());
             NewNode node = NewNode.write(
-                    settings.file(),
-                    Founding.settings(here, yes ? wishes : completed(wishes, here, out)),
+                    setupOptions.configFile(),
+                    ClusterInit.settings(network, yes ? options : promptForMissing(options, network, out)),
                     KeyFile::read,
                     file -> KeyFile.create(file, new SecureRandom()));
-            out.print(Report.ofFirst(node, settings.file()));
+            out.print(SetupReport.forFirstNode(node, setupOptions.configFile()));
             out.flush();
             return ExitStatus.OK;
         } catch (ConfigException | KeyException e) {
@@ -87,21 +87,21 @@ final class InitCommand implements Callable<Integer> {
         }
     }
 
-    private static Wishes completed(Wishes said, Neighbourhood here, PrintWriter out) throws IOException {
-        var dialogue =
-                new Dialogue(new BufferedReader(new InputStreamReader(System.in, Charset.defaultCharset())), out);
-        Optional<String> shared = said.shared().isPresent()
-                ? said.shared()
-                : dialogue.word(
-                        "Address under which clients find the master",
-                        here.master().map(Inet4Address::getHostAddress));
-        List<String> candidates = said.candidates().isEmpty()
-                ? dialogue.words("Other hosts that can be the master (NAME or NAME@ADDRESS)")
-                : said.candidates();
-        List<String> witnesses = said.witnesses().isEmpty()
-                ? dialogue.words(
-                        "A host that only votes, such as a chunkserver's, if fewer than three can be the master")
-                : said.witnesses();
-        return new Wishes(said.name(), candidates, witnesses, shared, said.more());
+    private static InitOptions promptForMissing(InitOptions given, HostNetwork network, PrintWriter out)
+            throws IOException {
+        var prompt = new Prompt(new BufferedReader(new InputStreamReader(System.in, Charset.defaultCharset())), out);
+        Optional<String> virtualIp = given.virtualIp().isPresent()
+                ? given.virtualIp()
+                : prompt.readValue(
+                        "Virtual IP at which clients reach the master",
+                        network.resolveMasterHost().map(Inet4Address::getHostAddress));
+        List<String> candidates = given.candidates().isEmpty()
+                ? prompt.readList("Other candidates, hosts that can run mfsmaster (NAME or NAME@ADDRESS)")
+                : given.candidates();
+        List<String> witnesses = given.witnesses().isEmpty()
+                ? prompt.readList(
+                        "Witness, a host that only votes, such as a chunkserver (needed with fewer than three candidates)")
+                : given.witnesses();
+        return new InitOptions(given.name(), candidates, witnesses, virtualIp, given.extraSettings());
     }
 }

@@ -12,10 +12,10 @@ import java.util.EnumSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import org.mfsha.agent.cli.setup.JoinToken;
+import org.mfsha.agent.cli.setup.SetupException;
+import org.mfsha.agent.cluster.crypto.KeyException;
 import org.mfsha.agent.config.ConfigException;
-import org.mfsha.agent.security.KeyException;
-import org.mfsha.agent.setup.Invitation;
-import org.mfsha.agent.setup.SetupException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -24,28 +24,29 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "invite",
-        description = "Print what another host needs to become a node, for `mfsha join` there: mfsha invite | ssh"
-                + " root@NODE mfsha join. The cluster's key is part of it.")
+        description =
+                "Print a join token, which `mfsha join` uses to set up another host as a node, for example: `mfsha invite | ssh root@NODE mfsha join`. The token contains the cluster key and must be kept secret.")
 final class InviteCommand implements Callable<Integer> {
-    private static final Path OUTPUT = Path.of("/proc/self/fd/1");
-    private static final Set<PosixFilePermission> OWNER = PosixFilePermissions.fromString("rw-------");
+    private static final Path STDOUT = Path.of("/proc/self/fd/1");
+    private static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rw-------");
 
     @Mixin
-    private Asking asking;
+    private AgentOptions agent;
 
     @Option(
             names = "--into",
             paramLabel = "FILE",
-            description = "write it into a new file that only its owner may read, to be copied with scp -p")
+            description = "write the token to a new file that only its owner can read; copy the file with scp -p")
     private Optional<Path> file = Optional.empty();
 
     @Option(
             names = "--for",
             paramLabel = "NAME=ADDRESS",
-            description = "a host that is no node yet, to be added with `mfsha member add`")
-    private Optional<String> newcomer = Optional.empty();
+            description =
+                    "create the token for a host that is not a member yet and will be added with `mfsha member add`")
+    private Optional<String> newNode = Optional.empty();
 
-    @Option(names = "--witness", description = "with --for: it shall only vote")
+    @Option(names = "--witness", description = "with --for: the new node is a witness instead of a candidate")
     private boolean witness;
 
     @Spec
@@ -54,15 +55,15 @@ final class InviteCommand implements Callable<Integer> {
     @Override
     public Integer call() throws CommandException {
         try {
-            Invitation known = Invitation.from(asking.file());
-            String invitation = newcomer.map(node -> known.including(Change.node(spec, node, witness)))
-                    .orElse(known)
+            JoinToken current = JoinToken.from(agent.configFile());
+            String token = newNode.map(node -> current.including(MemberOptions.parseNode(spec, node, witness)))
+                    .orElse(current)
                     .text();
             if (file.isPresent()) {
-                write(file.get(), invitation);
+                write(file.get(), token);
             } else {
-                requirePrivacy();
-                spec.commandLine().getOut().print(invitation);
+                requirePrivateOutput();
+                spec.commandLine().getOut().print(token);
                 spec.commandLine().getOut().flush();
             }
             return ExitStatus.OK;
@@ -73,26 +74,30 @@ final class InviteCommand implements Callable<Integer> {
         }
     }
 
-    private static void write(Path target, String invitation) throws IOException, SetupException {
+    private static void write(Path target, String token) throws IOException, SetupException {
         try (var channel = Files.newByteChannel(
                 target,
                 EnumSet.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                PosixFilePermissions.asFileAttribute(OWNER))) {
-            var _ = channel.write(StandardCharsets.UTF_8.encode(invitation));
+                PosixFilePermissions.asFileAttribute(OWNER_ONLY))) {
+            var _ = channel.write(StandardCharsets.UTF_8.encode(token));
         } catch (FileAlreadyExistsException e) {
-            throw new SetupException(target + " exists and is not overwritten", e);
+            throw new SetupException(target + " already exists and will not be overwritten", e);
         }
     }
 
-    /** A key must neither stay on a screen nor lie in a file that others read. */
-    private static void requirePrivacy() throws IOException, SetupException {
-        String output = Files.readSymbolicLink(OUTPUT).toString();
+    /**
+     * Refuses to write the token, which contains the cluster key, to a terminal or to a file that other users can
+     * access.
+     */
+    private static void requirePrivateOutput() throws IOException, SetupException {
+        String output = Files.readSymbolicLink(STDOUT).toString();
         boolean terminal = output.startsWith("/dev/pts/") || output.startsWith("/dev/tty");
-        boolean open = Files.isRegularFile(OUTPUT) && !OWNER.containsAll(Files.getPosixFilePermissions(OUTPUT));
-        if (terminal || open) {
-            throw new SetupException("this has the cluster's key in it, and others might read it "
-                    + (terminal ? "on the screen" : "in " + output)
-                    + ": pipe it (mfsha invite | ssh root@NODE mfsha join), or use --into FILE");
+        boolean accessibleToOthers =
+                Files.isRegularFile(STDOUT) && !OWNER_ONLY.containsAll(Files.getPosixFilePermissions(STDOUT));
+        if (terminal || accessibleToOthers) {
+            throw new SetupException("the join token contains the cluster key, which other users could read "
+                    + (terminal ? "on the terminal" : "in " + output)
+                    + "; use a pipe (mfsha invite | ssh root@NODE mfsha join) or --into FILE");
         }
     }
 }

@@ -8,16 +8,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import org.mfsha.agent.cli.setup.HostNetwork;
+import org.mfsha.agent.cli.setup.JoinToken;
+import org.mfsha.agent.cli.setup.NewNode;
+import org.mfsha.agent.cli.setup.NodeJoin;
+import org.mfsha.agent.cli.setup.SetupException;
+import org.mfsha.agent.cli.setup.SetupReport;
+import org.mfsha.agent.cluster.crypto.ClusterKey;
+import org.mfsha.agent.cluster.crypto.KeyException;
+import org.mfsha.agent.cluster.crypto.KeyFile;
 import org.mfsha.agent.config.ConfigException;
-import org.mfsha.agent.security.ClusterKey;
-import org.mfsha.agent.security.KeyException;
-import org.mfsha.agent.security.KeyFile;
-import org.mfsha.agent.setup.Invitation;
-import org.mfsha.agent.setup.Joining;
-import org.mfsha.agent.setup.Neighbourhood;
-import org.mfsha.agent.setup.NewNode;
-import org.mfsha.agent.setup.Report;
-import org.mfsha.agent.setup.SetupException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -27,22 +27,24 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "join",
-        description = "Make this host a node of an existing cluster. Reads what `mfsha invite` printed on another"
-                + " node from standard input: ssh root@NODE mfsha invite | mfsha join. Starts nothing and"
-                + " replaces nothing.")
+        description =
+                "Set up this host as a node of an existing cluster. Reads the join token printed by `mfsha invite` on another node from standard input, for example: `ssh root@NODE mfsha invite | mfsha join`. It does not start any service or overwrite existing settings.")
 final class JoinCommand implements Callable<Integer> {
     private static final int MAX_BYTES = 64 * 1024;
 
     @Mixin
-    private Settings settings;
+    private SetupOptions setupOptions;
 
     @Parameters(
             arity = "0..1",
             paramLabel = "NAME",
-            description = "name of this node in the cluster (default: the one that has an address of this host)")
+            description = "name of this node in the cluster (default: the node whose address belongs to this host)")
     private Optional<String> name = Optional.empty();
 
-    @Option(names = "--from", paramLabel = "FILE", description = "read the invitation from a file")
+    @Option(
+            names = "--from",
+            paramLabel = "FILE",
+            description = "read the join token from a file instead of standard input")
     private Optional<Path> file = Optional.empty();
 
     @Spec
@@ -52,14 +54,14 @@ final class JoinCommand implements Callable<Integer> {
     public Integer call() throws CommandException {
         PrintWriter out = spec.commandLine().getOut();
         try {
-            NewNode.requireNone(settings.file());
-            Invitation invitation = Invitation.parse(invitation());
+            NewNode.requireUnconfigured(setupOptions.configFile());
+            JoinToken token = JoinToken.parse(readToken());
             NewNode node = NewNode.write(
-                    settings.file(),
-                    Joining.settings(Neighbourhood.ofThisHost(), invitation, name, settings.more()),
-                    keyFile -> sameKey(keyFile, invitation),
-                    keyFile -> KeyFile.copy(keyFile, invitation.key()));
-            out.print(Report.ofFurther(node, settings.file()));
+                    setupOptions.configFile(),
+                    NodeJoin.settings(HostNetwork.ofThisHost(), token, name, setupOptions.extraSettings()),
+                    keyFile -> readMatchingKey(keyFile, token),
+                    keyFile -> KeyFile.copy(keyFile, token.key()));
+            out.print(SetupReport.forJoinedNode(node, setupOptions.configFile()));
             out.flush();
             return ExitStatus.OK;
         } catch (ConfigException | KeyException e) {
@@ -69,7 +71,7 @@ final class JoinCommand implements Callable<Integer> {
         }
     }
 
-    private String invitation() throws IOException {
+    private String readToken() throws IOException {
         if (file.isPresent()) {
             try (InputStream in = Files.newInputStream(file.get())) {
                 return new String(in.readNBytes(MAX_BYTES), StandardCharsets.UTF_8);
@@ -78,11 +80,11 @@ final class JoinCommand implements Callable<Integer> {
         return new String(System.in.readNBytes(MAX_BYTES), StandardCharsets.UTF_8);
     }
 
-    private static ClusterKey sameKey(Path file, Invitation invitation) throws KeyException {
-        if (KeyFile.export(file).equals(invitation.key())) {
+    private static ClusterKey readMatchingKey(Path file, JoinToken token) throws KeyException {
+        if (KeyFile.export(file).equals(token.key())) {
             return KeyFile.read(file);
         }
-        throw new KeyException(
-                file + " is there already and belongs to another cluster: move it away if it is not needed");
+        throw new KeyException(file
+                + " already exists and contains the key of another cluster; move it away if it is no longer needed");
     }
 }

@@ -3,17 +3,19 @@ package org.mfsha.agent.cli;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.concurrent.Callable;
-import org.mfsha.agent.security.ClusterKey;
-import org.mfsha.agent.security.KeyException;
-import org.mfsha.agent.security.KeyFile;
+import org.mfsha.agent.cluster.crypto.ClusterKey;
+import org.mfsha.agent.cluster.crypto.KeyException;
+import org.mfsha.agent.cluster.crypto.KeyFile;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-@Command(name = "keygen", description = "Make a new key for the cluster. Copy the file to every node.")
+@Command(name = "keygen", description = "Generate a new cluster key. The key file must then be copied to every node.")
 final class KeygenCommand implements Callable<Integer> {
-    @Parameters(paramLabel = "FILE", description = "where to write it, usually /etc/mfs/mfsha.key; never overwritten")
+    @Parameters(
+            paramLabel = "FILE",
+            description = "key file to create, usually /etc/mfs/mfsha.key; an existing file is never overwritten")
     private Path file;
 
     @Spec
@@ -26,7 +28,7 @@ final class KeygenCommand implements Callable<Integer> {
             spec.commandLine()
                     .getOut()
                     .println("Wrote " + file + " (fingerprint " + key.fingerprint()
-                            + "). Copy it to every node, mode 0600, owner root.");
+                            + "). Copy it to every node, with owner root and mode 0600.");
             spec.commandLine().getOut().flush();
             return ExitStatus.OK;
         } catch (KeyException e) {

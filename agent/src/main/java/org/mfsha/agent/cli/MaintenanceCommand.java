@@ -14,24 +14,30 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "maintenance",
-        description = "Keep a node from leading until you allow it again, also after restarts. It does not take"
-                + " over, not even if no other node is left. It still follows the leader and votes. If it leads,"
-                + " it hands over first.")
+        description =
+                "Turn maintenance mode on or off for a node. A node in maintenance mode never becomes the leader, even if no other candidate is available, but it still replicates from the leader and votes. If the node is the leader, a switchover is performed first. The mode persists across restarts.")
 final class MaintenanceCommand implements Callable<Integer> {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final List<String> STATES = List.of("on", "off");
 
     @Mixin
-    private Asking asking;
+    private AgentOptions agent;
 
-    @Parameters(index = "0", paramLabel = "NODE", description = "the node")
+    @Parameters(index = "0", paramLabel = "NODE", description = "name of the node")
     private String node;
 
-    @Parameters(index = "1", paramLabel = "on|off", description = "also after a restart of its agent")
+    @Parameters(
+            index = "1",
+            paramLabel = "on|off",
+            description = "whether maintenance mode is turned on or off; persists across agent restarts")
     private String state;
 
-    @Option(names = "--why", paramLabel = "TEXT", defaultValue = "", description = "the reason, for whoever looks")
-    private String why;
+    @Option(
+            names = "--reason",
+            paramLabel = "TEXT",
+            defaultValue = "",
+            description = "reason for the maintenance, shown to other operators")
+    private String reason;
 
     @Spec
     private CommandSpec spec;
@@ -39,10 +45,11 @@ final class MaintenanceCommand implements Callable<Integer> {
     @Override
     public Integer call() throws CommandException {
         if (!STATES.contains(state)) {
-            throw new ParameterException(spec.commandLine(), "'" + state + "' is neither on nor off");
+            throw new ParameterException(spec.commandLine(), "invalid state '" + state + "': expected on or off");
         }
-        Map<String, String> arguments = Map.of("node", node, "state", state, "why", why, "by", Person.who());
-        asking.orderInSteps(spec.commandLine().getOut(), "maintenance", arguments, LIMIT);
+        Map<String, String> arguments =
+                Map.of("node", node, "state", state, "reason", reason, "user", CurrentUser.name());
+        agent.executeWithProgress(spec.commandLine().getOut(), "maintenance", arguments, TIMEOUT);
         return ExitStatus.OK;
     }
 }

@@ -8,7 +8,7 @@ import java.util.function.Supplier;
 import org.mfsha.agent.cli.manual.CommandsPage;
 import org.mfsha.agent.cli.manual.Completion;
 import org.mfsha.agent.cli.manual.ConfigPage;
-import org.mfsha.agent.cli.manual.Edition;
+import org.mfsha.agent.cli.manual.ManFooter;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -18,31 +18,39 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "manual",
         hidden = true,
-        description = "Write manual pages and completion, for whoever makes a package.")
+        description = "Generate the manual pages and the bash completion script. Used when building packages.")
 final class ManualCommand implements Callable<Integer> {
-    @Option(names = "--config", required = true, paramLabel = "FILE", description = "the commented mfsha.cfg.dist")
+    @Option(
+            names = "--config",
+            required = true,
+            paramLabel = "FILE",
+            description = "path of the commented sample configuration, mfsha.cfg.dist")
     private Path example;
 
-    @Option(names = "--date", required = true, paramLabel = "YYYY-MM-DD", description = "for the foot of each page")
+    @Option(
+            names = "--date",
+            required = true,
+            paramLabel = "YYYY-MM-DD",
+            description = "date shown in the footer of each page")
     private String date;
 
-    @Parameters(paramLabel = "DIR", description = "where to, an existing directory")
+    @Parameters(paramLabel = "DIR", description = "output directory, which must exist")
     private Path directory;
 
-    private final Supplier<CommandLine> whole;
+    private final Supplier<CommandLine> commandLine;
 
-    /** @param whole makes the command with all that it can do */
-    ManualCommand(Supplier<CommandLine> whole) {
-        this.whole = whole;
+    /** @param commandLine supplies the command line model with all subcommands registered */
+    ManualCommand(Supplier<CommandLine> commandLine) {
+        this.commandLine = commandLine;
     }
 
     @Override
     public Integer call() throws IOException {
-        CommandSpec all = whole.get().getCommandSpec();
-        var edition = new Edition(VersionCommand.version(), date);
-        Files.writeString(directory.resolve("mfsha.8"), CommandsPage.of(all, edition));
-        Files.writeString(directory.resolve("mfsha.cfg.5"), ConfigPage.of(Files.readString(example), edition));
-        Files.writeString(directory.resolve("mfsha.bash"), Completion.of(all));
+        CommandSpec root = commandLine.get().getCommandSpec();
+        var footer = new ManFooter(VersionCommand.version(), date);
+        Files.writeString(directory.resolve("mfsha.8"), CommandsPage.render(root, footer));
+        Files.writeString(directory.resolve("mfsha.cfg.5"), ConfigPage.render(Files.readString(example), footer));
+        Files.writeString(directory.resolve("mfsha.bash"), Completion.render(root));
         return ExitStatus.OK;
     }
 }

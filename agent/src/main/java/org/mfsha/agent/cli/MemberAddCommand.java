@@ -12,22 +12,22 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "add",
-        description = "Add a node. Its agent must run already: `mfsha invite --for NODE | ssh root@HOST mfsha join`"
-                + " prepares the host. Clients notice nothing. Every node's mfsha.cfg is changed. If it fails,"
-                + " it can be repeated. A node of the cluster gets or loses further addresses in the same way.")
+        description =
+                "Add a node to the cluster. Its agent must already be running; set up the host with `mfsha invite --for NAME=ADDRESS | ssh root@HOST mfsha join`. Clients are not affected. mfsha.cfg is updated on every node. If the command fails, it is safe to run it again. The same command adds or removes additional addresses of an existing node.")
 final class MemberAddCommand implements Callable<Integer> {
     @Mixin
-    private Asking asking;
+    private AgentOptions agent;
 
     @Mixin
-    private Change change;
+    private MemberOptions memberOptions;
 
     @Parameters(
             paramLabel = "NAME=ADDRESS",
-            description = "the new node (NAME@ADDRESS is the same); + stands between several addresses")
+            description =
+                    "name and address of the new node (NAME@ADDRESS is also accepted); separate multiple addresses with +")
     private String node;
 
-    @Option(names = "--witness", description = "it only votes; otherwise it can be the master, too")
+    @Option(names = "--witness", description = "add the node as a witness, which only votes, instead of as a candidate")
     private boolean witness;
 
     @Spec
@@ -35,10 +35,10 @@ final class MemberAddCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws CommandException {
-        Node added = Change.node(spec, node, witness);
-        return change.make(
+        Node added = MemberOptions.parseNode(spec, node, witness);
+        return memberOptions.submit(
                 spec,
-                asking,
+                agent,
                 Map.of(
                         "change",
                         "add",

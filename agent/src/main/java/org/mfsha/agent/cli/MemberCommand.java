@@ -4,7 +4,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "member",
-        description = "Add a node to the cluster, or remove one, while it goes on serving.",
+        description = "Add or remove a node without interrupting the service.",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {MemberAddCommand.class, MemberRemoveCommand.class})
 final class MemberCommand {}

@@ -10,16 +10,16 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "remove",
-        description = "Remove a node, whether it still runs or is lost for good. The leader must hand over first."
-                + " Clients notice nothing. If it fails, it can be repeated.")
+        description =
+                "Remove a node from the cluster. The node may be running or permanently lost. To remove the leader, run `mfsha switchover` first. Clients are not affected. If the command fails, it is safe to run it again.")
 final class MemberRemoveCommand implements Callable<Integer> {
     @Mixin
-    private Asking asking;
+    private AgentOptions agent;
 
     @Mixin
-    private Change change;
+    private MemberOptions memberOptions;
 
-    @Parameters(paramLabel = "NAME", description = "the node")
+    @Parameters(paramLabel = "NAME", description = "name of the node to remove")
     private String node;
 
     @Spec
@@ -27,6 +27,6 @@ final class MemberRemoveCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws CommandException {
-        return change.make(spec, asking, Map.of("change", "remove", "node", node));
+        return memberOptions.submit(spec, agent, Map.of("change", "remove", "node", node));
     }
 }

@@ -7,19 +7,23 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "pause",
-        description = "Let the leader serve for a while whatever happens to the other nodes and to the network"
-                + " between them. Nobody takes over meanwhile, not even if mfsmaster or its host is lost. Do not"
-                + " restart the leader's agent: its mfsmaster ends with it. The pause ends by itself.")
-final class PauseCommand extends Order {
+        description =
+                "Pause automatic failover for a limited time. The leader continues to serve even if the other nodes or the network between them fail. No takeover happens during the pause, even if the leader's mfsmaster or host fails. Do not restart the leader's agent during a pause, because that also stops its mfsmaster. The pause expires automatically.")
+final class PauseCommand extends SimpleCommand {
     @Option(
             names = "--for",
             paramLabel = "TIME",
             defaultValue = "1h",
-            description = "how long, such as 90s, 45min or 1h30min; at most 24h (default: ${DEFAULT-VALUE})")
-    private String length;
+            description =
+                    "duration of the pause, such as 90s, 45min or 1h30min; at most 24h (default: ${DEFAULT-VALUE})")
+    private String duration;
 
-    @Option(names = "--why", paramLabel = "TEXT", defaultValue = "", description = "the reason, for whoever looks")
-    private String why;
+    @Option(
+            names = "--reason",
+            paramLabel = "TEXT",
+            defaultValue = "",
+            description = "reason for the pause, shown to other operators")
+    private String reason;
 
     PauseCommand() {
         super(Duration.ofSeconds(30));
@@ -27,8 +31,8 @@ final class PauseCommand extends Order {
 
     @Override
     Map<String, ?> arguments() {
-        long millis =
-                LengthOfTime.ofOption(spec().commandLine(), "--for", length).toMillis();
-        return Map.of("millis", Long.toString(millis), "why", why, "by", Person.who());
+        long millis = DurationConverter.parseOption(spec().commandLine(), "--for", duration)
+                .toMillis();
+        return Map.of("millis", Long.toString(millis), "reason", reason, "user", CurrentUser.name());
     }
 }

@@ -5,10 +5,9 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "reload",
-        description = "Read this node's mfsha.cfg again; SIGHUP does the same. Only keys that are marked [reload]"
-                + " there can change. If another key was changed, or anything is wrong, all of it is listed and"
-                + " nothing changes. For MooseFS's own files see `mfsha apply`.")
-final class ReloadCommand extends Order {
+        description =
+                "Reload this node's mfsha.cfg. Sending SIGHUP to the agent has the same effect. Only keys marked [reload] can be changed this way. If any other key has changed or the file is invalid, all errors are listed and no change is applied. To apply changes to the MooseFS configuration files, use `mfsha apply`.")
+final class ReloadCommand extends SimpleCommand {
     ReloadCommand() {
         super(Duration.ofSeconds(10));
     }

@@ -7,13 +7,13 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import org.mfsha.agent.archive.Catalogue;
-import org.mfsha.agent.archive.Moment;
-import org.mfsha.agent.archive.Restorer;
-import org.mfsha.agent.archive.Timeline;
+import org.mfsha.agent.backup.archive.Catalogue;
+import org.mfsha.agent.backup.archive.Restorer;
+import org.mfsha.agent.backup.archive.Timeline;
+import org.mfsha.agent.backup.archive.Timestamps;
 import org.mfsha.agent.config.MasterFiles;
-import org.mfsha.agent.progress.Progress;
-import org.mfsha.moosefs.files.BaseFile;
+import org.mfsha.agent.storage.progress.Progress;
+import org.mfsha.moosefs.files.MetadataFile;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -25,37 +25,42 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "restore",
         description = {
-            "Write the metadata of an earlier time or version into an empty directory. The running cluster is not changed."
-                    + " Needs no agent.",
-            "",
-            "A version is what `mfsha status` calls a position (the number after the colon). A time includes every change"
-                    + " of that second: 2026-11-25 14:03:05 (local time), 2026-11-25T14:03:05Z,"
-                    + " 2026-11-25T14:03:05+01:00.",
-            ""
+            "Restore the metadata as of an earlier time or version into an empty directory. The running cluster is not modified. Does not require a running agent.",
+                    "",
+            "The version is the number after the colon in the Position column of `mfsha status`. A time includes all changelog entries of that second, and can be written as 2026-11-25 14:03:05 (local time), 2026-11-25T14:03:05Z or 2026-11-25T14:03:05+01:00.",
+                    ""
         })
-@SuppressWarnings("OptionalUsedAsFieldOrParameterType") // picocli's way to say that an option was not given
+@SuppressWarnings("OptionalUsedAsFieldOrParameterType") // picocli leaves the Optional empty if the option is absent
 final class RestoreCommand implements Callable<Integer> {
-    private static final class Wanted {
-        @Option(names = "--at", required = true, paramLabel = "TIME", description = "the state at this time")
+    private static final class RestorePoint {
+        @Option(
+                names = "--at",
+                required = true,
+                paramLabel = "TIME",
+                description = "restore the metadata as of this time")
         private Optional<String> at = Optional.empty();
 
-        @Option(names = "--version", required = true, paramLabel = "V", description = "the state of this version")
+        @Option(names = "--version", required = true, paramLabel = "V", description = "restore this metadata version")
         private Optional<Long> version = Optional.empty();
     }
 
     @ArgGroup(multiplicity = "1")
-    private Wanted wanted;
+    private RestorePoint restorePoint;
 
     @Mixin
-    private Past past;
+    private ArchiveOptions archiveOptions;
 
-    @Option(names = "--into", required = true, paramLabel = "DIR", description = "where to; empty or not there")
+    @Option(
+            names = "--into",
+            required = true,
+            paramLabel = "DIR",
+            description = "output directory, which must be empty or not exist")
     private Path into;
 
     @Option(
             names = "--skip-entry",
             paramLabel = "V",
-            description = "leave out a changelog entry that mfsmaster cannot replay; may be repeated")
+            description = "skip the changelog entry with this version, if mfsmaster cannot replay it; may be repeated")
     private Set<Long> skipped = new HashSet<>();
 
     @Spec
@@ -63,68 +68,72 @@ final class RestoreCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws CommandException {
-        MasterFiles master = past.files();
-        return past.use(catalogue -> restore(catalogue, master));
+        MasterFiles master = archiveOptions.masterFiles();
+        return archiveOptions.withCatalogue(catalogue -> restore(catalogue, master));
     }
 
     private int restore(Catalogue catalogue, MasterFiles master) throws IOException, InterruptedException {
         catalogue.problems().forEach(note -> spec.commandLine().getErr().println("mfsha restore: note: " + note));
         spec.commandLine().getErr().flush();
         var progress = new Progress();
-        try (Meter meter = Meter.of(spec.commandLine(), progress::inWords)) {
-            Timeline timeline = catalogue.ending(past.epoch());
-            advise(
-                    new Restorer(master, meter::say, progress).skipping(skipped).restore(timeline, goal(meter), into),
-                    meter);
+        try (ProgressBar progressBar = ProgressBar.start(spec.commandLine(), progress::format)) {
+            Timeline timeline = catalogue.timelineEndingAt(archiveOptions.epoch());
+            printNextSteps(
+                    new Restorer(master, progressBar::println, progress)
+                            .skipping(skipped)
+                            .restore(timeline, target(progressBar), into),
+                    progressBar);
         }
         return ExitStatus.OK;
     }
 
-    private Restorer.Goal goal(Meter meter) throws IOException {
-        if (wanted.version.isPresent()) {
-            long version = wanted.version.get();
+    private Restorer.RestoreTarget target(ProgressBar progressBar) throws IOException {
+        if (restorePoint.version.isPresent()) {
+            long version = restorePoint.version.get();
             if (version < 1) {
-                throw new ParameterException(spec.commandLine(), "--version " + version + ": versions begin at 1");
+                throw new ParameterException(
+                        spec.commandLine(), "--version " + version + ": the version must be at least 1");
             }
             return _ -> version;
         }
         ZoneId zone = ZoneId.systemDefault();
-        long seconds = Moment.parse(wanted.at.orElseThrow(), zone);
+        long seconds = Timestamps.parse(restorePoint.at.orElseThrow(), zone);
         if (seconds > System.currentTimeMillis() / 1000) {
-            throw new IOException(wanted.at.orElseThrow() + " has not come yet");
+            throw new IOException(restorePoint.at.orElseThrow() + " is in the future");
         }
         return timeline -> {
-            long version = timeline.at(seconds);
-            meter.say("At " + Moment.tell(seconds) + " (" + zone + ") the metadata had version " + version + ".");
-            Timeline.Stretch newest = timeline.stretches().getLast();
+            long version = timeline.versionAt(seconds);
+            progressBar.println(
+                    "At " + Timestamps.format(seconds) + " (" + zone + ") the metadata version was " + version + ".");
+            Timeline.RestorableRange newest = timeline.restorableRanges().getLast();
             if (version == newest.last() && seconds > newest.to()) {
-                meter.say(
-                        "Note: nothing that was changed after " + Moment.tell(newest.to()) + " is known here. If there"
-                                + " was anything, the other candidates have it, or a newer copy of their archives.");
+                progressBar.println(
+                        "Note: no changelog entries after " + Timestamps.format(newest.to())
+                                + " are available here. If later entries exist, they are on the other candidates or in a newer copy of their archives.");
             }
             if (timeline.isOutOfOrder(version, seconds)) {
-                meter.say("Note: later changes carry an earlier time (a takeover, or clocks that differ);"
-                        + " they are left out. --version chooses exactly.");
+                progressBar.println(
+                        "Note: some later entries have earlier timestamps, because of a takeover or a clock offset between nodes. They are not restored. Use --version to select an exact version.");
             }
             return version;
         };
     }
 
-    private static void advise(BaseFile restored, Meter meter) {
+    private static void printNextSteps(MetadataFile restored, ProgressBar progressBar) {
         Path directory = restored.path().getParent();
-        meter.say("""
+        progressBar.println("""
 
-                Restored: %s, version %s, checked.
-                Nothing uses it yet. To make it the cluster's metadata:
-                  1. Stop the agents on ALL nodes. From here on clients wait.
-                  2. On every node move DATA_PATH aside: mv /var/lib/mfsha /var/lib/mfsha.before
-                  3. On the first candidate make it the installation to adopt:
+                Restored and verified %s, version %s.
+                The restored metadata is not in use yet. To make it the cluster's metadata:
+                  1. Stop the agents on ALL nodes. Clients are blocked from this point on.
+                  2. On every node, rename DATA_PATH: mv /var/lib/mfsha /var/lib/mfsha.before
+                  3. On the first candidate, install the restored metadata as the initial metadata:
                      mv /var/lib/mfs /var/lib/mfs.before; cp -a %s /var/lib/mfs
-                     On the other candidates /var/lib/mfs must hold no metadata.
-                  4. Start the agents on all nodes; `mfsha status` tells when there is a leader.
-                  Without mfsha: set DATA_PATH of mfsmaster.cfg to %s and run mfsmaster start.
-                Everything that was done after that version is undone, and data of files that were deleted or written since may \
-                be gone from the chunkservers. Read first "Files were deleted by mistake" in \
-                /usr/share/doc/mfsha/docs/trouble.md.""".formatted(restored.path(), restored.version(), directory, directory));
+                     On the other candidates, /var/lib/mfs must not contain metadata.
+                  4. Start the agents on all nodes, and wait until `mfsha status` shows a leader.
+                  To use it without mfsha, set DATA_PATH in mfsmaster.cfg to %s and run mfsmaster start.
+                This undoes all changes made after the restored version. The data of files that have been deleted or written since \
+                then may no longer exist on the chunkservers. Before you continue, read "Files were deleted by mistake" in \
+                /usr/share/doc/mfsha/docs/how-to/troubleshooting.md.""".formatted(restored.path(), restored.version(), directory, directory));
     }
 }

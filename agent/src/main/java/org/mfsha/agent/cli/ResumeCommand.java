@@ -5,9 +5,9 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "resume",
-        description = "End a pause. If the leader's mfsmaster is gone, a standby takes over. Refused while the"
-                + " paused leader's agent does not answer: it may be serving.")
-final class ResumeCommand extends Order {
+        description =
+                "End a pause and resume automatic failover. If the leader's mfsmaster has exited, a standby takes over. The command is refused while the agent of the paused leader is unreachable, because that node may still be serving.")
+final class ResumeCommand extends SimpleCommand {
     ResumeCommand() {
         super(Duration.ofSeconds(30));
     }

@@ -9,12 +9,14 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-@Command(name = "run", description = "Run the agent of this node in the foreground. systemd does it as mfsha.service.")
+@Command(
+        name = "run",
+        description = "Run this node's agent in the foreground. Normally systemd runs this command as mfsha.service.")
 final class RunCommand implements Callable<Integer> {
     private final Daemon daemon;
 
     @Mixin
-    private Asking asking;
+    private AgentOptions agentOptions;
 
     @Spec
     private CommandSpec spec;
@@ -26,7 +28,7 @@ final class RunCommand implements Callable<Integer> {
     @Override
     public Integer call() throws CommandException {
         try {
-            Config config = new ConfigReader().read(asking.file());
+            Config config = new ConfigReader().read(agentOptions.configFile());
             config.warnings().forEach(warning -> spec.commandLine().getErr().println("mfsha: warning: " + warning));
             spec.commandLine().getErr().flush();
             return daemon.run(config);

@@ -8,17 +8,13 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "skip-entry",
         description = {
-            "Let this node's standby skip a changelog entry that mfsmaster cannot replay. THE OPERATION OF THAT ENTRY IS"
-                    + " LOST on this node.",
-            "",
-            "Use it only if there is no leader. While there is one, the standby recovers by itself from the leader's next"
-                    + " metadata save, which mfsha requests immediately (MooseFS 3 saves only on the hour). `mfsha status`"
-                    + " names the entry, and mfsmaster's log in DATA_PATH/run has its text. Later entries that depend on"
-                    + " it may have to be skipped too.",
-            ""
+            "Make this node's standby skip a changelog entry that mfsmaster cannot replay. THE OPERATION RECORDED IN THAT ENTRY IS LOST on this node.",
+                    "",
+            "Use this command only if the cluster has no leader. If there is a leader, the standby recovers automatically from the leader's next metadata checkpoint, which mfsha requests immediately (MooseFS 3 writes checkpoints only on the hour). `mfsha status` shows the version of the entry, and the mfsmaster log in DATA_PATH/run contains its text. Later entries that depend on it may have to be skipped too.",
+                    ""
         })
-final class SkipEntryCommand extends Order {
-    @Parameters(index = "0", paramLabel = "VERSION", description = "the version of the entry")
+final class SkipEntryCommand extends SimpleCommand {
+    @Parameters(index = "0", paramLabel = "VERSION", description = "version of the changelog entry to skip")
     private long version;
 
     SkipEntryCommand() {

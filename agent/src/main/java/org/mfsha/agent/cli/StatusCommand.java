@@ -8,10 +8,10 @@ import java.time.temporal.ChronoUnit;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import org.mfsha.agent.status.Paint;
-import org.mfsha.agent.status.RecordJson;
-import org.mfsha.agent.status.Status;
-import org.mfsha.agent.status.StatusText;
+import org.mfsha.agent.cluster.status.AnsiStyle;
+import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.agent.cluster.status.Status;
+import org.mfsha.agent.cluster.status.StatusText;
 import org.mfsha.linux.Terminal;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -23,29 +23,25 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "status",
         description = {
-            "Show who leads, every node, and under Problems what needs attention, as this node sees it. Exit"
-                    + " status 5 if there is no leader.",
-            "",
-            "Position is the epoch and the version of the metadata. Behind is how many changes a node lacks."
-                    + " Heard is how long ago it was heard. Clock is how far its clock is ahead of this node's.",
-            "",
-            "Roles: leader; standby; rebuilding (cannot take over yet); preparing (is about to serve or to"
-                    + " stop); suspended (leads, but has lost its majority, so nothing is served); down (its mfsmaster"
-                    + " is gone, and a pause is on); maintenance; witness; unreachable.",
-            ""
+            "Show the leader, the state of every node and any problems that need attention, as seen from this node. The exit status is 5 if the cluster has no leader.",
+                    "",
+            "Columns: Ready shows whether the node is a hot standby that can take over immediately. Position is the node's log position, as epoch:version. Lag is the number of changelog entries by which the node is behind the leader. Last seen is the time since the last message from the node. Clock offset is how far the node's clock is ahead of the local clock.",
+                    "",
+            "Roles: leader; standby; rebuilding (not ready to take over yet); preparing (about to start or stop serving); suspended (a leader that has lost its quorum and is not serving); down (a leader whose mfsmaster exited during a pause); maintenance; witness; unreachable.",
+                    ""
         })
 final class StatusCommand implements Callable<Integer> {
-    private static final Duration LIMIT = Duration.ofSeconds(5);
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     @Mixin
-    private Asking asking;
+    private AgentOptions agent;
 
-    @Option(names = "--json", description = "print it as JSON, for programs")
+    @Option(names = "--json", description = "print the output as JSON")
     private boolean json;
 
     @Option(
             names = {"-w", "--watch"},
-            description = "show it again every second, until Ctrl-C")
+            description = "refresh the status every second until interrupted with Ctrl-C")
     private boolean watch;
 
     @Spec
@@ -55,30 +51,31 @@ final class StatusCommand implements Callable<Integer> {
     public Integer call() throws CommandException, InterruptedException {
         PrintWriter out = spec.commandLine().getOut();
         Optional<Terminal> terminal = Terminal.ofOutput();
-        Paint paint = Colours.wanted(terminal.isPresent(), System.getenv());
+        AnsiStyle style = ColorSupport.detect(terminal.isPresent(), System.getenv());
         if (watch) {
-            return watch(out, terminal, paint);
+            return watch(out, terminal, style);
         }
         Status status = status();
-        out.print(json ? RecordJson.pretty(status) + "\n" : StatusText.render(status, paint));
+        out.print(json ? RecordJson.pretty(status) + "\n" : StatusText.render(status, style));
         out.flush();
         return status.leader().isPresent() ? ExitStatus.OK : ExitStatus.NO_LEADER;
     }
 
     private Status status() throws CommandException {
-        return asking.ask(Status.class, "status", Map.of(), LIMIT);
+        return agent.request(Status.class, "status", Map.of(), TIMEOUT);
     }
 
-    private int watch(PrintWriter out, Optional<Terminal> terminal, Paint paint) throws InterruptedException {
+    private int watch(PrintWriter out, Optional<Terminal> terminal, AnsiStyle style) throws InterruptedException {
         if (json || terminal.isEmpty()) {
             throw new ParameterException(
-                    spec.commandLine(), "--watch draws on a terminal; a program asks for --json now and then");
+                    spec.commandLine(),
+                    "--watch requires a terminal and cannot be combined with --json; in scripts, poll with --json instead");
         }
         var view = new LiveView(out, Terminal::ofOutput);
         var watched = new WatchedStatus(
-                this::status, () -> LocalTime.now(ZoneId.systemDefault()).truncatedTo(ChronoUnit.SECONDS), paint);
-        Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(view::end));
-        view.run(watched::text);
+                this::status, () -> LocalTime.now(ZoneId.systemDefault()).truncatedTo(ChronoUnit.SECONDS), style);
+        Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(view::stop));
+        view.run(watched::render);
         return ExitStatus.OK;
     }
 }

@@ -5,10 +5,9 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
-import org.mfsha.agent.control.ControlException;
-import org.mfsha.agent.status.Status;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -16,88 +15,87 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "step-down",
-        description = "Make it safe to restart this node's agent or host: hand over if this node leads. One node at"
-                + " a time may be away, so this may wait for others, for ten minutes at most. Fails if this"
-                + " node is needed, or if its agent would not start again with the present configuration.")
+        description =
+                "Prepare this node for a restart of its agent or host. If the node is the leader, a switchover is performed. Only one node may restart at a time, so the command may wait up to ten minutes for other nodes. It fails if the cluster currently depends on this node, or if the agent would not start again with the current configuration.")
 final class StepDownCommand implements Callable<Integer> {
-    private static final Duration LIMIT = Duration.ofSeconds(5);
-    private static final Duration LEAVE_LIMIT = Duration.ofSeconds(15);
-    private static final Duration SWITCHOVER_LIMIT = Duration.ofSeconds(60);
-    /** For several nodes to load their metadata, one after the other. */
-    private static final Duration PATIENCE = Duration.ofMinutes(10);
+    private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration PERMIT_REQUEST_TIMEOUT = Duration.ofSeconds(15);
+    private static final Duration SWITCHOVER_TIMEOUT = Duration.ofSeconds(60);
+    /** Long enough for several nodes to load their metadata one after another. */
+    private static final Duration PERMIT_WAIT_TIMEOUT = Duration.ofMinutes(10);
 
-    private static final Duration ASK_AGAIN = Duration.ofSeconds(1);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     @Mixin
-    private Asking asking;
+    private AgentOptions agent;
 
     @Spec
     private CommandSpec spec;
 
     @Override
     public Integer call() throws CommandException {
-        requireConfiguration();
+        requireValidConfiguration();
         PrintWriter out = spec.commandLine().getOut();
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
-        awaitLeave(out, deadline);
+        long deadline = System.nanoTime() + PERMIT_WAIT_TIMEOUT.toNanos();
+        awaitRestartPermit(out, deadline);
         Status status = status();
         if (status.leader().equals(Optional.of(status.node())) && status.pause().isEmpty()) {
-            out.println(asking.ask("switchover", Map.of(), SWITCHOVER_LIMIT));
-            awaitLeave(out, deadline); // Of the new leader.
+            out.println(agent.request("switchover", Map.of(), SWITCHOVER_TIMEOUT));
+            awaitRestartPermit(out, deadline); // The new leader has to grant the permit again.
             status = status();
         }
-        Optional<String> objection = Absence.objection(status);
-        if (objection.isPresent()) {
-            throw new CommandException(ExitStatus.FAILED, objection.get());
+        Optional<String> blocker = StepDownCheck.blocker(status);
+        if (blocker.isPresent()) {
+            throw new CommandException(ExitStatus.FAILED, blocker.get());
         }
-        out.println(status.node() + " may be missed now");
+        out.println(status.node() + " can now be restarted safely");
         out.flush();
         return ExitStatus.OK;
     }
 
-    /** One node at a time may be away. Whose turn it is depends on other hosts, so it must be asked for again and again. */
-    private void awaitLeave(PrintWriter out, long deadline) throws CommandException {
-        String told = "";
-        for (String why = askForLeave(); !why.isEmpty(); why = askForLeave()) {
+    /**
+     * Polls until the leader grants this node a restart permit. Only one node holds a permit at a time, so the wait
+     * depends on other hosts.
+     */
+    private void awaitRestartPermit(PrintWriter out, long deadline) throws CommandException {
+        String lastPrinted = "";
+        for (String reason = requestRestartPermit(); !reason.isEmpty(); reason = requestRestartPermit()) {
             if (System.nanoTime() - deadline > 0) {
                 throw new CommandException(
-                        ExitStatus.FAILED, "not within " + PATIENCE.toMinutes() + " minutes: " + why);
+                        ExitStatus.FAILED,
+                        "could not obtain a restart permit within " + PERMIT_WAIT_TIMEOUT.toMinutes() + " minutes: "
+                                + reason);
             }
-            if (!why.equals(told)) {
-                out.println("waiting: " + why);
+            if (!reason.equals(lastPrinted)) {
+                out.println("waiting for a restart permit: " + reason);
                 out.flush();
-                told = why;
+                lastPrinted = reason;
             }
             try {
-                Thread.sleep(ASK_AGAIN);
+                Thread.sleep(POLL_INTERVAL);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw new CommandException(ExitStatus.FAILED, "interrupted");
+                throw new CommandException(ExitStatus.FAILED, "interrupted while waiting for a restart permit");
             }
         }
     }
 
-    /** What this node has to wait for; empty when it may go. */
-    private String askForLeave() throws CommandException {
-        try {
-            return asking.ask("leave", Map.of(), LEAVE_LIMIT).toString();
-        } catch (CommandException e) {
-            if (e.getCause() instanceof ControlException refusal && refusal.kind() == ControlException.Kind.UNKNOWN) {
-                return ""; // This agent is older than the order, and is about to be replaced by one that keeps it.
-            }
-            throw e;
-        }
+    /**
+     * Requests a restart permit. Returns the reason why this node has to wait, or an empty string if it may restart.
+     */
+    private String requestRestartPermit() throws CommandException {
+        return agent.request("restart-permit", Map.of(), PERMIT_REQUEST_TIMEOUT).toString();
     }
 
-    private void requireConfiguration() throws CommandException {
+    private void requireValidConfiguration() throws CommandException {
         try {
-            new ConfigReader().read(asking.file());
+            new ConfigReader().read(agent.configFile());
         } catch (ConfigException e) {
             throw new CommandException(ExitStatus.CONFIGURATION, e);
         }
     }
 
     private Status status() throws CommandException {
-        return asking.ask(Status.class, "status", Map.of(), LIMIT);
+        return agent.request(Status.class, "status", Map.of(), STATUS_TIMEOUT);
     }
 }

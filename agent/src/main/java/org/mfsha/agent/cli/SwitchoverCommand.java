@@ -15,25 +15,27 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "switchover",
-        description = "Let another node lead, while everything works. No changelog entry is lost.")
+        description = "Transfer leadership to another node in a healthy cluster. No changelog entry is lost.")
 final class SwitchoverCommand implements Callable<Integer> {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @Mixin
-    private Asking asking;
+    private AgentOptions agent;
 
     @Parameters(
             arity = "0..1",
             paramLabel = "TARGET",
-            description = "the node that shall lead (default: the hot standby that has most, of equals the first)")
+            description =
+                    "node that becomes the leader (default: the hot standby with the highest log position; on a tie, the one listed first)")
     private Optional<String> target = Optional.empty();
 
     @Option(
             names = {"-n", "--dry-run"},
-            description = "only say whether it would be accepted now, who would lead, and what clients would notice")
+            description =
+                    "only check whether the switchover would be accepted now, and show the new leader and the impact on clients")
     private boolean dryRun;
 
-    @Option(names = "--force", description = "switch over even if the successor is degraded")
+    @Option(names = "--force", description = "switch over even if the target node is degraded")
     private boolean force;
 
     @Spec
@@ -50,11 +52,11 @@ final class SwitchoverCommand implements Callable<Integer> {
             arguments.put("dryRun", true);
         }
         PrintWriter out = spec.commandLine().getOut();
-        asking.orderInSteps(out, "switchover", arguments, LIMIT);
+        agent.executeWithProgress(out, "switchover", arguments, TIMEOUT);
         if (dryRun) {
             out.println("""
-                    Clients would wait for about a second, and no acknowledged metadata change would be lost. With MooseFS 3,
-                    access to existing data would wait until the chunkservers have registered it. Nothing was done.""");
+                    Clients would be blocked for about a second, and no acknowledged metadata change would be lost. With MooseFS 3,
+                    access to existing data would be delayed until the chunkservers have registered it. Dry run: nothing was changed.""");
         }
         out.flush();
         return ExitStatus.OK;

@@ -7,9 +7,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicReference;
-import org.mfsha.agent.status.RecordJson;
-import org.mfsha.agent.status.Verification;
-import org.mfsha.agent.status.VerificationRun;
+import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.agent.cluster.status.Verification;
+import org.mfsha.agent.cluster.status.VerificationRun;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -19,19 +19,22 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "verify",
-        description = "Compare a standby's metadata with what the leader saved last: a copy is rebuilt to the same"
-                + " version. Exit status 6 if they differ, 7 if nothing can be compared now.")
+        description =
+                "Verify a standby's replica against the leader's latest metadata checkpoint. A copy of the replica is replayed to the version of the checkpoint and compared with it. The exit status is 6 if they differ, and 7 if no comparison is possible at this time.")
 final class VerifyCommand implements Callable<Integer> {
-    /** Of one question; the daemon answers after some seconds whether it is done or not. */
-    private static final Duration LIMIT = Duration.ofSeconds(30);
+    /** Timeout of a single request. The agent replies after a few seconds even if the verification is still running. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @Mixin
-    private Asking asking;
+    private AgentOptions agent;
 
-    @Parameters(arity = "0..1", paramLabel = "NODE", description = "whose image (default: this node's)")
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "NODE",
+            description = "node whose replica is verified (default: this node)")
     private Optional<String> node = Optional.empty();
 
-    @Option(names = "--json", description = "print it as JSON, for programs")
+    @Option(names = "--json", description = "print the output as JSON")
     private boolean json;
 
     @Spec
@@ -41,18 +44,18 @@ final class VerifyCommand implements Callable<Integer> {
     public Integer call() throws CommandException {
         Map<String, String> arguments = new LinkedHashMap<>();
         node.ifPresent(name -> arguments.put("node", name));
-        VerificationRun run = ask(arguments);
-        var far = new AtomicReference<>(run.progress());
-        try (Meter _ = Meter.of(spec.commandLine(), far::get)) {
+        VerificationRun run = request(arguments);
+        var progress = new AtomicReference<>(run.progress());
+        try (ProgressBar _ = ProgressBar.start(spec.commandLine(), progress::get)) {
             while (run.outcome().isEmpty()) {
                 arguments.put("run", Long.toString(run.run()));
-                run = ask(arguments);
-                far.set(run.progress());
+                run = request(arguments);
+                progress.set(run.progress());
             }
         }
         PrintWriter out = spec.commandLine().getOut();
         Verification outcome = run.outcome().get();
-        out.println(json ? RecordJson.pretty(run) : run.node() + ": " + outcome.inWords());
+        out.println(json ? RecordJson.pretty(run) : run.node() + ": " + outcome.format());
         out.flush();
         return switch (outcome.result()) {
             case EQUAL -> ExitStatus.OK;
@@ -62,7 +65,7 @@ final class VerifyCommand implements Callable<Integer> {
         };
     }
 
-    private VerificationRun ask(Map<String, String> arguments) throws CommandException {
-        return asking.ask(VerificationRun.class, "verify", arguments, LIMIT);
+    private VerificationRun request(Map<String, String> arguments) throws CommandException {
+        return agent.request(VerificationRun.class, "verify", arguments, TIMEOUT);
     }
 }

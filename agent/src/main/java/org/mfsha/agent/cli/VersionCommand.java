@@ -6,7 +6,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-@Command(name = "version", description = "Print the versions of mfsha and of Java.")
+@Command(name = "version", description = "Print the mfsha and Java versions.")
 final class VersionCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
@@ -18,7 +18,7 @@ final class VersionCommand implements Callable<Integer> {
         return ExitStatus.OK;
     }
 
-    /** What the jar says; classes that come from no jar are somebody's work in progress. */
+    /** Returns the version from the JAR manifest, or {@code development} if the classes were not loaded from a JAR. */
     static String version() {
         return Optional.ofNullable(VersionCommand.class.getPackage().getImplementationVersion())
                 .orElse("development");

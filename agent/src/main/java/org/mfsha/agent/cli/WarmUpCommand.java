@@ -13,25 +13,28 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import org.mfsha.agent.cluster.crypto.ClusterKey;
+import org.mfsha.agent.cluster.crypto.DatagramSecurity;
+import org.mfsha.agent.cluster.crypto.KeyFile;
+import org.mfsha.agent.cluster.rpc.ControlClient;
+import org.mfsha.agent.cluster.rpc.ControlServer;
+import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.agent.cluster.status.Status;
+import org.mfsha.agent.cluster.status.StatusText;
+import org.mfsha.agent.cluster.transport.DatagramTransport;
+import org.mfsha.agent.cluster.transport.Link;
+import org.mfsha.agent.cluster.transport.StreamClient;
+import org.mfsha.agent.cluster.transport.StreamLimits;
+import org.mfsha.agent.cluster.transport.StreamServer;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
-import org.mfsha.agent.control.ControlClient;
-import org.mfsha.agent.control.ControlServer;
-import org.mfsha.agent.security.ClusterKey;
-import org.mfsha.agent.security.DatagramSecurity;
-import org.mfsha.agent.security.KeyFile;
-import org.mfsha.agent.status.RecordJson;
-import org.mfsha.agent.status.Status;
-import org.mfsha.agent.status.StatusText;
-import org.mfsha.agent.transport.DatagramTransport;
-import org.mfsha.agent.transport.Link;
-import org.mfsha.agent.transport.StreamClient;
-import org.mfsha.agent.transport.StreamLimits;
-import org.mfsha.agent.transport.StreamServer;
 import picocli.CommandLine.Command;
 
-/** The training run of the start-up cache: touches what daemon and commands use, on loopback and in a scratch directory. */
-@Command(name = "warm-up", hidden = true, description = "Exercise mfsha once, to train the start-up cache.")
+/**
+ * Performs the training run for the AOT cache. Runs the code paths of the agent and the commands, using only the
+ * loopback interface and a temporary directory.
+ */
+@Command(name = "warm-up", hidden = true, description = "Run the main code paths once to train the AOT cache.")
 final class WarmUpCommand implements Callable<Integer> {
     private static final int UNUSED_PORT = 9;
 
@@ -52,7 +55,7 @@ final class WarmUpCommand implements Callable<Integer> {
             exchangeDatagrams(key);
             exchangeStream(key);
             exchangeCommands(scratch.resolve("control.sock"));
-            daemon.rehearse();
+            daemon.warmUp();
         } finally {
             for (String name : List.of("key", "cfg")) {
                 Files.deleteIfExists(scratch.resolve(name));
@@ -71,7 +74,7 @@ final class WarmUpCommand implements Callable<Integer> {
         try {
             new ConfigReader().read(file);
         } catch (ConfigException e) {
-            throw new IllegalStateException("the warm-up's own configuration is wrong", e);
+            throw new IllegalStateException("the built-in warm-up configuration is invalid", e);
         }
     }
 
@@ -84,8 +87,8 @@ final class WarmUpCommand implements Callable<Integer> {
                 Map.of("b", List.of(new InetSocketAddress(loopback, UNUSED_PORT))),
                 security,
                 _ -> {})) {
-            byte[] datagram = other.seal("a", new byte[100]);
-            security.open(datagram, datagram.length, Optional.of(loopback), System.nanoTime());
+            byte[] datagram = other.encrypt("a", new byte[100]);
+            security.decrypt(datagram, datagram.length, Optional.of(loopback), System.nanoTime());
             transport.health();
         }
     }
@@ -101,9 +104,9 @@ final class WarmUpCommand implements Callable<Integer> {
             }
             InetSocketAddress address =
                     new InetSocketAddress(any.getAddress(), server.port().orElseThrow());
-            try (InputStream answer =
+            try (InputStream reply =
                     client.request("a", new Link(any, address), "echo", "x".getBytes(StandardCharsets.UTF_8))) {
-                answer.readAllBytes();
+                reply.readAllBytes();
             }
         }
     }
@@ -112,7 +115,7 @@ final class WarmUpCommand implements Callable<Integer> {
         Map<String, Object> node = new HashMap<>(
                 Map.of("name", "a", "kind", "candidate", "role", "leader", "reachable", true, "hot", true, "epoch", 1));
         node.put("degradations", List.of());
-        Map<String, Object> told = Map.of(
+        Map<String, Object> statusJson = Map.of(
                 "node",
                 "a",
                 "leader",
@@ -125,11 +128,11 @@ final class WarmUpCommand implements Callable<Integer> {
                 List.of(node),
                 "problems",
                 List.of());
-        Status status = RecordJson.read(Status.class, told);
+        Status status = RecordJson.read(Status.class, statusJson);
         try (ControlServer _ =
                 new ControlServer(socket, Map.of("status", _ -> RecordJson.toMap(status)), Duration.ofSeconds(5))) {
-            Object answer = new ControlClient(socket, Duration.ofSeconds(5)).request("status", Map.of());
-            StatusText.render(RecordJson.read(Status.class, answer));
+            Object reply = new ControlClient(socket, Duration.ofSeconds(5)).request("status", Map.of());
+            StatusText.render(RecordJson.read(Status.class, reply));
         }
     }
 }

@@ -3,43 +3,47 @@ package org.mfsha.agent.cli;
 import java.time.LocalTime;
 import java.util.Optional;
 import java.util.function.Supplier;
-import org.mfsha.agent.status.Paint;
-import org.mfsha.agent.status.Status;
-import org.mfsha.agent.status.StatusText;
+import org.mfsha.agent.cluster.status.AnsiStyle;
+import org.mfsha.agent.cluster.status.Status;
+import org.mfsha.agent.cluster.status.StatusText;
 
-/** What to show while a daemon may go away and come back: its status, or that it does not answer and what it said last. */
+/**
+ * Renders the screen of {@code mfsha status --watch}. While the agent is unreachable, shows the error and the last
+ * status received.
+ */
 final class WatchedStatus {
     private final Source source;
     private final Supplier<LocalTime> clock;
-    private final Paint paint;
-    private Optional<Answer> latest = Optional.empty();
+    private final AnsiStyle style;
+    private Optional<TimedStatus> latest = Optional.empty();
 
-    /** Where a status comes from. */
+    /** Fetches the status from the agent. */
     @FunctionalInterface
     interface Source {
-        Status ask() throws CommandException;
+        Status fetch() throws CommandException;
     }
 
-    private record Answer(Status status, LocalTime at) {}
+    private record TimedStatus(Status status, LocalTime at) {}
 
-    WatchedStatus(Source source, Supplier<LocalTime> clock, Paint paint) {
+    WatchedStatus(Source source, Supplier<LocalTime> clock, AnsiStyle style) {
         this.source = source;
         this.clock = clock;
-        this.paint = paint;
+        this.style = style;
     }
 
-    /** As it is now. */
-    String text() {
+    /** Fetches the current status and returns the text to display. */
+    String render() {
         try {
-            latest = Optional.of(new Answer(source.ask(), clock.get()));
-            return clock.get() + ", every second; Ctrl-C ends\n\n" + known();
+            latest = Optional.of(new TimedStatus(source.fetch(), clock.get()));
+            return clock.get() + ", refreshed every second; press Ctrl-C to exit\n\n" + renderLatest();
         } catch (CommandException e) {
-            return clock.get() + ", no answer: " + e.getMessage() + "\n\n"
-                    + latest.map(answer -> "At " + answer.at() + " it was:\n").orElse("") + known();
+            return clock.get() + ", could not get the status: " + e.getMessage() + "\n\n"
+                    + latest.map(last -> "Last known status, from " + last.at() + ":\n")
+                            .orElse("") + renderLatest();
         }
     }
 
-    private String known() {
-        return latest.map(answer -> StatusText.render(answer.status(), paint)).orElse("");
+    private String renderLatest() {
+        return latest.map(last -> StatusText.render(last.status(), style)).orElse("");
     }
 }

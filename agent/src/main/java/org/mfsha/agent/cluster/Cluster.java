@@ -3,32 +3,33 @@ package org.mfsha.agent.cluster;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * What the parts of an agent share. All of it is made before any of them, so nobody waits for somebody who is made later.
+ * The state and services that all components of an agent share. They are created first, so that no component depends on
+ * one that is created later.
  *
- * @param members the nodes, and what is configured
- * @param network the way to the other nodes
- * @param peers what they said last
+ * @param members the current membership and configuration
+ * @param network the transport to the other nodes
+ * @param peers the latest heartbeat of each peer
  * @param health the results of all nodes' readiness checks
- * @param events what this node's core has to hear
- * @param view what it believes
- * @param history every takeover that is known
- * @param failed counted down when something happened after which nothing here can be trusted: the process ends then
+ * @param events the input queue of this node's core
+ * @param view the core's current view
+ * @param history all known takeovers
+ * @param failed counted down after a fatal error; the process then exits
  */
 public record Cluster(
         Members members,
         Network network,
-        PeerBoard peers,
+        PeerTable peers,
         HealthTable health,
         EventQueue events,
-        ViewBoard view,
-        History history,
+        CurrentView view,
+        TakeoverHistory history,
         CountDownLatch failed) {
-    /** This node's core, for whoever waits for what it does. */
+    /** Returns a client that submits commands to this node's core and waits for their effect. */
     public CoreClient core() {
         return new CoreClient(events, view);
     }
 
-    /** Whether an administrator wants nothing to happen now. */
+    /** Returns whether an operator has paused automatic failover. */
     public boolean isPaused() {
         return view.get().pause().isPresent();
     }

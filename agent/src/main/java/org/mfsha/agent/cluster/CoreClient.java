@@ -5,81 +5,81 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
-import org.mfsha.agent.control.VerbException;
+import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.core.election.Coordinator.LeaderStage;
 import org.mfsha.core.election.Coordinator.View;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
 
-/** Tells the core what an administrator wants, and waits until it shows. Thread-safe. */
+/** Submits operator commands to the core and waits for their effect on the core's view. Thread-safe. */
 public final class CoreClient {
-    private static final long ANSWER_SECONDS = 2;
+    private static final long REPLY_TIMEOUT_SECONDS = 2;
 
     private final EventQueue events;
-    private final ViewBoard board;
+    private final CurrentView currentView;
 
-    public CoreClient(EventQueue events, ViewBoard board) {
+    public CoreClient(EventQueue events, CurrentView currentView) {
         this.events = events;
-        this.board = board;
+        this.currentView = currentView;
     }
 
-    /** What the core believes now. */
+    /** Returns the core's current view. */
     public View view() {
-        return board.get();
+        return currentView.get();
     }
 
-    /** Lets the core know that something about this node has changed. */
-    public void reconsider() {
+    /** Notifies the core that this node's data or readiness has changed. */
+    public void notifySelfChanged() {
         events.selfChanged();
     }
 
-    /** Returns the core's answer, which comes at once, whether it agrees or not. */
-    public Action.AnswerOperator ask(Event.Command command) throws VerbException {
+    /** Submits a command and returns the result. The core accepts or rejects a command immediately. */
+    public Action.CommandResult submit(Event.Command command) throws OperationException {
         try {
-            return events.ask(command).get(ANSWER_SECONDS, TimeUnit.SECONDS);
+            return events.submit(command).get(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             throw interrupted();
         } catch (ExecutionException | TimeoutException e) {
-            throw new VerbException("this agent's core does not answer: look at its log");
+            throw new OperationException("the agent's core thread is not responding: check the agent's log");
         }
     }
 
     /**
-     * Returns what the core says when it agrees.
+     * Submits a command and returns the core's message if the command is accepted.
      *
-     * @param refusal how the message of a refusal begins
-     * @throws VerbException when it does not agree
+     * @param errorPrefix the prefix of the error message
+     * @throws OperationException if the core rejects the command
      */
-    public String require(Event.Command command, String refusal) throws VerbException {
-        Action.AnswerOperator answer = ask(command);
-        if (!answer.accepted()) {
-            throw new VerbException(refusal + answer.text());
+    public String submitOrThrow(Event.Command command, String errorPrefix) throws OperationException {
+        Action.CommandResult result = submit(command);
+        if (!result.accepted()) {
+            throw new OperationException(errorPrefix + result.text());
         }
-        return answer.text();
+        return result.text();
     }
 
-    /** Waits until the core believes something; returns whether it did within the limit. */
-    public boolean await(Predicate<View> condition, Duration limit) throws VerbException {
+    /** Waits until the core's view satisfies a condition. Returns false on timeout. */
+    public boolean await(Predicate<View> condition, Duration timeout) throws OperationException {
         try {
-            return board.await(condition, limit);
+            return currentView.await(condition, timeout);
         } catch (InterruptedException e) {
             throw interrupted();
         }
     }
 
-    /** Whether this node leads, and its mfsmaster serves. */
-    public static boolean serves(View seen) {
-        return seen.leading().filter(LeaderStage.SERVING::equals).isPresent();
+    /** Returns whether this node is the leader and its mfsmaster is serving. */
+    public static boolean isServing(View view) {
+        return view.leading().filter(LeaderStage.SERVING::equals).isPresent();
     }
 
-    /** Whether somebody leads, and its mfsmaster serves if it is this node. */
-    public static boolean isLed(View seen) {
-        return seen.leader().isPresent() && (seen.leading().isEmpty() || serves(seen));
+    /** Returns whether there is a leader. If this node is the leader, its mfsmaster must also be serving. */
+    public static boolean hasActiveLeader(View view) {
+        return view.leader().isPresent() && (view.leading().isEmpty() || isServing(view));
     }
 
-    /** For whoever is interrupted while it waits. */
-    public static VerbException interrupted() {
+    /** Restores the thread's interrupt flag and returns the exception to throw for an interrupted wait. */
+    public static OperationException interrupted() {
         Thread.currentThread().interrupt();
-        return new VerbException("interrupted: look at `mfsha status`");
+        return new OperationException("the operation was interrupted: check `mfsha status`");
     }
 }

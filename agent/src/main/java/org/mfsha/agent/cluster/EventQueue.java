@@ -8,55 +8,59 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
 
-/** What this node's core has to hear, in order. Whoever puts something in does not wait. Thread-safe. */
+/** The FIFO queue of inputs for this node's core. Producers never block. Thread-safe. */
 public final class EventQueue {
     private final LinkedBlockingQueue<Entry> entries = new LinkedBlockingQueue<>();
     private final AtomicBoolean selfChanged = new AtomicBoolean();
 
-    /** One thing for the core's thread. */
+    /** An input for the core thread. */
     public sealed interface Entry {
-        /** Something happened. */
-        record Happened(Event event) implements Entry {}
+        /** An event that is passed to the core unchanged. */
+        record PostedEvent(Event event) implements Entry {}
 
-        /** This node's data or readiness changed. */
+        /** A notification that this node's data or readiness has changed. */
         record SelfChanged() implements Entry {}
 
-        /** Somebody wants something, and waits for the answer. */
-        record Asked(Event.Command command, CompletableFuture<Action.AnswerOperator> answer) implements Entry {}
+        /** An operator command, with the future that receives its result. */
+        record SubmittedCommand(Event.Command command, CompletableFuture<Action.CommandResult> result)
+                implements Entry {}
 
-        /** The guard stopped mfsmaster on its own; if the lease was renewed meanwhile, it goes on. */
+        /**
+         * A notification that the guard has suspended mfsmaster on its own. If the lease has since been renewed,
+         * mfsmaster is resumed.
+         */
         record GuardSuspended() implements Entry {}
     }
 
-    /** Something happened. */
+    /** Enqueues an event. */
     public void post(Event event) {
-        entries.add(new Entry.Happened(event));
+        entries.add(new Entry.PostedEvent(event));
     }
 
-    /** This node's data or readiness changed; many such news become one. */
+    /** Notifies the core that this node's data or readiness has changed. Pending notifications are coalesced. */
     public void selfChanged() {
         if (selfChanged.compareAndSet(false, true)) {
             entries.add(new Entry.SelfChanged());
         }
     }
 
-    /** Asks what an administrator wants; completes with the core's answer. */
-    public CompletableFuture<Action.AnswerOperator> ask(Event.Command command) {
-        var answer = new CompletableFuture<Action.AnswerOperator>();
-        entries.add(new Entry.Asked(command, answer));
-        return answer;
+    /** Enqueues an operator command. The returned future completes with the core's result. */
+    public CompletableFuture<Action.CommandResult> submit(Event.Command command) {
+        var result = new CompletableFuture<Action.CommandResult>();
+        entries.add(new Entry.SubmittedCommand(command, result));
+        return result;
     }
 
-    /** The guard stopped mfsmaster on its own. */
+    /** Notifies the core thread that the guard has suspended mfsmaster on its own. */
     public void guardSuspended() {
         entries.add(new Entry.GuardSuspended());
     }
 
-    /** The next entry; empty when none came within a time. For the core's thread. */
-    public Optional<Entry> next(long limitNanos) throws InterruptedException {
-        Optional<Entry> next = Optional.ofNullable(entries.poll(limitNanos, TimeUnit.NANOSECONDS));
+    /** Removes and returns the next entry; empty on timeout. Called by the core thread. */
+    public Optional<Entry> next(long timeoutNanos) throws InterruptedException {
+        Optional<Entry> next = Optional.ofNullable(entries.poll(timeoutNanos, TimeUnit.NANOSECONDS));
         if (next.orElse(null) instanceof Entry.SelfChanged) {
-            selfChanged.set(false); // What changes from now on is news again.
+            selfChanged.set(false); // Later changes need a new entry.
         }
         return next;
     }

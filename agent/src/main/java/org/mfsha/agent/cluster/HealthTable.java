@@ -7,9 +7,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
+import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.config.SharedConfig;
-import org.mfsha.agent.peer.PeerMessage.HealthReport;
-import org.mfsha.agent.status.Degradation;
 import org.mfsha.linux.BootClock;
 
 /**
@@ -30,18 +30,18 @@ public final class HealthTable {
         notifyAll();
     }
 
-    /** The reports of the reachable nodes, by name. */
+    /** Returns the reports of the reachable nodes, by node name. */
     public synchronized Map<String, HealthReport> current() {
         Map<String, HealthReport> current = new TreeMap<>();
         reports.forEach((node, received) -> {
-            if (BootClock.nanos() - received.atNanos() < PeerBoard.SILENCE_NANOS) {
+            if (BootClock.nanos() - received.atNanos() < PeerTable.HEARTBEAT_TIMEOUT_NANOS) {
                 current.put(node, received.report());
             }
         });
         return current;
     }
 
-    /** What the reachable nodes report about one node. */
+    /** Returns the degradations that the reachable nodes report for the given node. */
     public List<Degradation> degradationsOf(String node) {
         return current().values().stream()
                 .flatMap(report -> report.degradations().stream())
@@ -49,7 +49,7 @@ public final class HealthTable {
                 .toList();
     }
 
-    /** The node that has ever reported an interface with this hardware address. */
+    /** Returns the node whose latest report lists this hardware address, even if that node is now unreachable. */
     public synchronized Optional<String> ownerOf(String hardwareAddress) {
         return reports.entrySet().stream()
                 .filter(entry -> entry.getValue().report().hardwareAddresses().contains(hardwareAddress))
@@ -70,28 +70,29 @@ public final class HealthTable {
         return true;
     }
 
-    /** Notes that a configuration of this version has been applied somewhere. Does not block. */
+    /** Records that a configuration with this version has been applied on some node. Does not block. */
     public void configVersionExists(long version) {
         knownConfigVersion.accumulateAndGet(version, Math::max);
     }
 
-    /** The latest version that is known to exist; 0 if none has been applied. */
+    /** Returns the latest configuration version that is known to exist; 0 if none has been applied. */
     public long knownConfigVersion() {
         return knownConfigVersion.get();
     }
 
-    /** Notes the version with which an mfsmaster of this node would start serving now. */
+    /** Records the configuration version with which this node's mfsmaster would start serving. */
     public void configInstalled(long version) {
         installedConfigVersion = version;
         configVersionExists(version);
     }
 
-    /** Why this candidate must not take over; empty if it has the latest configuration. */
-    public Optional<String> whyConfigIsOutdated() {
+    /** Returns the reason why this candidate must not take over; empty if it has the latest configuration. */
+    public Optional<String> outdatedConfigReason() {
         long known = knownConfigVersion.get();
         return known <= installedConfigVersion
                 ? Optional.empty()
-                : Optional.of("it has yet to fetch MooseFS configuration " + SharedConfig.generation(known)
-                        + " from another candidate; if none will return, update its files and run `mfsha apply` there");
+                : Optional.of(
+                        "the node has not yet fetched MooseFS configuration " + SharedConfig.generation(known)
+                                + " from another candidate; if no such candidate will return, update the node's files and run `mfsha apply` on it");
     }
 }

@@ -15,45 +15,49 @@ import java.util.stream.Stream;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
-import org.mfsha.agent.config.ConfigEdit;
+import org.mfsha.agent.config.ConfigEditor;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
+import org.mfsha.agent.config.ConfigSource;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.NodeKind;
-import org.mfsha.agent.config.Source;
+import org.mfsha.core.MemberSet;
+import org.mfsha.core.MemberSet.Member;
 import org.mfsha.core.NodeId;
-import org.mfsha.core.Roster;
-import org.mfsha.core.Roster.Member;
 
 /**
- * Who belongs to the cluster now: what {@code mfsha.cfg} says, until a leader brings another list with its epoch. From then on
- * the list of the latest epoch that this node accepted is true, and the file is made to say the same. Thread-safe.
+ * Tracks the current cluster membership. It comes from {@code mfsha.cfg} until a leader commits a different membership
+ * with an epoch. From then on, the membership of the latest epoch that this node has accepted is authoritative, and the
+ * file is updated to match. Thread-safe.
  */
 public final class Members {
     private static final Logger LOG = System.getLogger(Members.class.getName());
     private static final String REMOVED =
             "this node was removed from the cluster: stop its agent (`systemctl disable --now mfsha`), or add it again"
-                    + " (`mfsha member add` on another node)";
+                    + " (run `mfsha member add` on another node)";
 
-    private final Object writing = new Object();
+    private final Object fileLock = new Object();
     private volatile Config config;
-    private volatile Roster roster;
+    private volatile MemberSet memberSet;
     private volatile Consumer<Config> listener = _ -> {};
-    private volatile Optional<String> unwritten = Optional.empty();
+    private volatile Optional<String> writeFailure = Optional.empty();
 
-    /** @param accepted with the latest epoch; where another program elects, epochs have no lists */
-    public Members(Config configured, Roster accepted) {
-        this.roster = configured.cluster().isExternal() ? Roster.CONFIGURED : accepted;
-        this.config = with(configured, roster);
-        writeDown();
+    /**
+     * @param accepted the membership of the latest accepted epoch; ignored with external election, where epochs carry
+     *     no membership
+     */
+    public Members(Config configured, MemberSet accepted) {
+        this.memberSet = configured.cluster().isExternal() ? MemberSet.CONFIGURED : accepted;
+        this.config = withMembers(configured, memberSet);
+        updateConfigFile();
     }
 
-    /** Who hears of each change, on the thread that decides. */
-    public void tell(Consumer<Config> who) {
-        listener = who;
+    /** Sets the listener for membership changes. It is called in the core thread. */
+    public void setListener(Consumer<Config> newListener) {
+        listener = newListener;
     }
 
-    /** The configuration with the nodes as they are. */
+    /** Returns the configuration with the current membership. */
     public Config config() {
         return config;
     }
@@ -62,37 +66,37 @@ public final class Members {
         return config.cluster();
     }
 
-    /** Whether the list was ever changed while the cluster ran. */
-    public boolean areAgreed() {
-        return !roster.equals(Roster.CONFIGURED);
+    /** Returns whether the membership has ever been changed while the cluster was running. */
+    public boolean wasChangedOnline() {
+        return !memberSet.equals(MemberSet.CONFIGURED);
     }
 
-    /** The administrator has changed something else in the file. */
-    public synchronized void reconfigure(Config read) {
-        config = with(read, roster); // The file may lag behind.
+    /** Applies a reloaded configuration, but keeps the current membership. */
+    public synchronized void reconfigure(Config reloaded) {
+        config = withMembers(reloaded, memberSet); // The membership in the file may be outdated.
     }
 
-    /** This node accepted an epoch with such a list. */
-    public synchronized void follow(Roster accepted) {
-        if (!accepted.equals(roster)) {
-            roster = accepted;
-            config = with(config, accepted);
+    /** Applies the membership of an epoch that this node has accepted. */
+    public synchronized void onEpochAccepted(MemberSet accepted) {
+        if (!accepted.equals(memberSet)) {
+            memberSet = accepted;
+            config = withMembers(config, accepted);
             if (isRemoved()) {
                 LOG.log(Level.WARNING, REMOVED);
             } else {
                 LOG.log(
                         Level.INFO,
-                        "the nodes of the cluster are {0} now",
+                        "cluster membership changed to {0}",
                         cluster().nodes());
             }
             listener.accept(config);
-            Thread.ofVirtual().name("mfsha-members").start(this::writeDown);
+            Thread.ofVirtual().name("mfsha-members").start(this::updateConfigFile);
         }
     }
 
-    /** The list as it goes with an epoch. */
-    public static Roster roster(List<Node> nodes) {
-        return new Roster(nodes.stream()
+    /** Converts a list of nodes to the form that is stored with an epoch. */
+    public static MemberSet toMemberSet(List<Node> nodes) {
+        return new MemberSet(nodes.stream()
                 .map(node -> new Member(
                         new NodeId(node.name()),
                         node.kind() == NodeKind.CANDIDATE,
@@ -100,27 +104,27 @@ public final class Members {
                 .toList());
     }
 
-    private static Config with(Config config, Roster roster) {
-        if (roster.equals(Roster.CONFIGURED)) {
+    private static Config withMembers(Config config, MemberSet memberSet) {
+        if (memberSet.equals(MemberSet.CONFIGURED)) {
             return config;
         }
         ClusterConfig old = config.cluster();
-        Stream<Node> own = isMember(old.self(), roster) ? Stream.of() : Stream.of(old.self());
-        List<Node> nodes = Stream.concat(roster.members().stream().map(Members::node), own)
+        Stream<Node> removedSelf = isMember(old.self(), memberSet) ? Stream.of() : Stream.of(old.self());
+        List<Node> nodes = Stream.concat(memberSet.members().stream().map(Members::node), removedSelf)
                 .sorted(Comparator.comparing(Node::kind))
                 .toList();
         Map<String, String> values = new HashMap<>(config.source().values());
-        // Its kind and its primary address are as configured; its further addresses may be others by now.
+        // This node's kind and primary address must match the configuration; its other addresses may have changed.
         Node self = nodes.stream()
                 .filter(node -> node.name().equals(old.self().name())
                         && node.kind() == old.self().kind()
-                        && node.isAt(old.self().addresses().primary()))
+                        && node.hasAddress(old.self().addresses().primary()))
                 .findFirst()
                 .orElse(old.self());
         var cluster = new ClusterConfig(self, nodes, old.agentPort(), old.election(), old.settleMillis());
-        values.putAll(lists(cluster));
+        values.putAll(configValues(cluster));
         values.values().removeIf(String::isEmpty);
-        return config.of(cluster, new Source(config.source().file(), values));
+        return config.withCluster(cluster, new ConfigSource(config.source().file(), values));
     }
 
     private static Node node(Member member) {
@@ -130,47 +134,52 @@ public final class Members {
                 member.candidate() ? NodeKind.CANDIDATE : NodeKind.WITNESS);
     }
 
-    private static boolean isMember(Node node, Roster roster) {
-        return roster.members().stream().anyMatch(member -> member.id().name().equals(node.name()));
+    private static boolean isMember(Node node, MemberSet memberSet) {
+        return memberSet.members().stream()
+                .anyMatch(member -> member.id().name().equals(node.name()));
     }
 
-    /** What somebody should look at. */
+    /** Returns the membership problems that need the operator's attention. */
     public List<String> problems() {
-        return Stream.concat(isRemoved() ? Stream.of(REMOVED) : Stream.of(), unwritten.stream())
+        return Stream.concat(isRemoved() ? Stream.of(REMOVED) : Stream.of(), writeFailure.stream())
                 .toList();
     }
 
     private boolean isRemoved() {
-        return areAgreed() && !isMember(cluster().self(), roster);
+        return wasChangedOnline() && !isMember(cluster().self(), memberSet);
     }
 
-    /** So that a restart, and whoever reads the file, finds the same. A node that was removed keeps its file. */
-    private void writeDown() {
-        synchronized (writing) {
-            if (!areAgreed() || isRemoved()) {
+    /**
+     * Writes the current membership to the configuration file, for the next start and for the operator. The file of a
+     * removed node is not changed.
+     */
+    private void updateConfigFile() {
+        synchronized (fileLock) {
+            if (!wasChangedOnline() || isRemoved()) {
                 return;
             }
-            ClusterConfig now = cluster();
+            ClusterConfig current = cluster();
             Path file = config.source().file();
             try {
-                if (!ConfigReader.nodes(new ConfigReader().readGiven(file)).equals(now.nodes())) {
-                    ConfigEdit.change(file, lists(now));
-                    LOG.log(Level.INFO, "{0} lists the nodes as they are now; {0}.old is what it was", file);
+                if (!ConfigReader.nodes(new ConfigReader().readExplicitSettings(file))
+                        .equals(current.nodes())) {
+                    ConfigEditor.update(file, configValues(current));
+                    LOG.log(Level.INFO, "updated the membership in {0}; the previous file is saved as {0}.old", file);
                 }
-                unwritten = Optional.empty();
+                writeFailure = Optional.empty();
             } catch (IOException | ConfigException e) {
-                LOG.log(Level.ERROR, "the new list of nodes is not in the configuration", e);
-                unwritten = Optional.of(file + " does not list the nodes as they are, and cannot be changed ("
-                        + e.getMessage() + "): write " + lists(now) + " there");
+                LOG.log(Level.ERROR, "could not write the new membership to the configuration file", e);
+                writeFailure = Optional.of(file + " has an outdated membership and could not be updated ("
+                        + e.getMessage() + "): set " + configValues(current) + " in that file");
             }
         }
     }
 
-    private static Map<String, String> lists(ClusterConfig cluster) {
-        return Map.of("CANDIDATES", words(cluster.candidates()), "WITNESSES", words(cluster.witnesses()));
+    private static Map<String, String> configValues(ClusterConfig cluster) {
+        return Map.of("CANDIDATES", format(cluster.candidates()), "WITNESSES", format(cluster.witnesses()));
     }
 
-    private static String words(List<Node> nodes) {
+    private static String format(List<Node> nodes) {
         return nodes.stream().map(Node::toString).collect(Collectors.joining(", "));
     }
 }

@@ -13,181 +13,199 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.LongFunction;
 import java.util.stream.Collectors;
+import org.mfsha.agent.cluster.codec.PeerCodec;
+import org.mfsha.agent.cluster.codec.PeerMessage;
+import org.mfsha.agent.cluster.crypto.ClusterKey;
+import org.mfsha.agent.cluster.crypto.DatagramSecurity;
+import org.mfsha.agent.cluster.transport.DatagramTransport;
+import org.mfsha.agent.cluster.transport.Link;
+import org.mfsha.agent.cluster.transport.Links;
+import org.mfsha.agent.cluster.transport.StreamClient;
+import org.mfsha.agent.cluster.transport.StreamLimits;
+import org.mfsha.agent.cluster.transport.TransportHealth;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Node;
-import org.mfsha.agent.peer.PeerCodec;
-import org.mfsha.agent.peer.PeerMessage;
-import org.mfsha.agent.peer.SpokenVersions;
-import org.mfsha.agent.security.ClusterKey;
-import org.mfsha.agent.security.DatagramSecurity;
-import org.mfsha.agent.transport.DatagramTransport;
-import org.mfsha.agent.transport.Link;
-import org.mfsha.agent.transport.Links;
-import org.mfsha.agent.transport.StreamClient;
-import org.mfsha.agent.transport.StreamLimits;
-import org.mfsha.agent.transport.TransportHealth;
+import org.mfsha.core.MemberSet;
 import org.mfsha.core.NodeId;
-import org.mfsha.core.Roster;
 import org.mfsha.core.protocol.Message;
 
-/** The way to the other nodes: datagrams for decisions and news, which may be lost, and streams for requests. Thread-safe. */
+/**
+ * Sends messages to the other nodes: unreliable datagrams for election messages and status updates, and streams for
+ * requests. Thread-safe.
+ */
 public final class Network implements AutoCloseable {
-    /** Whoever is asked during a takeover is alive and near, or not worth waiting for. */
-    private static final StreamLimits ASKING = new StreamLimits(
+    /** Short timeouts, because a takeover should not wait for a node that is down or slow to respond. */
+    private static final StreamLimits REQUEST_LIMITS = new StreamLimits(
             Duration.ofMillis(700),
             Duration.ofSeconds(3),
-            StreamLimits.DEFAULT.deadline(),
+            StreamLimits.DEFAULT.requestTimeout(),
             StreamLimits.DEFAULT.maxConnections(),
-            StreamLimits.DEFAULT.maxStrangers());
+            StreamLimits.DEFAULT.maxUnauthenticated());
 
     private final Members members;
-    private final ElectionPeers rules;
-    private final SpokenVersions versions;
-    private final HealthTable health;
-    private final List<InetSocketAddress> listening;
+    private final PeerFilter peerFilter;
 
-    /** This candidate's address in the clients' network, if it could keep a majority without that network. */
-    private final Optional<Inet4Address> amongClients;
+    private final HealthTable health;
+    private final List<InetSocketAddress> listenAddresses;
+
+    /**
+     * This candidate's address in the client network; present only if it could keep a quorum through another network.
+     */
+    private final Optional<Inet4Address> clientNetworkAddress;
 
     private final DatagramTransport transport;
     private final StreamClient streams;
 
     /**
-     * Binds the agent's port. What arrives goes into the inbox from now on.
+     * Binds the agent's port and starts passing received datagrams to the dispatcher.
      *
-     * @param session number of this start
+     * @param session the incarnation number of this agent process
      */
-    public Network(Members members, ElectionPeers rules, ClusterKey key, long session, Inbox inbox) throws IOException {
+    public Network(Members members, PeerFilter peerFilter, ClusterKey key, long session, MessageDispatcher dispatcher)
+            throws IOException {
         this.members = members;
-        this.rules = rules;
-        this.versions = inbox.versions();
-        this.health = inbox.health();
+        this.peerFilter = peerFilter;
+
+        this.health = dispatcher.health();
         Node self = members.cluster().self();
-        this.listening = members.cluster().agentAddresses(self);
-        this.amongClients = members.config()
-                .address()
-                .filter(_ -> listening.size() > 1 && !members.cluster().isExternal())
-                .flatMap(shared -> shared.beside(self));
+        this.listenAddresses = members.cluster().agentAddresses(self);
+        this.clientNetworkAddress = members.config()
+                .virtualIp()
+                .filter(_ -> listenAddresses.size() > 1 && !members.cluster().isExternal())
+                .flatMap(virtualIp -> virtualIp.addressInSubnet(self));
         this.transport = new DatagramTransport(
-                listening, peers(), new DatagramSecurity(key, self.name(), session, new SecureRandom()), inbox);
-        this.streams = new StreamClient(self.name(), key, ASKING);
+                listenAddresses,
+                peers(),
+                new DatagramSecurity(key, self.name(), session, new SecureRandom()),
+                dispatcher);
+        this.streams = new StreamClient(self.name(), key, REQUEST_LIMITS);
     }
 
-    /** Sends a decision of this node's core. */
+    /** Sends an election message from this node's core. */
     public void send(NodeId to, Message message) {
-        meet(message);
-        send(to, new PeerMessage.Decision(rules.towards(to, message), health.knownConfigVersion(), message));
+        registerPeers(message);
+        send(
+                to,
+                new PeerMessage.ElectionMessage(
+                        peerFilter.settingsHashFor(to, message), health.knownConfigVersion(), message));
     }
 
     /**
-     * Sends news to every other node.
+     * Sends a message to all other nodes.
      *
-     * @param news made for each with the rules of the election that it goes by
+     * @param messageFactory creates the message for each peer, given the settings hash to use for that peer
      */
-    public void broadcast(LongFunction<PeerMessage> news) {
+    public void broadcast(LongFunction<PeerMessage> messageFactory) {
         for (Node node : members.cluster().peers()) {
             var peer = new NodeId(node.name());
-            send(peer, news.apply(rules.towards(peer)));
+            send(peer, messageFactory.apply(peerFilter.settingsHashFor(peer)));
         }
     }
 
     private void send(NodeId to, PeerMessage message) {
-        int version = versions.towards(to, message, System.nanoTime());
-        if (PeerCodec.supports(version, message)) {
-            transport.send(to.name(), PeerCodec.encode(message, version));
-        }
+        transport.send(to.name(), PeerCodec.encode(message));
     }
 
     /**
-     * Asks a node for something.
+     * Sends a request to a node.
      *
-     * @return its answer, to be closed
-     * @throws IOException when it does not answer, or says why it cannot
+     * @return the reply, which the caller must close
+     * @throws IOException if the node does not respond or reports an error
      */
-    public InputStream ask(NodeId node, String request, byte[] body) throws IOException {
-        return ask(node, linkTo(node), request, body);
+    public InputStream request(NodeId node, String request, byte[] body) throws IOException {
+        return request(node, linkTo(node), request, body);
     }
 
-    /** The same over a certain link. */
-    public InputStream ask(NodeId node, Link link, String request, byte[] body) throws IOException {
+    /** Sends a request to a node over the given link. */
+    public InputStream request(NodeId node, Link link, String request, byte[] body) throws IOException {
         return streams.request(node.name(), link, request, body);
     }
 
     /**
-     * The link that connections to a node should take now.
+     * Returns the link that new connections to a node should use.
      *
-     * @throws IOException when it is no node of the cluster, or has no network in common with this agent
+     * @throws IOException if the node is not a cluster member, or shares no network with this agent
      */
     public Link linkTo(NodeId node) throws IOException {
-        return linksTo(node)
-                .best()
-                .orElseThrow(() -> new IOException("this agent has no network in common with " + node));
+        return linksTo(node).best().orElseThrow(() -> new IOException("this agent shares no network with " + node));
     }
 
     /**
-     * All links to a node.
+     * Returns all links to a node.
      *
-     * @throws IOException when it is no node of the cluster
+     * @throws IOException if the node is not a cluster member
      */
     public Links linksTo(NodeId node) throws IOException {
         return Optional.ofNullable(transport.links().get(node.name()))
-                .orElseThrow(() -> new IOException(node + " is no node of the cluster"));
+                .orElseThrow(() -> new IOException(node + " is not a member of the cluster"));
     }
 
-    /** Where this agent listens: at the addresses that its node had when it started. */
-    public List<InetSocketAddress> listening() {
-        return listening;
+    /** Returns the addresses on which this agent listens: those that its node had at startup. */
+    public List<InetSocketAddress> listenAddresses() {
+        return listenAddresses;
     }
 
-    /** Tries each link once. To be called a few times a second where this node has several addresses. */
+    /** Pings each link once. Should be called a few times a second if this node has several addresses. */
     public void ping() {
         transport.ping();
     }
 
-    /** Why clients would not reach this node though other nodes do; empty when nothing says so. */
-    public Optional<String> whyCutOff() {
-        return amongClients
-                .filter(own -> Links.isCutOff(
-                        own, transport.links().values(), members.cluster().majority()))
-                .map(own -> "most nodes do not answer " + own.getHostAddress() + " in the clients' network");
+    /**
+     * Returns the reason why clients probably cannot reach this node although other nodes can; empty if there is no
+     * sign of that.
+     */
+    public Optional<String> isolationReason() {
+        return clientNetworkAddress
+                .filter(local -> Links.isCutOff(
+                        local, transport.links().values(), members.cluster().quorumSize()))
+                .map(local -> "a majority of the nodes is unreachable from " + local.getHostAddress()
+                        + " in the client network");
     }
 
-    /** What somebody should look at: a network that fails shows nowhere else as long as another one works. */
+    /**
+     * Returns the network problems that need the operator's attention. A failed network would otherwise go unnoticed
+     * while another one works.
+     */
     public List<String> problems() {
         List<String> problems = new ArrayList<>();
         ClusterConfig cluster = members.cluster();
-        if (!listening.equals(cluster.agentAddresses(cluster.self()))) {
-            problems.add("this node is " + cluster.self()
-                    + " now, and its agent listens as before: mfsha step-down && systemctl restart mfsha");
+        if (!listenAddresses.equals(cluster.agentAddresses(cluster.self()))) {
+            problems.add(
+                    "this node's addresses changed to " + cluster.self()
+                            + ", but its agent still listens on the old ones: run `mfsha step-down && systemctl restart mfsha`");
         }
         new TreeMap<>(transport.links()).forEach((name, links) -> {
             for (Link link : links.failed()) {
-                problems.add(name + " does not answer at "
-                        + Addresses.text(link.remote().getAddress())
-                        + ", only in another network: check cables, switches and packet filters between there and "
-                        + Addresses.text(link.local().getAddress()));
+                problems.add(name + " is unreachable at "
+                        + Addresses.format(link.remote().getAddress())
+                        + " but reachable through another network: check cables, switches and firewalls between that address and "
+                        + Addresses.format(link.local().getAddress()));
             }
         });
         return problems;
     }
 
-    /** Nodes that a message tells of may have to be answered, or asked, before this node has accepted any list with them. */
-    public void meet(Message message) {
-        Roster roster = switch (message) {
-            case Message.Accept accept -> accept.roster();
-            case Message.Promise promise -> promise.roster();
-            default -> Roster.CONFIGURED;
+    /**
+     * Registers the addresses of the members that a message lists. This node may have to exchange messages with them
+     * before it has accepted a membership that includes them.
+     */
+    public void registerPeers(Message message) {
+        MemberSet memberSet = switch (message) {
+            case Message.Accept accept -> accept.memberSet();
+            case Message.Promise promise -> promise.memberSet();
+            default -> MemberSet.CONFIGURED;
         };
         int port = members.cluster().agentPort();
-        for (Roster.Member member : roster.members()) {
-            transport.meet(member.id().name(), Addresses.parse(member.address()).at(port));
+        for (MemberSet.Member member : memberSet.members()) {
+            transport.registerPeer(
+                    member.id().name(), Addresses.parse(member.address()).withPort(port));
         }
     }
 
-    /** The list of nodes has changed. */
-    public void reachMembers() {
-        transport.reach(peers());
+    /** Updates the transport's peers after a membership change. */
+    public void updatePeers() {
+        transport.setPeers(peers());
     }
 
     private Map<String, List<InetSocketAddress>> peers() {
@@ -195,7 +213,7 @@ public final class Network implements AutoCloseable {
         return cluster.peers().stream().collect(Collectors.toMap(Node::name, cluster::agentAddresses));
     }
 
-    /** What became of datagrams since this agent started. */
+    /** Returns the datagram statistics since this agent started. */
     public TransportHealth health() {
         return transport.health();
     }

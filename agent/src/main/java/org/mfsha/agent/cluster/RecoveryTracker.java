@@ -4,10 +4,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import org.mfsha.agent.peer.PeerMessage.RecoveryReport;
-import org.mfsha.agent.status.RecoveryRecord;
-import org.mfsha.agent.status.RecoveryStatus;
-import org.mfsha.agent.status.TakeoverRecord;
+import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
+import org.mfsha.agent.cluster.status.RecoveryRecord;
+import org.mfsha.agent.cluster.status.RecoveryStatus;
+import org.mfsha.agent.cluster.status.TakeoverRecord;
 
 /**
  * Keeps the latest recovery report of each leader until its outcome is in the history. Every node does this itself, so an interrupted
@@ -16,7 +16,7 @@ import org.mfsha.agent.status.TakeoverRecord;
 public final class RecoveryTracker {
     private final ConcurrentNavigableMap<Long, RecoveryStatus> byEpoch = new ConcurrentSkipListMap<>();
 
-    /** Stores a report of this node or a peer, unless a later one has overtaken it. Does not block. */
+    /** Stores a report from this node or a peer, unless a newer one is already stored. Does not block. */
     public void accept(RecoveryReport report) {
         byEpoch.merge(
                 report.epoch(), report.status(), (known, received) -> isOutdated(received, known) ? known : received);
@@ -26,13 +26,13 @@ public final class RecoveryTracker {
         return received.active() && (!known.active() || received.elapsedMillis() < known.elapsedMillis());
     }
 
-    /** The latest state of the recovery after the takeover of this epoch; empty if none was reported. */
+    /** Returns the latest state of the recovery after the takeover of this epoch; empty if none was reported. */
     public Optional<RecoveryStatus> of(long epoch) {
         return Optional.ofNullable(byEpoch.get(epoch));
     }
 
-    /** Adds the recoveries that have completed or were interrupted to their takeovers. May wait for the disk. */
-    public void recordIn(History history) {
+    /** Adds completed and interrupted recoveries to their takeover records. May block on disk I/O. */
+    public void recordIn(TakeoverHistory history) {
         long latest = history.last().map(TakeoverRecord::epoch).orElse(0L);
         for (Map.Entry<Long, RecoveryStatus> entry : byEpoch.entrySet()) {
             boolean superseded = entry.getKey() < latest;

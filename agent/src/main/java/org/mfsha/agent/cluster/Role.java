@@ -3,40 +3,40 @@ package org.mfsha.agent.cluster;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.election.Coordinator.LeaderStage;
 
-/** What a node is at the moment, in a word. */
+/** A node's current role, as shown in the cluster status. */
 public enum Role {
-    /** Its mfsmaster serves. */
+    /** The node is the leader, and its mfsmaster is serving. */
     LEADER("leader"),
-    /** It leads, but its lease is lost: nothing is served. */
+    /** The node is the leader, but its lease has expired, so its mfsmaster is not serving. */
     SUSPENDED("suspended"),
-    /** It leads, but its mfsmaster is gone, and in a pause nothing is done about that. */
+    /** The node is the leader, but its mfsmaster has exited, and a pause prevents a takeover. */
     DOWN("down"),
-    /** It is about to serve, or about to stop. */
+    /** The node is about to start or stop serving. */
     PREPARING("preparing"),
-    /** It could serve at once. */
+    /** The node is a hot standby and can take over immediately. */
     STANDBY("standby"),
-    /** It is making itself ready. */
+    /** The node is a candidate that is not yet ready to take over. */
     REBUILDING("rebuilding"),
-    /** An administrator keeps it from leading. */
+    /** The node is in maintenance mode and must not become the leader. */
     MAINTENANCE("maintenance"),
-    /** It only votes. */
+    /** The node only votes. */
     WITNESS("witness");
 
-    private final String word;
+    private final String label;
 
-    Role(String word) {
-        this.word = word;
+    Role(String label) {
+        this.label = label;
     }
 
-    public String word() {
-        return word;
+    public String label() {
+        return label;
     }
 
     public static Role of(Coordinator.View view, boolean candidate) {
         if (view.leading().isPresent()) {
             LeaderStage stage = view.leading().get();
             return switch (stage) {
-                case SERVING, HANDING_OVER -> LEADER;
+                case SERVING, SWITCHING_OVER -> LEADER;
                 case SUSPENDED -> SUSPENDED;
                 case DOWN -> DOWN;
                 case ELECTED, STARTING, SALVAGING -> PREPARING;
@@ -45,9 +45,9 @@ public enum Role {
         if (!candidate) {
             return WITNESS;
         }
-        if (view.bidStage().isPresent()) {
+        if (view.campaignStage().isPresent()) {
             return PREPARING;
         }
-        return view.self().hot() ? STANDBY : REBUILDING;
+        return view.localStatus().hot() ? STANDBY : REBUILDING;
     }
 }

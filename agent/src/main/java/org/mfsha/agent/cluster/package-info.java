@@ -1,10 +1,21 @@
 /**
- * What this node knows of its cluster, and how it speaks with the others. {@link org.mfsha.agent.cluster.Cluster} holds all of it
- * together for the parts of the agent.
+ * This node's state of the cluster, and its communication with the other nodes. {@link org.mfsha.agent.cluster.Cluster}
+ * bundles these objects for the agent's components.
  *
- * <p>A datagram's way: {@link org.mfsha.agent.cluster.Inbox} hands decisions of other nodes to the
- * {@link org.mfsha.agent.cluster.EventQueue}, from where the core's thread takes them, and keeps what they say of themselves on the
- * {@link org.mfsha.agent.cluster.PeerBoard}. What the core believes after each event stands on the
- * {@link org.mfsha.agent.cluster.ViewBoard}. {@link org.mfsha.agent.cluster.Network} carries what this node has to say.
+ * <p>{@link org.mfsha.agent.cluster.MessageDispatcher} receives all datagrams. It passes election messages to the
+ * {@link org.mfsha.agent.cluster.EventQueue}, which the core thread consumes, and stores heartbeats in the
+ * {@link org.mfsha.agent.cluster.PeerTable}. After each event, the core's view is published in
+ * {@link org.mfsha.agent.cluster.CurrentView}. {@link org.mfsha.agent.cluster.Network} sends this node's messages and
+ * requests.
+ *
+ * <p>The subpackages are:
+ *
+ * <ul>
+ *   <li>{@link org.mfsha.agent.cluster.codec}: serialization of the messages between agents.
+ *   <li>{@link org.mfsha.agent.cluster.transport}: UDP and TCP transport for these messages.
+ *   <li>{@link org.mfsha.agent.cluster.crypto}: their encryption and authentication.
+ *   <li>{@link org.mfsha.agent.cluster.rpc}: the control socket between CLI commands and the local agent.
+ *   <li>{@link org.mfsha.agent.cluster.status}: the cluster status, as records, text and JSON.
+ * </ul>
  */
 package org.mfsha.agent.cluster;

@@ -14,47 +14,48 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The addresses of one node, one for each of its networks: {@code 10.77.0.11+192.168.7.11+fd00::11}. Immutable.
+ * The IP addresses of one node, one per network, written as {@code 10.77.0.11+192.168.7.11+fd00::11}. Immutable.
  *
- * @param all one to three different ones, in the administrator's order
+ * @param all one to three distinct addresses, in the configured order
  */
 public record Addresses(List<InetAddress> all) {
-    private static final int MOST = 3;
+    private static final int MAX_ADDRESSES = 3;
     private static final Pattern ZEROS = Pattern.compile("(^|:)0(:0)+(:|$)");
 
     public Addresses {
         all = List.copyOf(all);
-        if (all.isEmpty() || all.size() > MOST || Set.copyOf(all).size() < all.size()) {
-            throw new IllegalArgumentException("a node has 1 to " + MOST + " different addresses");
+        if (all.isEmpty() || all.size() > MAX_ADDRESSES || Set.copyOf(all).size() < all.size()) {
+            throw new IllegalArgumentException("a node must have 1 to " + MAX_ADDRESSES + " distinct addresses");
         }
     }
 
     /**
-     * Reads what {@link #toString} writes; never asks a name server.
+     * Parses the format produced by {@link #toString}, without DNS lookups.
      *
-     * @throws IllegalArgumentException saying what is wrong
+     * @throws IllegalArgumentException if the text is invalid; the message gives the reason
      */
     public static Addresses parse(String text) {
         return new Addresses(Stream.of(text.split("\\+", -1))
                 .map(String::strip)
-                .map(Addresses::ofNode)
+                .map(Addresses::parseNodeAddress)
                 .toList());
     }
 
-    private static InetAddress ofNode(String text) {
-        InetAddress address =
-                literal(text).orElseThrow(() -> new IllegalArgumentException("'" + text + "' is no address"));
-        // A link-local one needs the name of an interface, which differs from host to host.
+    private static InetAddress parseNodeAddress(String text) {
+        InetAddress address = parseLiteral(text)
+                .orElseThrow(() -> new IllegalArgumentException("'" + text + "' is not a valid IP address"));
+        // A link-local IPv6 address needs an interface name, which differs from host to host.
         if (address.isAnyLocalAddress()
                 || address.isMulticastAddress()
                 || (address instanceof Inet6Address && address.isLinkLocalAddress())) {
-            throw new IllegalArgumentException(text + " does not name one host for all nodes");
+            throw new IllegalArgumentException(
+                    text + " is a wildcard, multicast or link-local address and cannot identify a node");
         }
         return address;
     }
 
-    /** An IPv4 address in dotted form, or an IPv6 address without brackets and zone; never asks a name server. */
-    public static Optional<InetAddress> literal(String text) {
+    /** Parses a dotted IPv4 address, or an IPv6 address without brackets or zone. Performs no DNS lookup. */
+    public static Optional<InetAddress> parseLiteral(String text) {
         if (!text.matches("\\d{1,3}(\\.\\d{1,3}){3}|\\p{XDigit}*:[\\p{XDigit}:]+")) {
             return Optional.empty();
         }
@@ -65,19 +66,19 @@ public record Addresses(List<InetAddress> all) {
         }
     }
 
-    /** An address as {@code ip} and browsers write it (RFC 5952, 4.2). */
-    public static String text(InetAddress address) {
-        String whole = address.getHostAddress();
-        return ZEROS.matcher(whole)
+    /** Formats an address in the compressed form that {@code ip} and browsers use (RFC 5952, 4.2). */
+    public static String format(InetAddress address) {
+        String uncompressed = address.getHostAddress();
+        return ZEROS.matcher(uncompressed)
                 .results()
                 .max(Comparator.comparingInt((MatchResult zeros) ->
                                 zeros.group().replace(":", "").length())
                         .thenComparingInt(zeros -> -zeros.start()))
-                .map(zeros -> whole.substring(0, zeros.start()) + "::" + whole.substring(zeros.end()))
-                .orElse(whole);
+                .map(zeros -> uncompressed.substring(0, zeros.start()) + "::" + uncompressed.substring(zeros.end()))
+                .orElse(uncompressed);
     }
 
-    /** Those that MooseFS can use. */
+    /** Returns the IPv4 addresses, the only ones that MooseFS can use. */
     public List<Inet4Address> ipv4() {
         return all.stream()
                 .filter(Inet4Address.class::isInstance)
@@ -85,7 +86,7 @@ public record Addresses(List<InetAddress> all) {
                 .toList();
     }
 
-    /** Where a node that has no IPv4 reaches this one. */
+    /** Returns the first IPv6 address, at which an IPv6-only node reaches this node. */
     public Optional<InetAddress> firstIpv6() {
         return all.stream().filter(Inet6Address.class::isInstance).findFirst();
     }
@@ -94,23 +95,26 @@ public record Addresses(List<InetAddress> all) {
         return firstIpv6().isPresent();
     }
 
-    /** The first IPv4 address, or else the first one. It stays while the node is in the cluster. */
+    /**
+     * Returns the first IPv4 address, or the first address if there is no IPv4 address. The primary address does not
+     * change while the node is a member of the cluster.
+     */
     public InetAddress primary() {
         return ipv4().isEmpty() ? all.getFirst() : ipv4().getFirst();
     }
 
-    /** Whether two nodes have a version of IP in common. */
+    /** Returns whether the two nodes have an IP version in common. */
     public boolean canReach(Addresses other) {
         return (!ipv4().isEmpty() && !other.ipv4().isEmpty()) || (hasIpv6() && other.hasIpv6());
     }
 
-    /** A port at each of them. */
-    public List<InetSocketAddress> at(int port) {
+    /** Returns one socket address with the given port for each address. */
+    public List<InetSocketAddress> withPort(int port) {
         return all.stream().map(address -> new InetSocketAddress(address, port)).toList();
     }
 
     @Override
     public String toString() {
-        return all.stream().map(Addresses::text).collect(Collectors.joining("+"));
+        return all.stream().map(Addresses::format).collect(Collectors.joining("+"));
     }
 }

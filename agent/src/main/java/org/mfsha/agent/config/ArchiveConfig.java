@@ -1,11 +1,11 @@
 package org.mfsha.agent.config;
 
 /**
- * What is kept of the past.
+ * The retention settings of the archive of checkpoints and changelog entries.
  *
- * @param keepDays how long everything can be restored, and how long evidence is kept
- * @param maxBytes size of the archive at which the oldest is given up before that
- * @param baseHours how often a whole metadata file is archived
- * @param segmentMinutes how long changes wait until they are archived
+ * @param keepDays how far back metadata can be restored, and how long quarantined files are kept
+ * @param maxBytes the archive size above which the oldest files are deleted before {@code keepDays} have passed
+ * @param checkpointHours the interval at which a checkpoint is archived
+ * @param segmentMinutes the maximum delay before changelog entries are archived
  */
-public record ArchiveConfig(long keepDays, long maxBytes, long baseHours, long segmentMinutes) {}
+public record ArchiveConfig(long keepDays, long maxBytes, long checkpointHours, long segmentMinutes) {}

@@ -7,7 +7,10 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Numbers of bytes as MooseFS's configuration files have them (mfscommon, hdd space: {@code 256MiB}, {@code 1.5TB}). */
+/**
+ * Parses and formats byte sizes in the notation of MooseFS's configuration files, such as {@code 256MiB} or
+ * {@code 1.5TB} (mfscommon, hdd space).
+ */
 public final class ByteSize {
     private static final Pattern SIZE = Pattern.compile("([0-9]{1,15}(?:\\.[0-9]{1,6})?) ?(?:([kKMGTPE])(i?))?B?");
     private static final String PREFIXES = "kMGTPE";
@@ -16,7 +19,7 @@ public final class ByteSize {
 
     private ByteSize() {}
 
-    /** Reads a size; empty when it is none, or more than a long has. */
+    /** Parses a size. Returns empty if the text is invalid or the value does not fit in a long. */
     static Optional<Long> parse(String text) {
         Matcher matcher = SIZE.matcher(text);
         if (!matcher.matches()) {
@@ -33,8 +36,8 @@ public final class ByteSize {
                 : Optional.of(bytes.longValue());
     }
 
-    /** For a person: {@code 17.3 MiB}. */
-    public static String inWords(long bytes) {
+    /** Formats a size for display, for example {@code 17.3 MiB}. */
+    public static String format(long bytes) {
         double value = bytes;
         int unit = 0;
         while (value >= KIBI && unit < UNITS.size() - 1) {

@@ -6,56 +6,56 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Who is in the cluster and which of them this is. Immutable.
+ * The configured membership and election mode of the cluster, and the identity of this node. Immutable.
  *
  * @param self this node
- * @param nodes all nodes, this one included: candidates in order of priority, then witnesses
- * @param agentPort UDP and TCP port of every agent, 1 to 65535
- * @param election who decides which node leads
- * @param settleMillis with an external elector: how long a promotion waits until the machines have settled who holds the
- *     address, 0 to 60000
+ * @param nodes all nodes including this one: the candidates in order of priority, then the witnesses
+ * @param agentPort the UDP and TCP port of every agent, 1 to 65535
+ * @param election how the leader is elected
+ * @param settleMillis with external election, how long a promotion waits for the failover managers to agree on which
+ *     host holds the virtual IP, 0 to 60000
  */
 public record ClusterConfig(Node self, List<Node> nodes, int agentPort, ElectionMode election, long settleMillis) {
     public ClusterConfig {
         nodes = List.copyOf(nodes);
     }
 
-    /** Whether another program decides who leads, and owns the shared address. */
+    /** Returns whether an external failover manager elects the leader and manages the virtual IP. */
     public boolean isExternal() {
         return election == ElectionMode.EXTERNAL;
     }
 
-    /** The nodes that may serve, the preferred one first. */
+    /** Returns the nodes that can run mfsmaster, in order of priority. */
     public List<Node> candidates() {
         return nodes.stream().filter(node -> node.kind() == NodeKind.CANDIDATE).toList();
     }
 
-    /** The nodes that only vote. */
+    /** Returns the nodes that only vote. */
     public List<Node> witnesses() {
         return nodes.stream().filter(node -> node.kind() == NodeKind.WITNESS).toList();
     }
 
-    /** Every node but this one. */
+    /** Returns all nodes except this one. */
     public List<Node> peers() {
         return nodes.stream().filter(node -> !node.equals(self)).toList();
     }
 
-    /** Whether a node of the cluster has this address. */
+    /** Returns whether any node of the cluster has the given address. */
     public boolean hasNodeAt(InetAddress address) {
-        return nodes.stream().anyMatch(node -> node.isAt(address));
+        return nodes.stream().anyMatch(node -> node.hasAddress(address));
     }
 
-    /** Where a node's agent is spoken to. */
+    /** Returns the socket addresses on which the given node's agent listens. */
     public List<InetSocketAddress> agentAddresses(Node node) {
-        return node.addresses().at(agentPort);
+        return node.addresses().withPort(agentPort);
     }
 
     public Optional<Node> node(String name) {
         return nodes.stream().filter(node -> node.name().equals(name)).findFirst();
     }
 
-    /** How many nodes are more than half of them. */
-    public int majority() {
+    /** Returns the number of nodes in a quorum, which is more than half of all nodes. */
+    public int quorumSize() {
         return nodes.size() / 2 + 1;
     }
 }

@@ -4,22 +4,22 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A complete configuration without contradictions. Immutable.
+ * The complete, validated configuration of an agent. Immutable.
  *
- * @param cluster who is in the cluster
- * @param address the shared address; always there on a candidate, on a witness only when its file names one
- * @param timing times of the election
- * @param master MooseFS's master; on a witness its paths need not exist
- * @param local what mfsha keeps on this node
- * @param http where everybody may ask
- * @param archive what is kept of the past; not used on a witness
- * @param hooks what the administrator wants done when something happens; not used on a witness
- * @param warnings what works but is probably not meant, to be logged at start
- * @param source where all this was read
+ * @param cluster the membership and election mode
+ * @param virtualIp the virtual IP; always present on a candidate, and on a witness only if its file sets it
+ * @param timing the election timeouts and intervals
+ * @param master the mfsmaster settings; on a witness these paths need not exist
+ * @param local mfsha's own paths and log level on this node
+ * @param http the listen address of the HTTP server
+ * @param archive the archive retention settings; unused on a witness
+ * @param hooks the settings for the operator's hooks; unused on a witness
+ * @param warnings settings that are valid but probably unintended; logged at startup
+ * @param source the file and the values from which this configuration was read
  */
 public record Config(
         ClusterConfig cluster,
-        Optional<AddressConfig> address,
+        Optional<VirtualIpConfig> virtualIp,
         TimingConfig timing,
         MasterConfig master,
         LocalConfig local,
@@ -27,20 +27,20 @@ public record Config(
         ArchiveConfig archive,
         HooksConfig hooks,
         List<Problem> warnings,
-        Source source) {
+        ConfigSource source) {
     public Config {
         warnings = List.copyOf(warnings);
     }
 
-    /** The same with another cluster around this node. */
-    public Config of(ClusterConfig other, Source read) {
-        return new Config(other, address, timing, master, local, http, archive, hooks, warnings, read);
+    /** Returns a copy with a different cluster configuration and source. */
+    public Config withCluster(ClusterConfig newCluster, ConfigSource newSource) {
+        return new Config(newCluster, virtualIp, timing, master, local, http, archive, hooks, warnings, newSource);
     }
 
-    /** A configuration that was not read from a file. */
+    /** Creates a configuration that has no source file. */
     public Config(
             ClusterConfig cluster,
-            Optional<AddressConfig> address,
+            Optional<VirtualIpConfig> virtualIp,
             TimingConfig timing,
             MasterConfig master,
             LocalConfig local,
@@ -48,6 +48,6 @@ public record Config(
             ArchiveConfig archive,
             HooksConfig hooks,
             List<Problem> warnings) {
-        this(cluster, address, timing, master, local, http, archive, hooks, warnings, Source.NONE);
+        this(cluster, virtualIp, timing, master, local, http, archive, hooks, warnings, ConfigSource.NONE);
     }
 }

@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Compares values with each other and with this host. */
+/** Validates configuration values against each other and against this host's files and network interfaces. */
 final class ConfigChecks {
-    /** unix(7): sun_path has 108 bytes, the last one is NUL. */
+    /** The size of sun_path is 108 bytes, including the terminating NUL (unix(7)). */
     static final int MAX_SOCKET_PATH_BYTES = 107;
 
     private final Settings settings;
@@ -28,7 +28,7 @@ final class ConfigChecks {
     void check(
             List<Node> nodes,
             Optional<Node> self,
-            Optional<AddressConfig> address,
+            Optional<VirtualIpConfig> address,
             TimingConfig timing,
             MasterConfig master,
             LocalConfig local,
@@ -36,7 +36,7 @@ final class ConfigChecks {
             ElectionMode election) {
         checkNodes(nodes);
         checkVoters(nodes, election);
-        checkElector(nodes, election);
+        checkElectionMode(nodes, election);
         checkTiming(timing);
         checkLocal(local);
         self.ifPresent(this::checkSelf);
@@ -44,21 +44,25 @@ final class ConfigChecks {
         if (candidate) {
             checkMaster(master, local);
             checkHooks(hooks);
-            address.ifPresent(shared -> checkAddress(shared, nodes));
+            address.ifPresent(virtualIp -> checkVirtualIp(virtualIp, nodes));
         }
     }
 
     private void checkNodes(List<Node> nodes) {
         if (nodes.stream().noneMatch(node -> node.kind() == NodeKind.CANDIDATE)) {
             settings.report(
-                    Key.CANDIDATES, "CANDIDATES names no node", "write for example m1@10.77.0.11, m2@10.77.0.12");
+                    Key.CANDIDATES,
+                    "CANDIDATES does not list any node",
+                    "set it to a list such as m1@10.77.0.11, m2@10.77.0.12");
         }
         Map<String, Node> names = new LinkedHashMap<>();
 
         for (Node node : nodes) {
             if (names.containsKey(node.name())) {
                 settings.report(
-                        keyOf(node), "the name " + node.name() + " is used twice", "give every node its own name");
+                        keyOf(node),
+                        "node name " + node.name() + " is used more than once",
+                        "give every node a unique name");
             } else {
                 names.values().forEach(other -> checkPair(node, other));
                 names.put(node.name(), node);
@@ -67,14 +71,14 @@ final class ConfigChecks {
     }
 
     private void checkPair(Node node, Node other) {
-        if (node.addresses().all().stream().anyMatch(other::isAt)) {
+        if (node.addresses().all().stream().anyMatch(other::hasAddress)) {
             settings.report(
-                    keyOf(node), node + " has the same address as " + other.name(), "give every node its own address");
+                    keyOf(node), node + " has the same address as " + other.name(), "give every node a unique address");
         } else if (!node.addresses().canReach(other.addresses())) {
             settings.report(
                     keyOf(node),
-                    node + " cannot reach " + other,
-                    "give one of them both an IPv4 and an IPv6 address, with + between them");
+                    node + " cannot reach " + other + " because they have no IP version in common",
+                    "give one of them both an IPv4 and an IPv6 address, separated by +");
         }
     }
 
@@ -87,63 +91,73 @@ final class ConfigChecks {
             return;
         }
         if (nodes.size() < 3) {
-            String what = "with " + nodes.size() + " voter(s) no failure is survived: a majority needs all of them";
-            String fix = "add a witness, for example on a chunkserver's host";
-            warnings.add(settings.problem(Key.WITNESSES, what, fix));
+            String message = "a cluster with " + nodes.size()
+                    + " voter(s) cannot tolerate any failure because the quorum requires all of them";
+            String remedy = "add a witness, for example on a chunkserver host";
+            warnings.add(settings.problem(Key.WITNESSES, message, remedy));
         } else if (nodes.size() % 2 == 0) {
-            String what = nodes.size() + " voters survive no more failures than " + (nodes.size() - 1);
-            warn(Key.WITNESSES, what, "add or remove a witness to get an odd number");
+            String message = nodes.size() + " voters tolerate no more failures than " + (nodes.size() - 1);
+            warn(Key.WITNESSES, message, "add or remove a witness to get an odd number of voters");
         }
     }
 
-    private void checkElector(List<Node> nodes, ElectionMode election) {
+    private void checkElectionMode(List<Node> nodes, ElectionMode election) {
         if (election != ElectionMode.EXTERNAL) {
-            if (settings.isGiven(Key.SETTLE_MILLIS)) {
-                String what = "SETTLE_MILLIS is given, but mfsha elects the leader itself";
-                settings.report(Key.SETTLE_MILLIS, what, "remove it, or write ELECTION = external");
+            if (settings.isSet(Key.SETTLE_MILLIS)) {
+                String message = "SETTLE_MILLIS is set, but it applies only to ELECTION = external";
+                settings.report(Key.SETTLE_MILLIS, message, "remove SETTLE_MILLIS, or set ELECTION = external");
             }
             return;
         }
         if (nodes.stream().anyMatch(node -> node.kind() == NodeKind.WITNESS)) {
-            String what = "a witness has no vote with ELECTION = external";
-            settings.report(Key.WITNESSES, what, "remove WITNESSES, or write ELECTION = internal");
+            String message = "witnesses are not supported with ELECTION = external";
+            settings.report(Key.WITNESSES, message, "remove WITNESSES, or set ELECTION = internal");
         }
         if (settings.text(Key.SYNCHRONOUS).filter(mode -> !mode.equals("off")).isPresent()) {
-            String what = "SYNCHRONOUS needs a majority that knows who may lead, and ELECTION = external has none";
-            settings.report(Key.SYNCHRONOUS, what, "write SYNCHRONOUS = off, or ELECTION = internal");
+            String message =
+                    "SYNCHRONOUS requires a quorum to record which standbys are in sync, and ELECTION = external does not use a quorum";
+            settings.report(Key.SYNCHRONOUS, message, "set SYNCHRONOUS = off or ELECTION = internal");
         }
     }
 
-    private void warn(Key key, String what, String fix) {
-        warnings.add(settings.problem(key, what, fix).asDoubt());
+    private void warn(Key key, String message, String remedy) {
+        warnings.add(settings.problem(key, message, remedy).asWarning());
     }
 
     private void checkTiming(TimingConfig timing) {
         if (timing.renewMillis() * 3 > timing.leaseMillis()) {
-            String what = "RENEW_MILLIS = " + timing.renewMillis() + " is more than a third of LEASE_MILLIS = "
-                    + timing.leaseMillis() + ": one lost message would end the lease";
-            settings.report(Key.RENEW_MILLIS, what, "set it to " + timing.leaseMillis() / 3 + " or less");
+            String message = "RENEW_MILLIS = " + timing.renewMillis() + " is more than a third of LEASE_MILLIS = "
+                    + timing.leaseMillis() + ", so a single lost message would let the lease expire";
+            settings.report(Key.RENEW_MILLIS, message, "set it to " + timing.leaseMillis() / 3 + " or less");
         }
         if (timing.detectionMillis() < timing.leaseMillis()) {
-            String what = "DETECTION_MILLIS = " + timing.detectionMillis() + " is less than LEASE_MILLIS = "
-                    + timing.leaseMillis() + ": voters would be asked while the lease still runs";
-            settings.report(Key.DETECTION_MILLIS, what, "set it to " + timing.leaseMillis() + " or more");
+            String message = "DETECTION_MILLIS = " + timing.detectionMillis() + " is less than LEASE_MILLIS = "
+                    + timing.leaseMillis() + ", so an election could start while the leader's lease is still valid";
+            settings.report(Key.DETECTION_MILLIS, message, "set it to " + timing.leaseMillis() + " or more");
         }
         if (timing.driftMarginMillis() * 2 > timing.leaseMillis()) {
-            String what = "DRIFT_MARGIN_MILLIS = " + timing.driftMarginMillis() + " is more than half of LEASE_MILLIS";
-            settings.report(Key.DRIFT_MARGIN_MILLIS, what, "a tenth of the lease covers clocks that differ by 10 %");
+            String message =
+                    "DRIFT_MARGIN_MILLIS = " + timing.driftMarginMillis() + " is more than half of LEASE_MILLIS";
+            settings.report(
+                    Key.DRIFT_MARGIN_MILLIS,
+                    message,
+                    "set it to a tenth of LEASE_MILLIS, which covers clock rates that differ by 10 %");
         } else if (timing.driftMarginMillis() * 100 < timing.leaseMillis()) {
-            String what = "DRIFT_MARGIN_MILLIS = " + timing.driftMarginMillis() + " is less than 1 % of LEASE_MILLIS";
-            warn(Key.DRIFT_MARGIN_MILLIS, what, "a tenth of the lease covers clocks that differ by 10 %");
+            String message =
+                    "DRIFT_MARGIN_MILLIS = " + timing.driftMarginMillis() + " is less than 1 % of LEASE_MILLIS";
+            warn(
+                    Key.DRIFT_MARGIN_MILLIS,
+                    message,
+                    "set it to a tenth of LEASE_MILLIS, which covers clock rates that differ by 10 %");
         }
     }
 
     private void checkSelf(Node self) {
         for (InetAddress address : self.addresses().all()) {
-            if (!host.has(address)) {
-                String what = "no interface of this host has " + self.name() + "'s address " + Addresses.text(address)
-                        + " now";
-                warn(Key.NODE_NAME, what, "check NODE_NAME; the agent waits for the address");
+            if (!host.hasAddress(address)) {
+                String message = "the address " + Addresses.format(address) + " of node " + self.name()
+                        + " is not currently assigned to any interface of this host";
+                warn(Key.NODE_NAME, message, "check NODE_NAME; the agent waits until the address is assigned");
             }
         }
     }
@@ -151,42 +165,49 @@ final class ConfigChecks {
     private void checkLocal(LocalConfig local) {
         int bytes = local.controlSocket().toString().getBytes(StandardCharsets.UTF_8).length;
         if (bytes > MAX_SOCKET_PATH_BYTES) {
-            Key key = settings.isGiven(Key.CONTROL_SOCKET) ? Key.CONTROL_SOCKET : Key.DATA_PATH;
-            String what = "the control socket's path " + local.controlSocket() + " has " + bytes + " bytes";
-            settings.report(key, what, "the kernel allows " + MAX_SOCKET_PATH_BYTES + "; set a shorter CONTROL_SOCKET");
+            Key key = settings.isSet(Key.CONTROL_SOCKET) ? Key.CONTROL_SOCKET : Key.DATA_PATH;
+            String message = "the control socket path " + local.controlSocket() + " is too long (" + bytes + " bytes)";
+            settings.report(
+                    key, message, "set CONTROL_SOCKET to a path of at most " + MAX_SOCKET_PATH_BYTES + " bytes");
         }
         if (!host.isReadable(local.keyFile())) {
-            String fix = "make it once with 'mfsha keygen " + local.keyFile() + "' and copy it to every node";
-            settings.report(Key.KEY_FILE, "the key file " + local.keyFile() + " cannot be read", fix);
-        } else if (host.isOpenToOthers(local.keyFile())) {
-            String what = "others may read the key file " + local.keyFile();
-            settings.report(Key.KEY_FILE, what, "chmod 600 " + local.keyFile());
+            String remedy = "create it once with `mfsha keygen " + local.keyFile() + "` and copy it to every node";
+            settings.report(Key.KEY_FILE, "could not read the key file " + local.keyFile(), remedy);
+        } else if (host.isAccessibleToOthers(local.keyFile())) {
+            String message = "the key file " + local.keyFile() + " is accessible to group or others";
+            settings.report(Key.KEY_FILE, message, "run `chmod 600 " + local.keyFile() + "`");
         }
     }
 
     private void checkMaster(MasterConfig master, LocalConfig local) {
         if (!host.isExecutable(master.program())) {
-            String what = "MASTER_PROGRAM " + master.program() + " is no executable file";
-            settings.report(Key.MASTER_PROGRAM, what, "install moosefs-master");
+            String message = "MASTER_PROGRAM " + master.program() + " is not an executable file";
+            settings.report(Key.MASTER_PROGRAM, message, "install the moosefs-master package");
         }
         if (!host.isReadable(master.cfg())) {
-            String fix = "copy " + master.cfg().getFileName() + ".dist or .sample there";
-            settings.report(Key.MASTER_CFG, "MASTER_CFG " + master.cfg() + " cannot be read", fix);
+            String remedy = "create it by copying " + master.cfg().getFileName() + ".dist or .sample";
+            settings.report(Key.MASTER_CFG, "could not read MASTER_CFG " + master.cfg(), remedy);
         }
         if (!host.isExecutable(local.guardProgram())) {
-            String what = "the guard program " + local.guardProgram() + " is no executable file";
-            settings.report(Key.GUARD_PROGRAM, what, "install all of mfsha, or run make build");
+            String message = "the guard program " + local.guardProgram() + " is not an executable file";
+            settings.report(Key.GUARD_PROGRAM, message, "reinstall mfsha, or run `make build` in a source tree");
         }
         if (overlaps(master.dataPath(), local.dataPath())) {
-            String what =
+            String message =
                     "DATA_PATH = " + local.dataPath() + " and MASTER_DATA_PATH = " + master.dataPath() + " overlap";
-            settings.report(Key.DATA_PATH, what, "leftovers win in a restore: give mfsha a directory of its own");
+            settings.report(
+                    Key.DATA_PATH,
+                    message,
+                    "use a separate directory for DATA_PATH, because leftover files would take precedence in a restore");
         }
     }
 
     private void checkHooks(HooksConfig hooks) {
-        if (settings.isGiven(Key.HOOKS_PATH) && !host.isDirectory(hooks.path())) {
-            warn(Key.HOOKS_PATH, "HOOKS_PATH " + hooks.path() + " is no directory, so no hook runs", "make it");
+        if (settings.isSet(Key.HOOKS_PATH) && !host.isDirectory(hooks.path())) {
+            warn(
+                    Key.HOOKS_PATH,
+                    "HOOKS_PATH " + hooks.path() + " is not a directory, so no hooks will run",
+                    "create the directory");
         }
     }
 
@@ -194,45 +215,47 @@ final class ConfigChecks {
         return left.startsWith(right) || right.startsWith(left);
     }
 
-    private void checkAddress(AddressConfig shared, List<Node> nodes) {
+    private void checkVirtualIp(VirtualIpConfig virtualIp, List<Node> nodes) {
         nodes.stream()
-                .filter(node -> node.isAt(shared.address()))
+                .filter(node -> node.hasAddress(virtualIp.address()))
                 .findFirst()
                 .ifPresent(node -> settings.report(
-                        Key.SHARED_ADDRESS,
-                        "SHARED_ADDRESS is " + node.name() + "'s own address",
-                        "take a free address of the same network"));
-        if (shared.interfaceName().isEmpty()) {
+                        Key.VIRTUAL_IP,
+                        "VIRTUAL_IP is also the address of node " + node.name(),
+                        "use an unused address in the same subnet"));
+        if (virtualIp.interfaceName().isEmpty()) {
             settings.report(
                     Key.INTERFACE,
-                    "INTERFACE is not given and no interface has this node's address",
-                    "write the interface that shall get the shared address");
-        } else if (!host.hasInterface(shared.interfaceName())) {
-            String what = "this host has no interface " + shared.interfaceName();
-            settings.report(Key.INTERFACE, what, "ip address shows the interfaces");
-        } else if (!shared.isRouted()) {
-            checkSubnet(shared);
-        } else if (shared.prefixLength() != Integer.SIZE) {
+                    "INTERFACE is not set, and no interface of this host has this node's address",
+                    "set INTERFACE to the interface that should hold the virtual IP");
+        } else if (!host.hasInterface(virtualIp.interfaceName())) {
+            String message = "interface " + virtualIp.interfaceName() + " does not exist on this host";
+            settings.report(Key.INTERFACE, message, "set INTERFACE to one of the interfaces listed by `ip address`");
+        } else if (!virtualIp.isRouted()) {
+            checkSubnet(virtualIp);
+        } else if (virtualIp.prefixLength() != Integer.SIZE) {
             settings.report(
-                    Key.SHARED_ADDRESS,
-                    "SHARED_ADDRESS = " + shared.cidr() + " would make every address of its network this host's own on "
-                            + shared.interfaceName(),
-                    "write " + shared.address().getHostAddress() + "/" + Integer.SIZE);
+                    Key.VIRTUAL_IP,
+                    "VIRTUAL_IP = " + virtualIp.cidr()
+                            + " would make this host treat every address of that subnet as local when it is added to "
+                            + virtualIp.interfaceName(),
+                    "set VIRTUAL_IP = " + virtualIp.address().getHostAddress() + "/" + Integer.SIZE);
         }
     }
 
-    private void checkSubnet(AddressConfig shared) {
-        List<Host.Assigned> assigned = host.addresses().stream()
-                .filter(address -> address.interfaceName().equals(shared.interfaceName()))
-                .filter(address -> !address.address().equals(shared.address()))
+    private void checkSubnet(VirtualIpConfig virtualIp) {
+        List<Host.AssignedAddress> assigned = host.addresses().stream()
+                .filter(address -> address.interfaceName().equals(virtualIp.interfaceName()))
+                .filter(address -> !address.address().equals(virtualIp.address()))
                 .toList();
         boolean inside = assigned.stream()
-                .anyMatch(address -> sameNetwork(address.address(), shared.address(), address.prefixLength()));
+                .anyMatch(address -> sameNetwork(address.address(), virtualIp.address(), address.prefixLength()));
         if (!assigned.isEmpty() && !inside) {
-            Host.Assigned first = assigned.getFirst();
-            String what = "SHARED_ADDRESS " + shared.cidr() + " is outside the network of " + shared.interfaceName()
-                    + " (" + first.address().getHostAddress() + "/" + first.prefixLength() + ")";
-            settings.report(Key.SHARED_ADDRESS, what, "take an address of that network, or another INTERFACE");
+            Host.AssignedAddress first = assigned.getFirst();
+            String message = "VIRTUAL_IP " + virtualIp.cidr() + " is outside the subnet of interface "
+                    + virtualIp.interfaceName() + " (" + first.address().getHostAddress() + "/" + first.prefixLength()
+                    + ")";
+            settings.report(Key.VIRTUAL_IP, message, "use an address in that subnet, or set a different INTERFACE");
         }
     }
 

@@ -4,7 +4,7 @@ import java.io.Serial;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** The configuration cannot be used; the message has one line for every problem found. */
+/** Thrown when a configuration is invalid. The message has one line per problem. */
 public final class ConfigException extends Exception {
     @Serial
     private static final long serialVersionUID = 1L;
@@ -16,7 +16,7 @@ public final class ConfigException extends Exception {
         this.problems = List.copyOf(problems);
     }
 
-    /** Every problem found, in the order of the file as far as they have lines; never empty. */
+    /** Returns all problems found; those with a line number are in file order. Never empty. */
     public List<Problem> problems() {
         return problems;
     }

@@ -25,11 +25,14 @@ import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterPorts;
 
-/** Reads and checks {@code mfsha.cfg}. Stateless apart from the host it asks; thread-safe. */
+/**
+ * Reads and validates {@code mfsha.cfg}. Holds no state other than the {@link Host} that it validates against.
+ * Thread-safe.
+ */
 public final class ConfigReader {
-    /** Where the configuration is when nobody says otherwise. */
+    /** The default path of the configuration file. */
     public static final Path DEFAULT_FILE = Path.of("/etc/mfs/mfsha.cfg");
-    /** System property with the guard's path, set by the launcher. */
+    /** The system property that holds the path of the guard program. The launcher sets it. */
     public static final String GUARD_PROPERTY = "mfsha.guard";
 
     private static final Path DEFAULT_GUARD = Path.of("/usr/lib/mfsha/mfsha-guard");
@@ -37,7 +40,7 @@ public final class ConfigReader {
 
     private final Host host;
 
-    /** A reader that checks against this machine. */
+    /** Creates a reader that validates against the local host. */
     public ConfigReader() {
         this(new LocalHost());
     }
@@ -47,31 +50,31 @@ public final class ConfigReader {
     }
 
     /**
-     * Reads everything that the daemon needs.
+     * Reads and validates the complete configuration of the agent.
      *
-     * @throws ConfigException with all problems; nothing can be started with such a file
+     * @throws ConfigException listing all problems, if the agent cannot start with this file
      */
     public Config read(Path file) throws ConfigException {
-        return read(file, textOf(file));
+        return read(file, readText(file));
     }
 
     /**
-     * Reads what a file shall say, before it is written.
+     * Parses and validates the given text as if it were the content of the file. Used before the file is written.
      *
-     * @throws ConfigException with all problems, as if the file were there
+     * @throws ConfigException listing all problems, reported against {@code file}
      */
     public Config read(Path file, String text) throws ConfigException {
         List<Problem> problems = new ArrayList<>();
-        Settings settings = new Settings(file, ConfigText.parse(file, text, problems), problems);
+        Settings settings = new Settings(file, ConfigParser.parse(file, text, problems), problems);
         List<Node> nodes = nodes(settings);
         Optional<Node> self = self(settings, nodes);
-        Optional<AddressConfig> address = address(settings, self);
+        Optional<VirtualIpConfig> virtualIp = virtualIpConfig(settings, self);
         TimingConfig timing = timing(settings);
         MasterConfig master = master(settings);
         LocalConfig local = local(settings);
         ArchiveConfig archive = archive(settings);
         HooksConfig hooks = new HooksConfig(
-                settings.path(Key.HOOKS_PATH, defaultPath(Key.HOOKS_PATH)), settings.number(Key.HOOK_LIMIT_SECONDS));
+                settings.path(Key.HOOKS_PATH, defaultPath(Key.HOOKS_PATH)), settings.number(Key.HOOK_TIMEOUT_SECONDS));
         List<Problem> warnings = new ArrayList<>();
         int port = (int) settings.number(Key.AGENT_PORT);
         HttpConfig http = http(settings, port);
@@ -79,49 +82,54 @@ public final class ConfigReader {
         checkPort(settings, Key.HTTP_PORT, http.port(), master);
         ElectionMode election = election(settings);
         long settle = settings.number(Key.SETTLE_MILLIS);
-        new ConfigChecks(settings, host, warnings).check(nodes, self, address, timing, master, local, hooks, election);
+        new ConfigChecks(settings, host, warnings)
+                .check(nodes, self, virtualIp, timing, master, local, hooks, election);
         if (!problems.isEmpty() || self.isEmpty()) {
             throw new ConfigException(problems);
         }
         ClusterConfig cluster = new ClusterConfig(self.get(), nodes, port, election, settle);
-        return new Config(cluster, address, timing, master, local, http, archive, hooks, warnings, settings.source());
+        return new Config(cluster, virtualIp, timing, master, local, http, archive, hooks, warnings, settings.source());
     }
 
     /**
-     * Reads the file of a running agent again.
+     * Rereads the configuration file of a running agent.
      *
-     * @return the configuration with what has changed; all of that can be changed while the agent runs
-     * @throws ConfigException with everything that is wrong, and everything that only a restart can change
+     * @return the new configuration, which differs from {@code running} only in settings that can be reloaded
+     * @throws ConfigException if the file is invalid, or if a setting has changed that requires a restart
      */
-    public Config readAgain(Config running) throws ConfigException {
+    public Config reload(Config running) throws ConfigException {
         Path file = running.source().file();
-        String text = textOf(file);
-        Config read = read(file, text);
-        Settings settings = new Settings(file, ConfigText.parse(file, text, new ArrayList<>()), new ArrayList<>());
+        String text = readText(file);
+        Config reloaded = read(file, text);
+        Settings settings = new Settings(file, ConfigParser.parse(file, text, new ArrayList<>()), new ArrayList<>());
         List<Problem> problems = new ArrayList<>(Arrays.stream(Key.values())
-                .filter(key -> !key.isChangeable() && differs(key, running, read))
+                .filter(key -> !key.isReloadable() && differs(key, running, reloaded))
                 .map(key -> settings.problem(
                         key,
-                        key + " has changed, and cannot while the agent runs",
-                        "restart this node's agent, or take the change back"))
+                        key + " has changed, but it cannot be changed while the agent is running",
+                        "restart the agent on this node, or revert the change"))
                 .toList());
         MasterPorts ports = running.master().ports();
-        if (!read.master().ports().equals(ports)) {
+        if (!reloaded.master().ports().equals(ports)) {
             problems.add(settings.problem(
                     Key.MASTER_CFG,
-                    "the ports in " + read.master().cfg() + " have changed, and cannot while the agent runs",
-                    "take the change back (" + ports
-                            + "), or see \"Use other ports\" in /usr/share/doc/mfsha/docs/tasks.md"));
+                    "the ports in " + reloaded.master().cfg()
+                            + " have changed, but they cannot be changed while the agent is running",
+                    "revert the change (" + ports
+                            + "), or see \"Use other ports\" in /usr/share/doc/mfsha/docs/how-to/operations.md"));
         }
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }
-        return read;
+        return reloaded;
     }
 
-    /** What there is to say of a running agent's file now: doubts, or what would keep an agent from starting with it. */
-    public List<Problem> lookAgain(Config running) {
-        if (running.source().equals(Source.NONE)) {
+    /**
+     * Validates the current content of a running agent's configuration file. Returns the errors that would prevent the
+     * agent from starting with it or, if there are none, the warnings.
+     */
+    public List<Problem> recheck(Config running) {
+        if (running.source().equals(ConfigSource.NONE)) {
             return running.warnings();
         }
         try {
@@ -131,7 +139,10 @@ public final class ConfigReader {
         }
     }
 
-    /** Keys that {@link #readAgain} can change, and their values, as far as they differ; for people. */
+    /**
+     * Returns the settings that differ between two configurations as {@code KEY = VALUE} lines, to report the result of
+     * {@link #reload}.
+     */
     public static List<String> changes(Config before, Config after) {
         return Arrays.stream(Key.values())
                 .filter(key -> differs(key, before, after))
@@ -139,7 +150,10 @@ public final class ConfigReader {
                 .toList();
     }
 
-    /** The same nodes may be written otherwise: this agent does so itself when they change. */
+    /**
+     * Returns whether a setting differs. Node lists are compared as sets, because the same membership can be written in
+     * several ways and the agent rewrites these lists itself when the membership changes.
+     */
     private static boolean differs(Key key, Config before, Config after) {
         return switch (key) {
             case CANDIDATES ->
@@ -156,24 +170,24 @@ public final class ConfigReader {
     }
 
     /**
-     * Reads only where the daemon's control socket is: commands work although the rest of the file is wrong.
+     * Reads only the path of the control socket, so that CLI commands work even if the rest of the file is invalid.
      *
-     * @throws ConfigException if the file cannot be read or its paths are no paths
+     * @throws ConfigException if the file cannot be read or contains an invalid path
      */
     public Path readControlSocket(Path file) throws ConfigException {
         return readPart(file, settings -> local(settings).controlSocket());
     }
 
     /**
-     * Reads only what is needed to restore metadata: that works although the rest of the file is wrong.
+     * Reads only the paths needed to restore metadata, so that a restore works even if the rest of the file is invalid.
      *
-     * @throws ConfigException if the file cannot be read or its paths are no paths
+     * @throws ConfigException if the file cannot be read or contains an invalid path
      */
     public MasterFiles readMasterFiles(Path file) throws ConfigException {
         return readPart(file, ConfigReader::masterFiles);
     }
 
-    /** What is needed to restore metadata where there is no configuration. */
+    /** Returns the default paths for restoring metadata on a host that has no configuration file. */
     public MasterFiles defaultMasterFiles() {
         return masterFiles(new Settings(DEFAULT_FILE, Map.of(), new ArrayList<>()));
     }
@@ -186,66 +200,73 @@ public final class ConfigReader {
     }
 
     /**
-     * What a file says, by key and in the order of the keys; neither defaults nor a check of the values.
+     * Returns the settings that the file sets explicitly, in the declaration order of {@link Key}. Defaults are not
+     * added, and values are not validated.
      *
-     * @throws ConfigException if the file cannot be read or has lines that nobody understands
+     * @throws ConfigException if the file cannot be read, or has a malformed line or an unknown or duplicate key
      */
-    public SortedMap<String, String> readGiven(Path file) throws ConfigException {
+    public SortedMap<String, String> readExplicitSettings(Path file) throws ConfigException {
         List<Problem> problems = new ArrayList<>();
-        Map<Key, ConfigText.Entry> entries = ConfigText.parse(file, textOf(file), problems);
+        Map<Key, ConfigParser.Entry> entries = ConfigParser.parse(file, readText(file), problems);
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }
-        SortedMap<String, String> given = new TreeMap<>(Comparator.comparing(Key::valueOf));
-        entries.forEach((key, entry) -> given.put(key.name(), entry.value()));
-        return given;
+        SortedMap<String, String> explicit = new TreeMap<>(Comparator.comparing(Key::valueOf));
+        entries.forEach((key, entry) -> explicit.put(key.name(), entry.value()));
+        return explicit;
     }
 
     private static <T> T readPart(Path file, Function<Settings, T> part) throws ConfigException {
         List<Problem> problems = new ArrayList<>();
-        Map<Key, ConfigText.Entry> entries = ConfigText.parse(file, textOf(file), new ArrayList<>());
-        T read = part.apply(new Settings(file, entries, problems));
+        Map<Key, ConfigParser.Entry> entries = ConfigParser.parse(file, readText(file), new ArrayList<>());
+        T result = part.apply(new Settings(file, entries, problems));
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }
-        return read;
+        return result;
     }
 
-    private static String textOf(Path file) throws ConfigException {
+    private static String readText(Path file) throws ConfigException {
         try {
             return Files.readString(file);
         } catch (NoSuchFileException e) {
-            throw unreadable(file, "there is no such file", "`mfsha init` or `mfsha join` writes it, -c names another");
+            throw unreadable(
+                    file,
+                    "the configuration file does not exist",
+                    "create it with `mfsha init` or `mfsha join`, or specify another file with -c");
         } catch (IOException e) {
-            throw unreadable(file, "cannot be read: " + e, "it must be a text file that this user may read");
+            throw unreadable(
+                    file,
+                    "could not read the configuration file: " + e,
+                    "make sure that it is a text file and that the current user can read it");
         }
     }
 
-    private static ConfigException unreadable(Path file, String what, String fix) {
-        return new ConfigException(List.of(new Problem(file, 0, what, fix)));
+    private static ConfigException unreadable(Path file, String message, String remedy) {
+        return new ConfigException(List.of(new Problem(file, 0, message, remedy)));
     }
 
-    /** The nodes that some settings name, as far as they are understood. */
+    /** Returns the nodes listed in the given settings, skipping invalid entries. */
     public static List<Node> nodes(Map<String, String> settings) {
         return nodes(unchecked(settings));
     }
 
-    /** The shared address that some settings name, if it is understood. */
-    public static Optional<Inet4Address> sharedAddress(Map<String, String> settings) {
+    /** Returns the virtual IP from the given settings, or empty if it is missing or invalid. */
+    public static Optional<Inet4Address> virtualIp(Map<String, String> settings) {
         return unchecked(settings)
-                .text(Key.SHARED_ADDRESS)
-                .flatMap(text -> Settings.address(text.replaceFirst("/.*", "")));
+                .text(Key.VIRTUAL_IP)
+                .flatMap(text -> Settings.parseIpv4(text.replaceFirst("/.*", "")));
     }
 
-    /** Where some settings say that the cluster's key is, or the default. */
+    /** Returns the path of the cluster key file from the given settings, or the default path. */
     public static Path keyFile(Map<String, String> settings) {
         return local(unchecked(settings)).keyFile();
     }
 
     private static Settings unchecked(Map<String, String> settings) {
-        Map<Key, ConfigText.Entry> entries = new EnumMap<>(Key.class);
+        Map<Key, ConfigParser.Entry> entries = new EnumMap<>(Key.class);
         settings.forEach((name, value) ->
-                Key.named(name).ifPresent(key -> entries.put(key, new ConfigText.Entry(0, value))));
+                Key.byName(name).ifPresent(key -> entries.put(key, new ConfigParser.Entry(0, value))));
         return new Settings(DEFAULT_FILE, entries, new ArrayList<>());
     }
 
@@ -260,40 +281,49 @@ public final class ConfigReader {
         Optional<String> name = settings.text(Key.NODE_NAME);
         if (name.isEmpty()) {
             settings.report(
-                    Key.NODE_NAME, "NODE_NAME is missing", "write this node's name as CANDIDATES or WITNESSES has it");
+                    Key.NODE_NAME,
+                    "NODE_NAME is not set",
+                    "set it to this node's name as listed in CANDIDATES or WITNESSES");
             return Optional.empty();
         }
         Optional<Node> self =
                 nodes.stream().filter(node -> node.name().equals(name.get())).findFirst();
         if (self.isEmpty()) {
             String known = String.join(", ", nodes.stream().map(Node::name).toList());
-            String what = "NODE_NAME = " + name.get() + " is neither in CANDIDATES nor in WITNESSES";
-            settings.report(Key.NODE_NAME, what, known.isEmpty() ? "list it there" : "use one of: " + known);
+            String message = "NODE_NAME = " + name.get() + " is not listed in CANDIDATES or WITNESSES";
+            settings.report(
+                    Key.NODE_NAME,
+                    message,
+                    known.isEmpty() ? "add this node to one of those lists" : "use one of: " + known);
         }
         return self;
     }
 
-    private Optional<AddressConfig> address(Settings settings, Optional<Node> self) {
+    private Optional<VirtualIpConfig> virtualIpConfig(Settings settings, Optional<Node> self) {
         boolean needed = self.map(node -> node.kind() == NodeKind.CANDIDATE).orElse(true);
-        Optional<String> text = settings.text(Key.SHARED_ADDRESS);
+        Optional<String> text = settings.text(Key.VIRTUAL_IP);
         if (text.isEmpty()) {
             if (needed) {
-                settings.report(Key.SHARED_ADDRESS, "SHARED_ADDRESS is missing", "write for example 10.77.0.100/24");
+                settings.report(
+                        Key.VIRTUAL_IP,
+                        "VIRTUAL_IP is not set",
+                        "set it to an IPv4 address with a prefix length, such as 10.77.0.100/24");
             }
             return Optional.empty();
         }
         int slash = text.get().indexOf('/');
         Optional<Inet4Address> address =
-                slash < 0 ? Optional.empty() : Settings.address(text.get().substring(0, slash));
+                slash < 0 ? Optional.empty() : Settings.parseIpv4(text.get().substring(0, slash));
         Optional<Long> prefix = slash < 0
                 ? Optional.empty()
                 : Settings.parseLong(text.get().substring(slash + 1)).filter(bits -> bits >= 1 && bits <= 32);
         if (address.isEmpty() || prefix.isEmpty()) {
-            String what = "SHARED_ADDRESS = " + text.get() + " is not ADDRESS/PREFIX";
-            settings.report(Key.SHARED_ADDRESS, what, "write for example 10.77.0.100/24 (IPv4)");
+            String message = "VIRTUAL_IP = " + text.get() + " is not in the form ADDRESS/PREFIX";
+            settings.report(
+                    Key.VIRTUAL_IP, message, "use an IPv4 address with a prefix length, such as 10.77.0.100/24");
             return Optional.empty();
         }
-        return Optional.of(new AddressConfig(
+        return Optional.of(new VirtualIpConfig(
                 address.get(),
                 Math.toIntExact(prefix.get()),
                 settings.text(Key.INTERFACE)
@@ -317,9 +347,9 @@ public final class ConfigReader {
                 masterPorts(settings, cfg),
                 settings.path(Key.MASTER_DATA_PATH, defaultPath(Key.MASTER_DATA_PATH)),
                 settings.number(Key.MASTER_HANG_MILLIS),
-                settings.number(Key.START_DEADLINE_MILLIS),
+                settings.number(Key.START_TIMEOUT_MILLIS),
                 settings.number(Key.CHUNKSERVER_WAIT_MILLIS),
-                settings.number(Key.IMAGE_MAX_AGE_HOURS),
+                settings.number(Key.REPLICA_MAX_AGE_HOURS),
                 settings.number(Key.VERIFY_HOURS),
                 settings.number(Key.REPLICATIONS_DELAY_SECONDS),
                 settings.number(Key.MAX_CLOCK_OFFSET_SECONDS),
@@ -330,10 +360,11 @@ public final class ConfigReader {
         try {
             return MasterPorts.of(MasterConfigFile.read(cfg));
         } catch (IOException _) {
-            return MasterPorts.USUAL; // A candidate without the file is told of that.
+            return MasterPorts.DEFAULT; // On a candidate, ConfigChecks reports the unreadable file.
         } catch (IllegalArgumentException e) {
-            settings.report(Key.MASTER_CFG, cfg + ": " + e.getMessage(), "write three different port numbers there");
-            return MasterPorts.USUAL;
+            settings.report(
+                    Key.MASTER_CFG, cfg + ": " + e.getMessage(), "set three distinct port numbers in that file");
+            return MasterPorts.DEFAULT;
         }
     }
 
@@ -355,7 +386,7 @@ public final class ConfigReader {
         if (List.of("debug", "info", "warning", "error").contains(text)) {
             return Level.valueOf(text.toUpperCase(Locale.ROOT));
         }
-        settings.report(Key.LOG_LEVEL, "LOG_LEVEL = " + text + " is unknown", "write debug, info, warning or error");
+        settings.report(Key.LOG_LEVEL, "LOG_LEVEL = " + text + " is invalid", "use debug, info, warning or error");
         return Level.INFO;
     }
 
@@ -365,23 +396,23 @@ public final class ConfigReader {
             settings.report(
                     Key.HTTP_PORT,
                     "HTTP_PORT and AGENT_PORT are both " + port,
-                    "take another HTTP_PORT, or 0 for none: the agents need theirs for themselves");
+                    "choose a different HTTP_PORT, or set it to 0 to disable HTTP");
         }
         String listen = settings.text(Key.HTTP_LISTEN).orElseThrow();
-        Optional<InetAddress> address = Addresses.literal(listen.equals("*") ? ANY_ADDRESS : listen);
+        Optional<InetAddress> address = Addresses.parseLiteral(listen.equals("*") ? ANY_ADDRESS : listen);
         if (address.isEmpty()) {
             settings.report(
                     Key.HTTP_LISTEN,
-                    "HTTP_LISTEN = " + listen + " is no address",
-                    "write * for all IPv4 addresses of this host, :: for those of IPv6 too, or one, such as 127.0.0.1");
+                    "HTTP_LISTEN = " + listen + " is not a valid IP address",
+                    "use * for all IPv4 addresses of this host, :: for all IPv4 and IPv6 addresses, or a single address such as 127.0.0.1");
         }
-        return new HttpConfig(address.or(() -> Settings.address(ANY_ADDRESS)).orElseThrow(), port);
+        return new HttpConfig(address.or(() -> Settings.parseIpv4(ANY_ADDRESS)).orElseThrow(), port);
     }
 
     private static void checkPort(Settings settings, Key key, int port, MasterConfig master) {
         if (master.ports().all().contains(port)) {
-            String fix = "take another " + key + ", or other ports for mfsmaster in " + master.cfg();
-            settings.report(key, key + " = " + port + " is one of mfsmaster's ports", fix);
+            String remedy = "choose a different " + key + ", or change mfsmaster's ports in " + master.cfg();
+            settings.report(key, key + " = " + port + " conflicts with one of mfsmaster's ports", remedy);
         }
     }
 
@@ -389,7 +420,7 @@ public final class ConfigReader {
         return new ArchiveConfig(
                 settings.number(Key.ARCHIVE_KEEP_DAYS),
                 settings.size(Key.ARCHIVE_MAX_SIZE),
-                settings.number(Key.ARCHIVE_BASE_HOURS),
+                settings.number(Key.ARCHIVE_CHECKPOINT_HOURS),
                 settings.number(Key.ARCHIVE_SEGMENT_MINUTES));
     }
 
@@ -406,8 +437,8 @@ public final class ConfigReader {
             default -> {
                 settings.report(
                         Key.SYNCHRONOUS,
-                        "SYNCHRONOUS = " + text + " is unknown",
-                        "write off (clients do not wait for a standby), on (they do while there is one) or strict (always)");
+                        "SYNCHRONOUS = " + text + " is invalid",
+                        "use off (clients never wait for a standby), on (they wait while a synchronous standby is available) or strict (they always wait)");
                 yield SynchronousStandbys.Mode.OFF;
             }
         };
@@ -425,8 +456,8 @@ public final class ConfigReader {
             default ->
                 settings.report(
                         Key.ELECTION,
-                        "ELECTION = " + text + " is unknown",
-                        "write internal (the agents vote) or external (ucarp, keepalived or Pacemaker decide)");
+                        "ELECTION = " + text + " is invalid",
+                        "use internal (the agents elect the leader) or external (ucarp, keepalived or Pacemaker elects it)");
         }
         return ElectionMode.MAJORITY;
     }

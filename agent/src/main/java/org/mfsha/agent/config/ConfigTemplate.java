@@ -12,9 +12,12 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Text of a configuration file in which every key is explained and none is given yet, as {@code mfsha.cfg.dist}. Immutable. */
+/**
+ * A configuration file template such as {@code mfsha.cfg.dist}, in which every key is documented and commented out.
+ * Immutable.
+ */
 public final class ConfigTemplate {
-    private static final String STANDARD = "mfsha.cfg.dist";
+    private static final String BUNDLED_RESOURCE = "mfsha.cfg.dist";
     private static final Pattern EXAMPLE = Pattern.compile("#[ \t]*([A-Z_]+)[ \t]*=.*");
 
     private final List<String> lines;
@@ -23,11 +26,12 @@ public final class ConfigTemplate {
         this.lines = List.copyOf(lines);
     }
 
-    /** The one that comes with mfsha. */
-    public static ConfigTemplate standard() {
-        try (InputStream resource = ConfigTemplate.class.getResourceAsStream(STANDARD)) {
+    /** Returns the template that is bundled with mfsha. */
+    public static ConfigTemplate bundled() {
+        try (InputStream resource = ConfigTemplate.class.getResourceAsStream(BUNDLED_RESOURCE)) {
             if (resource == null) {
-                throw new IllegalStateException("mfsha is installed without its " + STANDARD);
+                throw new IllegalStateException(
+                        "the mfsha installation is incomplete: missing resource " + BUNDLED_RESOURCE);
             }
             return of(new String(resource.readAllBytes(), StandardCharsets.UTF_8));
         } catch (IOException e) {
@@ -35,38 +39,41 @@ public final class ConfigTemplate {
         }
     }
 
-    /** An administrator's own: packages install one, to be filled in. */
+    /** Creates a template from the given text, for example from the unedited file that a package installs. */
     public static ConfigTemplate of(String text) {
         return new ConfigTemplate(text.lines().toList());
     }
 
-    /** Whether nobody has filled it in: no line is anything but a comment. */
+    /** Returns whether the template sets no key, that is, whether it has only comments and blank lines. */
     public boolean isBlank() {
         return lines.stream().map(String::strip).allMatch(line -> line.isEmpty() || line.startsWith("#"));
     }
 
-    /** The text with values for some keys, each under its explanation; keys that are not explained follow at the end. */
+    /**
+     * Returns the text with each given value in place of its commented-out example. Keys that have no example are
+     * appended.
+     */
     public String fillIn(Map<String, String> values) {
-        Map<String, String> left = new LinkedHashMap<>(values);
+        Map<String, String> remaining = new LinkedHashMap<>(values);
         List<String> filled = new ArrayList<>();
         for (String line : lines) {
             Matcher example = EXAMPLE.matcher(line);
-            boolean given = example.matches() && left.containsKey(example.group(1));
-            filled.add(given ? example.group(1) + " = " + left.remove(example.group(1)) : line);
+            boolean matches = example.matches() && remaining.containsKey(example.group(1));
+            filled.add(matches ? example.group(1) + " = " + remaining.remove(example.group(1)) : line);
         }
-        left.forEach((key, value) -> filled.add(key + " = " + value));
+        remaining.forEach((key, value) -> filled.add(key + " = " + value));
         return String.join("\n", filled) + "\n";
     }
 
     /**
-     * Checks lines that somebody typed, {@code KEY=VALUE}.
+     * Parses {@code KEY=VALUE} lines supplied by the operator.
      *
-     * @throws ConfigException with all that are none, or whose key is unknown
+     * @throws ConfigException listing every malformed line and every unknown key
      */
     public static Map<String, String> parse(Path origin, List<String> definitions) throws ConfigException {
         List<Problem> problems = new ArrayList<>();
         Map<String, String> values = new LinkedHashMap<>();
-        ConfigText.parse(origin, String.join("\n", definitions), problems)
+        ConfigParser.parse(origin, String.join("\n", definitions), problems)
                 .forEach((key, entry) -> values.put(key.name(), entry.value()));
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);

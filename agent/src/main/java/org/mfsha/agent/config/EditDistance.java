@@ -1,15 +1,15 @@
 package org.mfsha.agent.config;
 
-/** How many letters have to change to make one word of another (Levenshtein). */
+/** Computes the Levenshtein distance between two strings, to suggest a correction for a misspelled key. */
 final class EditDistance {
-    private static final int LONGEST_COMPARED = 64;
+    private static final int MAX_COMPARED_CHARS = 64;
 
     private EditDistance() {}
 
-    /** Words are compared up to their 64th letter. */
+    /** Returns the edit distance, considering only the first 64 characters of each string. */
     static int between(String left, String right) {
-        String a = left.substring(0, Math.min(left.length(), LONGEST_COMPARED));
-        String b = right.substring(0, Math.min(right.length(), LONGEST_COMPARED));
+        String a = left.substring(0, Math.min(left.length(), MAX_COMPARED_CHARS));
+        String b = right.substring(0, Math.min(right.length(), MAX_COMPARED_CHARS));
         int[] previous = new int[b.length() + 1];
         for (int column = 0; column <= b.length(); column++) {
             previous[column] = column;

@@ -1,9 +1,14 @@
 package org.mfsha.agent.config;
 
-/** Who decides which node leads. */
+/** Selects whether the agents or an external failover manager elect the leader. */
 public enum ElectionMode {
-    /** The agents vote; a majority is needed. Written {@code internal}, or {@code majority} as before. */
+    /**
+     * The agents elect the leader by quorum. Configured as {@code internal}, or by its former name {@code majority}.
+     */
     MAJORITY,
-    /** ucarp, keepalived or Pacemaker decide, and tell the agents through hooks. */
+    /**
+     * An external failover manager (ucarp, keepalived or Pacemaker) elects the leader and notifies the agents through
+     * hooks.
+     */
     EXTERNAL
 }

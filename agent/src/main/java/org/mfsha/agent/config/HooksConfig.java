@@ -3,9 +3,9 @@ package org.mfsha.agent.config;
 import java.nio.file.Path;
 
 /**
- * The administrator's hooks. Not used on a witness.
+ * The settings for the operator's hooks, which the agent runs when events occur. Unused on a witness.
  *
- * @param path directory with a directory for each event; need not exist
- * @param limitSeconds how long one hook may run
+ * @param path the directory that has one subdirectory per event; it need not exist
+ * @param timeoutSeconds the maximum run time of one hook
  */
-public record HooksConfig(Path path, long limitSeconds) {}
+public record HooksConfig(Path path, long timeoutSeconds) {}

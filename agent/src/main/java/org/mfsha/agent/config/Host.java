@@ -6,46 +6,52 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** What this machine tells of itself. Tests answer instead of it. */
+/**
+ * Provides the information about the local host's network interfaces and files that configuration validation needs.
+ * Tests supply a fake implementation.
+ */
 public interface Host {
-    /** The real one. */
-    static Host real() {
+    /** Returns the implementation that queries the operating system. */
+    static Host local() {
         return new LocalHost();
     }
 
     /**
-     * One address of one interface.
+     * An IPv4 address that is assigned to a network interface.
      *
-     * @param prefixLength of the network it is in, 0 to 32
+     * @param prefixLength the prefix length of its subnet, 0 to 32
      */
-    record Assigned(String interfaceName, Inet4Address address, int prefixLength) {
-        /** Whether another address is in the same network. */
-        public boolean hasInNetwork(Inet4Address other) {
+    record AssignedAddress(String interfaceName, Inet4Address address, int prefixLength) {
+        /** Returns whether the given address is in the same subnet. */
+        public boolean subnetContains(Inet4Address other) {
             return ConfigChecks.sameNetwork(address, other, prefixLength);
         }
     }
 
-    /** The IPv4 addresses of all interfaces; empty when they cannot be listed. */
-    List<Assigned> addresses();
+    /** Returns the IPv4 addresses of all interfaces, or an empty list if they cannot be listed. */
+    List<AssignedAddress> addresses();
 
-    /** Whether an interface has this address, of either version of IP. */
-    default boolean has(InetAddress address) {
+    /** Returns whether any interface has the given IPv4 or IPv6 address. */
+    default boolean hasAddress(InetAddress address) {
         return addresses().stream().anyMatch(assigned -> assigned.address().equals(address));
     }
 
-    /** The interface of a node that runs here: the one in the clients' network if that is known, else that of its first address. */
-    default Optional<String> interfaceOf(Node node, Optional<Inet4Address> shared) {
-        List<Assigned> own = addresses().stream()
-                .filter(assigned -> node.isAt(assigned.address()))
+    /**
+     * Returns the interface of the local node: the one in the subnet of the virtual IP if there is one, otherwise the
+     * one that has the node's primary address.
+     */
+    default Optional<String> interfaceOf(Node node, Optional<Inet4Address> virtualIp) {
+        List<AssignedAddress> nodeAddresses = addresses().stream()
+                .filter(assigned -> node.hasAddress(assigned.address()))
                 .toList();
-        return own.stream()
-                .filter(assigned -> shared.filter(assigned::hasInNetwork).isPresent())
+        return nodeAddresses.stream()
+                .filter(assigned -> virtualIp.filter(assigned::subnetContains).isPresent())
                 .findFirst()
-                .or(() -> own.stream()
+                .or(() -> nodeAddresses.stream()
                         .filter(assigned ->
                                 assigned.address().equals(node.addresses().primary()))
                         .findFirst())
-                .map(Assigned::interfaceName);
+                .map(AssignedAddress::interfaceName);
     }
 
     boolean hasInterface(String name);
@@ -56,6 +62,6 @@ public interface Host {
 
     boolean isReadable(Path file);
 
-    /** Whether group or others may read or write the file. */
-    boolean isOpenToOthers(Path file);
+    /** Returns whether group or others can read or write the file. */
+    boolean isAccessibleToOthers(Path file);
 }

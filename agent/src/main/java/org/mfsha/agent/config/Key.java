@@ -4,8 +4,9 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * The keys of {@code mfsha.cfg}, with the bounds of those that are numbers. The text of a default is what a reader of the file
- * would write; an empty default means that there is none, or that the value follows from others.
+ * The keys of {@code mfsha.cfg}, with their defaults and, for numeric keys, their bounds. A default is given as it
+ * would be written in the file. An empty default means that the key has none, or that its value is derived from other
+ * settings.
  */
 enum Key {
     NODE_NAME(""),
@@ -14,7 +15,7 @@ enum Key {
     AGENT_PORT("9430", 1, 65_535, false),
     HTTP_PORT("9431", 0, 65_535, false),
     HTTP_LISTEN("*"),
-    SHARED_ADDRESS(""),
+    VIRTUAL_IP(""),
     INTERFACE(""),
     KEY_FILE("/etc/mfs/mfsha.key"),
     DATA_PATH("/var/lib/mfsha"),
@@ -31,59 +32,60 @@ enum Key {
     DETECTION_MILLIS("500", 50, 600_000, false),
     DRIFT_MARGIN_MILLIS("50", 1, 60_000, false),
     MASTER_HANG_MILLIS("3000", 100, 3_600_000, true),
-    START_DEADLINE_MILLIS("5000", 100, 3_600_000, true),
+    START_TIMEOUT_MILLIS("5000", 100, 3_600_000, true),
     CHUNKSERVER_WAIT_MILLIS("6000", 0, 60_000, true),
-    // A chunkserver that is away is forgotten after CS_DAYS_TO_REMOVE_UNUSED, 7 days by default. A standby counts from
-    // its own start.
-    IMAGE_MAX_AGE_HOURS("24", 1, 120, true),
+    // mfsmaster forgets a disconnected chunkserver after CS_DAYS_TO_REMOVE_UNUSED (7 days by default). A standby's
+    // mfsmaster counts that time from its own start, so the maximum age must be shorter.
+    REPLICA_MAX_AGE_HOURS("24", 1, 120, true),
     VERIFY_HOURS("24", 0, 8_760, true),
     REPLICATIONS_DELAY_SECONDS("60", 0, 86_400, true),
-    // A chunk lock lasts 120 s and a write up to 81 s, so a clock that is 30 s ahead ends no lock that is in use.
+    // A chunk lock lasts 120 s and a write takes up to 81 s, so a clock that is 30 s ahead cannot expire a lock that is
+    // in use.
     MAX_CLOCK_OFFSET_SECONDS("30", 1, 1_000_000_000, true),
     SYNCHRONOUS("off", 0, 0, true),
     ARCHIVE_KEEP_DAYS("30", 1, 36_500, true),
     ARCHIVE_MAX_SIZE("20GiB", 64L << 20, Long.MAX_VALUE, true),
-    ARCHIVE_BASE_HOURS("24", 1, 8_760, true),
+    ARCHIVE_CHECKPOINT_HOURS("24", 1, 8_760, true),
     ARCHIVE_SEGMENT_MINUTES("60", 1, 1_440, true),
     HOOKS_PATH("/etc/mfs/mfsha.d"),
-    HOOK_LIMIT_SECONDS("20", 1, 600, true);
+    HOOK_TIMEOUT_SECONDS("20", 1, 600, true);
 
     private final String defaultText;
-    private final long least;
-    private final long most;
-    private final boolean changeable;
+    private final long min;
+    private final long max;
+    private final boolean reloadable;
 
     Key(String defaultText) {
         this(defaultText, 0, 0, false);
     }
 
-    Key(String defaultText, long least, long most, boolean changeable) {
+    Key(String defaultText, long min, long max, boolean reloadable) {
         this.defaultText = defaultText;
-        this.least = least;
-        this.most = most;
-        this.changeable = changeable;
+        this.min = min;
+        this.max = max;
+        this.reloadable = reloadable;
     }
 
-    /** The smallest value of a number. */
-    long least() {
-        return least;
+    /** Returns the minimum value of a numeric key. */
+    long min() {
+        return min;
     }
 
-    /** The largest value of a number; 0 for a key that is none. */
-    long most() {
-        return most;
+    /** Returns the maximum value of a numeric key, or 0 if the key is not numeric. */
+    long max() {
+        return max;
     }
 
-    /** Whether an agent that runs can take another value. */
-    boolean isChangeable() {
-        return changeable;
+    /** Returns whether a running agent can apply a new value without a restart. */
+    boolean isReloadable() {
+        return reloadable;
     }
 
     Optional<String> defaultText() {
         return defaultText.isEmpty() ? Optional.empty() : Optional.of(defaultText);
     }
 
-    static Optional<Key> named(String name) {
+    static Optional<Key> byName(String name) {
         for (Key key : values()) {
             if (key.name().equals(name)) {
                 return Optional.of(key);
@@ -92,7 +94,7 @@ enum Key {
         return Optional.empty();
     }
 
-    /** The key that was probably meant by an unknown name. */
+    /** Returns the key whose name is most similar to the given unknown name, or empty if no key is similar enough. */
     static Optional<Key> closestTo(String name) {
         Key best = NODE_NAME;
         int bestDistance = Integer.MAX_VALUE;

@@ -3,13 +3,13 @@ package org.mfsha.agent.config;
 import java.nio.file.Path;
 
 /**
- * What mfsha itself keeps on this node.
+ * The paths of mfsha's own files on this node, and the log level.
  *
- * @param keyFile the cluster's credential
- * @param dataPath everything that mfsha writes
- * @param controlSocket the unix domain socket of commands, at most 107 bytes long (unix(7))
- * @param guardProgram the dead-man's switch
- * @param logLevel the least severe messages that are logged
+ * @param keyFile the file that holds the cluster key
+ * @param dataPath the directory for all data that mfsha writes
+ * @param controlSocket the Unix domain socket for CLI commands; the path has at most 107 bytes (unix(7))
+ * @param guardProgram the executable of the guard, which stops mfsmaster when the lease expires
+ * @param logLevel the minimum severity that is logged
  */
 public record LocalConfig(
         Path keyFile, Path dataPath, Path controlSocket, Path guardProgram, System.Logger.Level logLevel) {}

@@ -13,14 +13,14 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
-/** This machine. */
+/** Implements {@link Host} by querying the network interfaces and the file system of the local machine. */
 final class LocalHost implements Host {
     private static final System.Logger LOG = System.getLogger(LocalHost.class.getName());
     private static final Set<PosixFilePermission> OWNER_ONLY = EnumSet.of(
             PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE, PosixFilePermission.OWNER_EXECUTE);
 
     @Override
-    public List<Assigned> addresses() {
+    public List<AssignedAddress> addresses() {
         try {
             return NetworkInterface.networkInterfaces()
                     .flatMap(device -> device.getInterfaceAddresses().stream()
@@ -28,21 +28,22 @@ final class LocalHost implements Host {
                             .map(address -> assigned(device, address)))
                     .toList();
         } catch (SocketException e) {
-            LOG.log(System.Logger.Level.WARNING, "cannot list this host's interfaces", e);
+            LOG.log(System.Logger.Level.WARNING, "could not list the network interfaces of this host", e);
             return List.of();
         }
     }
 
-    private static Assigned assigned(NetworkInterface device, InterfaceAddress address) {
-        return new Assigned(device.getName(), (Inet4Address) address.getAddress(), address.getNetworkPrefixLength());
+    private static AssignedAddress assigned(NetworkInterface device, InterfaceAddress address) {
+        return new AssignedAddress(
+                device.getName(), (Inet4Address) address.getAddress(), address.getNetworkPrefixLength());
     }
 
     @Override
-    public boolean has(InetAddress address) {
+    public boolean hasAddress(InetAddress address) {
         try {
             return NetworkInterface.getByInetAddress(address) != null;
         } catch (SocketException e) {
-            LOG.log(System.Logger.Level.WARNING, "cannot look for the address " + address, e);
+            LOG.log(System.Logger.Level.WARNING, "could not look up the interface that has the address " + address, e);
             return false;
         }
     }
@@ -52,7 +53,7 @@ final class LocalHost implements Host {
         try {
             return NetworkInterface.getByName(name) != null;
         } catch (SocketException e) {
-            LOG.log(System.Logger.Level.WARNING, "cannot look up interface " + name, e);
+            LOG.log(System.Logger.Level.WARNING, "could not look up network interface " + name, e);
             return false;
         }
     }
@@ -73,11 +74,11 @@ final class LocalHost implements Host {
     }
 
     @Override
-    public boolean isOpenToOthers(Path file) {
+    public boolean isAccessibleToOthers(Path file) {
         try {
             return !OWNER_ONLY.containsAll(Files.getPosixFilePermissions(file));
         } catch (IOException e) {
-            LOG.log(System.Logger.Level.WARNING, "cannot read the permissions of " + file, e);
+            LOG.log(System.Logger.Level.WARNING, "could not read the permissions of " + file, e);
             return true;
         }
     }

@@ -5,20 +5,23 @@ import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.moosefs.config.MasterPorts;
 
 /**
- * MooseFS's master on this node, and how long to be patient with it. Not used on a witness.
+ * The paths, ports and timeouts with which the agent runs mfsmaster on this node. Unused on a witness.
  *
- * @param program the unmodified mfsmaster
- * @param cfg its configuration file, the template of the standby's
- * @param ports where every mfsmaster listens that the agent starts, as {@code cfg} said when the agent was started
- * @param dataPath MooseFS's own data directory, from where a first metadata set is taken
- * @param hangMillis how long a serving master that does nothing may leave questions unanswered before it counts as dead
- * @param startDeadlineMillis how long a promoted master may take until it listens on all its ports
- * @param chunkserverWaitMillis how long writes wait after a takeover for a chunkserver that does not reconnect
- * @param imageMaxAgeHours how old a standby's process may grow before it is started afresh
- * @param verifyHours how often a standby's image is compared with what the leader has, 0 = never by itself
- * @param replicationsDelaySeconds how long after a promotion no chunk is replicated while a chunkserver is not back
- * @param maxClockOffsetSeconds how far the clock may differ from the previous leader's for this node to take over
- * @param synchronous whether clients are told of a change only when the standbys have it
+ * @param program the unmodified mfsmaster executable
+ * @param cfg mfsmaster's configuration file, which is the template for the standby's configuration
+ * @param ports the listen ports of every mfsmaster that the agent starts, as read from {@code cfg} at agent startup
+ * @param dataPath MooseFS's own data directory, from which the initial metadata is taken
+ * @param hangMillis how long a serving mfsmaster may be both idle and unresponsive before it is considered failed
+ * @param startTimeoutMillis how long a promoted mfsmaster may take to listen on all its ports
+ * @param chunkserverWaitMillis how long writes wait after a takeover for a chunkserver that has not reconnected
+ * @param replicaMaxAgeHours the age at which a standby's mfsmaster process is replaced by a new one
+ * @param verifyHours the interval at which a standby's replica is verified against the leader; 0 disables automatic
+ *     verification
+ * @param replicationsDelaySeconds how long chunk replication is delayed after a promotion while a chunkserver has not
+ *     reconnected
+ * @param maxClockOffsetSeconds the maximum offset from the previous leader's clock at which this node may still take
+ *     over
+ * @param synchronous whether a change is acknowledged to clients only after the standbys have received it
  */
 public record MasterConfig(
         Path program,
@@ -26,9 +29,9 @@ public record MasterConfig(
         MasterPorts ports,
         Path dataPath,
         long hangMillis,
-        long startDeadlineMillis,
+        long startTimeoutMillis,
         long chunkserverWaitMillis,
-        long imageMaxAgeHours,
+        long replicaMaxAgeHours,
         long verifyHours,
         long replicationsDelaySeconds,
         long maxClockOffsetSeconds,

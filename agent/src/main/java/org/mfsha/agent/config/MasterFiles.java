@@ -3,10 +3,11 @@ package org.mfsha.agent.config;
 import java.nio.file.Path;
 
 /**
- * What is needed to restore metadata by hand; the rest of the configuration may be wrong or missing then.
+ * The paths needed for a manual metadata restore. They are read separately because the rest of the configuration may be
+ * invalid or missing at that time.
  *
- * @param dataPath everything that mfsha writes
- * @param program the unmodified mfsmaster
- * @param cfg its configuration file; need not be there
+ * @param dataPath the directory for all data that mfsha writes
+ * @param program the unmodified mfsmaster executable
+ * @param cfg mfsmaster's configuration file; it need not exist
  */
 public record MasterFiles(Path dataPath, Path program, Path cfg) {}

@@ -4,28 +4,36 @@ import java.net.Inet4Address;
 import java.net.InetAddress;
 
 /**
- * One member of the cluster. Immutable.
+ * A configured member of the cluster. Immutable.
  *
- * @param name unique in the cluster: a letter or digit, then letters, digits, {@code . _ -}; at most 32 characters
- * @param addresses where its agent listens; a candidate has an IPv4 address among them
- * @param kind whether it may ever serve
+ * @param name unique in the cluster and at most 32 characters long: a letter or digit, followed by letters, digits or
+ *     {@code . _ -}
+ * @param addresses the addresses on which the node's agent listens; a candidate has at least one IPv4 address
+ * @param kind whether the node is a candidate or a witness
  */
 public record Node(String name, Addresses addresses, NodeKind kind) {
-    /** @throws IllegalArgumentException for a candidate without an IPv4 address */
+    /**
+     * Validates the addresses.
+     *
+     * @throws IllegalArgumentException if the node is a candidate and has no IPv4 address
+     */
     public Node {
         if (kind == NodeKind.CANDIDATE && addresses.ipv4().isEmpty()) {
             throw new IllegalArgumentException(
-                    "a candidate needs an IPv4 address, too, because mfsmaster knows no others");
+                    "a candidate must have an IPv4 address because mfsmaster does not support IPv6");
         }
     }
 
-    /** Where a candidate's mfsmaster serves metaloggers in any case. Not for a witness, which may have no such address. */
+    /**
+     * Returns the address on which this candidate's mfsmaster always accepts metalogger connections. Must not be called
+     * for a witness, which may have no IPv4 address.
+     */
     public Inet4Address masterAddress() {
         return addresses.ipv4().getFirst();
     }
 
-    /** Whether this is one of its addresses. */
-    public boolean isAt(InetAddress address) {
+    /** Returns whether the given address belongs to this node. */
+    public boolean hasAddress(InetAddress address) {
         return addresses.all().contains(address);
     }
 

@@ -1,9 +1,9 @@
 package org.mfsha.agent.config;
 
-/** What a node may do. */
+/** Distinguishes the nodes that can run mfsmaster from the nodes that only vote. */
 public enum NodeKind {
-    /** Votes, replicates and may become leader. */
+    /** A node that votes, replicates the metadata and can become the leader. */
     CANDIDATE,
-    /** Votes only: it has no MooseFS master, so it never serves. */
+    /** A node that only votes. It does not run mfsmaster and never becomes the leader. */
     WITNESS
 }

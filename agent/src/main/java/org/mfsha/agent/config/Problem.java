@@ -3,32 +3,32 @@ package org.mfsha.agent.config;
 import java.nio.file.Path;
 
 /**
- * One thing that is wrong or doubtful in the configuration.
+ * An error or warning in the configuration, with its location and remedy.
  *
  * @param file the configuration file
- * @param line its line, counted from 1; 0 when the problem belongs to no line (a missing key)
- * @param what what is wrong
- * @param fix what to do about it
- * @param grave whether the cluster would not do what it is for; always so where an agent cannot start
+ * @param line the line number, starting at 1; 0 if the problem has no line, such as a missing key
+ * @param message a description of the problem
+ * @param remedy the action that the operator should take
+ * @param critical whether the problem prevents failover; always true if it prevents the agent from starting
  */
-public record Problem(Path file, int line, String what, String fix, boolean grave) {
-    /** One that keeps an agent from starting. */
-    public Problem(Path file, int line, String what, String fix) {
-        this(file, line, what, fix, true);
+public record Problem(Path file, int line, String message, String remedy, boolean critical) {
+    /** Creates a critical problem. */
+    public Problem(Path file, int line, String message, String remedy) {
+        this(file, line, message, remedy, true);
     }
 
-    /** The same, though it works. */
-    Problem asDoubt() {
-        return new Problem(file, line, what, fix, false);
+    /** Returns a copy that is only a warning. */
+    Problem asWarning() {
+        return new Problem(file, line, message, remedy, false);
     }
 
-    /** The file and, where there is one, its line: {@code /etc/mfs/mfsha.cfg:7}. */
-    public String where() {
+    /** Returns the file and, if known, the line number: {@code /etc/mfs/mfsha.cfg:7}. */
+    public String location() {
         return file + (line > 0 ? ":" + line : "");
     }
 
     @Override
     public String toString() {
-        return where() + ": " + what + "; " + fix;
+        return location() + ": " + message + "; " + remedy;
     }
 }

@@ -10,7 +10,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Typed values of single keys. A bad value becomes a problem and is replaced by the default, so that reading goes on. */
+/**
+ * Converts the raw values of a configuration file to typed values. An invalid value is recorded as a problem and
+ * replaced by the default, so that one pass reports all problems.
+ */
 final class Settings {
     static final int MAX_NODES = 15;
     static final int MAX_NAME_CHARS = 32;
@@ -18,73 +21,75 @@ final class Settings {
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]*");
 
     private final Path file;
-    private final Map<Key, ConfigText.Entry> entries;
+    private final Map<Key, ConfigParser.Entry> entries;
     private final List<Problem> problems;
 
-    Settings(Path file, Map<Key, ConfigText.Entry> entries, List<Problem> problems) {
+    Settings(Path file, Map<Key, ConfigParser.Entry> entries, List<Problem> problems) {
         this.file = file;
         this.entries = entries;
         this.problems = problems;
     }
 
-    /** The file and what applies of it. */
-    Source source() {
+    /** Returns the file path and the effective values, including defaults. */
+    ConfigSource source() {
         Map<String, String> values = new HashMap<>();
         for (Key key : Key.values()) {
             text(key).ifPresent(value -> values.put(key.name(), value));
         }
-        return new Source(file, values);
+        return new ConfigSource(file, values);
     }
 
-    boolean isGiven(Key key) {
+    boolean isSet(Key key) {
         return entries.containsKey(key);
     }
 
     Optional<String> text(Key key) {
         return Optional.ofNullable(entries.get(key))
-                .map(ConfigText.Entry::value)
+                .map(ConfigParser.Entry::value)
                 .or(key::defaultText);
     }
 
-    Problem problem(Key key, String what, String fix) {
+    Problem problem(Key key, String message, String remedy) {
         int line = Optional.ofNullable(entries.get(key))
-                .map(ConfigText.Entry::line)
+                .map(ConfigParser.Entry::line)
                 .orElse(0);
-        return new Problem(file, line, what, fix);
+        return new Problem(file, line, message, remedy);
     }
 
-    void report(Key key, String what, String fix) {
-        problems.add(problem(key, what, fix));
+    void report(Key key, String message, String remedy) {
+        problems.add(problem(key, message, remedy));
     }
 
-    /** A whole number within the key's bounds, both included. */
+    /** Returns the value as an integer within the key's inclusive bounds. */
     long number(Key key) {
         String text = text(key).orElseThrow();
-        Optional<Long> value = parseLong(text).filter(number -> number >= key.least() && number <= key.most());
+        Optional<Long> value = parseLong(text).filter(number -> number >= key.min() && number <= key.max());
         if (value.isEmpty()) {
             report(
                     key,
-                    key + " = " + text + " is not a number from " + key.least() + " to " + key.most(),
+                    key + " = " + text + " is not an integer in the range " + key.min() + " to " + key.max(),
                     "the default is " + key.defaultText().orElseThrow());
         }
         return value.orElseGet(() -> parseLong(key.defaultText().orElseThrow()).orElseThrow());
     }
 
-    /** A number of bytes with a unit, as MooseFS's own files have it: {@code 256MiB}, {@code 1.5TB}, {@code 4096}. */
+    /**
+     * Returns the value as a byte size in MooseFS's notation, such as {@code 256MiB}, {@code 1.5TB} or {@code 4096}.
+     */
     long size(Key key) {
         String text = text(key).orElseThrow();
-        Optional<Long> value = ByteSize.parse(text).filter(bytes -> bytes >= key.least());
+        Optional<Long> value = ByteSize.parse(text).filter(bytes -> bytes >= key.min());
         if (value.isEmpty()) {
             report(
                     key,
-                    key + " = " + text + " is not a size of at least " + ByteSize.inWords(key.least()),
-                    "write for example " + key.defaultText().orElseThrow() + ", the default");
+                    key + " = " + text + " is not a valid size of at least " + ByteSize.format(key.min()),
+                    "use a value such as " + key.defaultText().orElseThrow() + " (the default)");
         }
         return value.orElseGet(
                 () -> ByteSize.parse(key.defaultText().orElseThrow()).orElseThrow());
     }
 
-    /** An absolute path. */
+    /** Returns the value as an absolute path, or the fallback if the value is missing or invalid. */
     Path path(Key key, Path fallback) {
         Optional<String> text = text(key);
         if (text.isEmpty()) {
@@ -92,12 +97,15 @@ final class Settings {
         }
         Optional<Path> path = parsePath(text.get()).filter(Path::isAbsolute);
         if (path.isEmpty()) {
-            report(key, key + " = " + text.get() + " is not an absolute path", "start it with /");
+            report(key, key + " = " + text.get() + " is not an absolute path", "use a path that starts with /");
         }
         return path.map(Path::normalize).orElse(fallback);
     }
 
-    /** {@code name@address, name@address}; what is wrong with single nodes is reported, the good ones are returned. */
+    /**
+     * Parses a list of the form {@code name@address, name@address}. Reports the invalid entries and returns the valid
+     * ones.
+     */
     List<Node> nodes(Key key, NodeKind kind) {
         List<Node> nodes = new ArrayList<>();
         for (String item : text(key).orElse("").split(",", -1)) {
@@ -106,7 +114,7 @@ final class Settings {
             }
         }
         if (nodes.size() > MAX_NODES) {
-            report(key, key + " lists " + nodes.size() + " nodes", "the limit is " + MAX_NODES);
+            report(key, key + " lists " + nodes.size() + " nodes", "reduce the list to at most " + MAX_NODES);
         }
         return nodes;
     }
@@ -114,14 +122,16 @@ final class Settings {
     private Optional<Node> node(Key key, NodeKind kind, String item) {
         int at = item.indexOf('@');
         String name = at < 0 ? item : item.substring(0, at);
-        String example = "write for example m1@10.77.0.11, or m1@10.77.0.11+fd00::11 (no host names)";
+        String example =
+                "use an entry such as m1@10.77.0.11 or m1@10.77.0.11+fd00::11 (host names are not allowed as addresses)";
         if (at < 0) {
-            report(key, key + ": " + item + " is not NAME@ADDRESS", example);
+            report(key, key + ": " + item + " is not in the form NAME@ADDRESS", example);
             return Optional.empty();
         }
         if (!NAME.matcher(name).matches() || name.length() > MAX_NAME_CHARS) {
-            String fix = "use up to " + MAX_NAME_CHARS + " letters, digits, dots, dashes, underscores";
-            report(key, key + ": '" + name + "' cannot be a node's name", fix);
+            String remedy = "use at most " + MAX_NAME_CHARS
+                    + " letters, digits, dots, dashes or underscores, starting with a letter or digit";
+            report(key, key + ": '" + name + "' is not a valid node name", remedy);
             return Optional.empty();
         }
         try {
@@ -132,9 +142,11 @@ final class Settings {
         }
     }
 
-    /** An IPv4 address in dotted form; never asks a name server. */
-    static Optional<Inet4Address> address(String text) {
-        return Addresses.literal(text).filter(Inet4Address.class::isInstance).map(Inet4Address.class::cast);
+    /** Parses a dotted IPv4 address without a DNS lookup. */
+    static Optional<Inet4Address> parseIpv4(String text) {
+        return Addresses.parseLiteral(text)
+                .filter(Inet4Address.class::isInstance)
+                .map(Inet4Address.class::cast);
     }
 
     static Optional<Long> parseLong(String text) {

@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 import org.mfsha.moosefs.config.MasterConfigFile;
 
 /**
- * A file that decides how an mfsmaster serves and is not in the metadata (exports.c, topology.c, 3.0.117; mfsipmap.cfg came
- * later). It should say the same on all candidates.
+ * The MooseFS configuration files that affect how mfsmaster serves clients but are not part of the metadata (exports.c,
+ * topology.c, 3.0.117; mfsipmap.cfg was added in a later version). Their content should be the same on all candidates.
  */
 public enum SettingsFile {
     EXPORTS("mfsexports.cfg", "EXPORTS_FILENAME"),
@@ -24,75 +24,81 @@ public enum SettingsFile {
     IP_MAP("mfsipmap.cfg", "MULTILAN_IPMAP_FILENAME"),
     MASTER("mfsmaster.cfg", "");
 
-    /** A larger file is not a plausible configuration file. */
+    /** The maximum file size. A larger file cannot plausibly be a configuration file. */
     private static final int MAX_BYTES = 1024 * 1024;
 
-    /** Keys of mfsmaster.cfg that describe the host: paths, addresses, ports, and what mfsmaster reads only at its start (main.c). */
+    /**
+     * Matches the host-specific keys of mfsmaster.cfg: paths, addresses, ports, and the settings that mfsmaster reads
+     * only at startup (main.c).
+     */
     private static final Pattern HOST_SPECIFIC = Pattern.compile("DATA_PATH|.*_FILENAME|MATO.._LISTEN_(HOST|PORT)"
             + "|WORKING_(USER|GROUP)|SYSLOG_IDENT|LOCK_MEMORY|NICE_LEVEL|FILE_UMASK|DISABLE_OOM_KILLER"
             + "|LIMIT_GLIBC_MALLOC_ARENAS");
 
-    /** Also matches misspelled options, which mfsmaster ignores. */
+    /** Matches passwords and authentication codes, including those in misspelled options, which mfsmaster ignores. */
     private static final Pattern SECRET = Pattern.compile("(?i)(^AUTH_CODE = ).*|((?:pas|pw|md5)\\w*=)[^,]*");
 
-    private final String usualName;
+    private final String defaultName;
     private final String key;
 
-    SettingsFile(String usualName, String key) {
-        this.usualName = usualName;
+    SettingsFile(String defaultName, String key) {
+        this.defaultName = defaultName;
         this.key = key;
     }
 
-    /** The default file name. */
-    public String usualName() {
-        return usualName;
+    /** Returns the default file name. */
+    public String defaultName() {
+        return defaultName;
     }
 
-    /** The key of mfsmaster.cfg that has its path; empty for mfsmaster.cfg itself. */
+    /** Returns the mfsmaster.cfg key that sets the path of this file, or an empty string for mfsmaster.cfg itself. */
     public String key() {
         return key;
     }
 
-    /** Whether this key of mfsmaster.cfg may differ between the candidates. */
+    /** Returns whether the given mfsmaster.cfg key may differ between candidates. */
     public static boolean isHostSpecific(String key) {
         return HOST_SPECIFIC.matcher(key).matches();
     }
 
-    /** The one with a name. */
-    public static Optional<SettingsFile> named(String name) {
+    /** Returns the file that has the given default name. */
+    public static Optional<SettingsFile> byName(String name) {
         return List.of(values()).stream()
-                .filter(file -> file.usualName.equals(name))
+                .filter(file -> file.defaultName.equals(name))
                 .findFirst();
     }
 
     /**
-     * Where it is on this node.
+     * Returns the path of this file on this node.
      *
-     * @param masterCfg this node's mfsmaster.cfg, which may name another place
+     * @param masterCfg this node's mfsmaster.cfg, which may override the default path
      */
     public Path path(Path masterCfg) throws IOException {
         if (this == MASTER) {
             return masterCfg;
         }
-        Optional<String> chosen = MasterConfigFile.read(masterCfg).value(key);
+        Optional<String> configured = MasterConfigFile.read(masterCfg).value(key);
         try {
-            // mfsmaster's default is in the directory that it was built for, or else the one above (exports.c,
-            // exports_reload).
-            Path usual = Path.of("/etc/mfs", usualName);
-            return chosen.map(Path::of)
-                    .or(() -> Stream.of(usual, masterCfg.resolveSibling(usualName), Path.of("/etc", usualName))
+            // By default mfsmaster looks in its compiled-in configuration directory, and then in the parent directory
+            // (exports.c, exports_reload).
+            Path defaultPath = Path.of("/etc/mfs", defaultName);
+            return configured
+                    .map(Path::of)
+                    .or(() -> Stream.of(
+                                    defaultPath, masterCfg.resolveSibling(defaultName), Path.of("/etc", defaultName))
                             .filter(Files::exists)
                             .findFirst())
-                    .orElse(usual);
+                    .orElse(defaultPath);
         } catch (InvalidPathException e) {
             throw new IOException(masterCfg + ": " + key + " is not a valid path", e);
         }
     }
 
     /**
-     * Like {@link #path}, after following a symbolic link.
+     * Returns the {@link #path} of this file, resolved if it is a symbolic link.
      *
-     * @throws IOException if the link is not root's: the agent would read or replace any file for the link's owner
+     * @throws IOException if root does not own the link, because its owner could make the agent read or replace any
+     *     file
      */
     public Path target(Path masterCfg) throws IOException {
         Path path = path(masterCfg);
@@ -107,15 +113,15 @@ public enum SettingsFile {
     }
 
     /**
-     * The file's content on this node.
+     * Reads this file on this node.
      *
-     * @return empty when there is none
+     * @return the content, or empty if the file does not exist
      */
     public Optional<String> read(Path masterCfg) throws IOException {
         try (InputStream in = Files.newInputStream(target(masterCfg), LinkOption.NOFOLLOW_LINKS)) {
             byte[] content = in.readNBytes(MAX_BYTES + 1);
             if (content.length > MAX_BYTES) {
-                throw new IOException(path(masterCfg) + " has more than " + MAX_BYTES / 1024 + " KiB");
+                throw new IOException(path(masterCfg) + " is larger than " + MAX_BYTES / 1024 + " KiB");
             }
             return Optional.of(new String(content, StandardCharsets.ISO_8859_1));
         } catch (NoSuchFileException _) {
@@ -123,8 +129,11 @@ public enum SettingsFile {
         }
     }
 
-    /** What counts in it when it is compared: no comments, no blanks, nothing that may differ between nodes. */
-    public List<String> essence(String text) {
+    /**
+     * Returns the lines that are compared between nodes: the text without comments, extra whitespace and host-specific
+     * keys.
+     */
+    public List<String> significantLines(String text) {
         if (this == MASTER) {
             return MasterConfigFile.parse(text).values().entrySet().stream()
                     .filter(entry -> !isHostSpecific(entry.getKey()))
@@ -137,7 +146,7 @@ public enum SettingsFile {
                 .toList();
     }
 
-    /** A line of {@link #essence} without passwords and authentication codes. */
+    /** Returns a line from {@link #significantLines} with passwords and authentication codes masked. */
     public static String redacted(String line) {
         return SECRET.matcher(line).replaceAll("$1$2(not shown)");
     }

@@ -15,20 +15,23 @@ import java.util.stream.Stream;
 import org.mfsha.moosefs.config.MasterConfigFile;
 
 /**
- * The MooseFS configuration that all candidates share: the {@link SettingsFile}s without the host-specific keys. Immutable.
+ * The MooseFS configuration that all candidates share: the {@link SettingsFile}s without the host-specific keys.
+ * Immutable.
  *
- * @param version orders the configurations that were applied to the cluster; 0 for the files of one host that have never been
- *     applied. The upper bits are the {@link #generation}, and the lower ones break the tie between concurrent operators
- * @param texts the content of each file, as ISO 8859-1; empty for a missing file. It contains passwords
+ * @param version orders the configurations that were applied to the cluster; 0 for a host's local files that have never
+ *     been applied. The upper bits are the {@link #generation}, and the lower bits break ties between concurrent
+ *     changes
+ * @param texts the content of each file, decoded as ISO 8859-1; an empty string for a missing file. May contain
+ *     passwords
  */
 public record SharedConfig(long version, Map<SettingsFile, String> texts) {
     private static final int DIGEST_BITS = 24;
 
-    /** Copies the map, which must have every file. */
+    /** Copies the map, which must have an entry for every file. */
     public SharedConfig {
         texts = Map.copyOf(texts);
         if (version < 0 || texts.size() != SettingsFile.values().length) {
-            throw new IllegalArgumentException("incomplete MooseFS configuration of version " + version);
+            throw new IllegalArgumentException("incomplete MooseFS configuration with version " + version);
         }
     }
 
@@ -46,63 +49,66 @@ public record SharedConfig(long version, Map<SettingsFile, String> texts) {
         return new SharedConfig(0, texts);
     }
 
-    /** The number by which operators know a version: 1 for the first one that was applied. */
+    /**
+     * Returns the sequence number that is shown to operators for a version. The first applied configuration is
+     * generation 1.
+     */
     public static long generation(long version) {
         return version >>> DIGEST_BITS;
     }
 
-    /** The same files as the successor of a version. */
-    public SharedConfig after(long previous) {
+    /** Returns a copy of this configuration whose version succeeds the given version. */
+    public SharedConfig asSuccessorOf(long previous) {
         return new SharedConfig((generation(previous) + 1) << DIGEST_BITS | digest() >>> (64 - DIGEST_BITS), texts);
     }
 
-    /** The content of one file. */
+    /** Returns the content of one file. */
     public String text(SettingsFile file) {
         return texts.get(file);
     }
 
-    /** The complete mfsmaster.cfg of a host, given that host's own file. */
+    /** Returns a host's complete mfsmaster.cfg: the shared settings plus the host-specific keys from its local file. */
     public MasterConfigFile masterCfg(MasterConfigFile local) {
         return MasterConfigFile.parse(text(SettingsFile.MASTER)).plus(local, SettingsFile::isHostSpecific);
     }
 
-    /** The files whose meaning differs; comments and spacing do not count. */
+    /** Returns the files that differ from those of the other configuration, ignoring comments and whitespace. */
     public List<SettingsFile> differences(SharedConfig other) {
         return Stream.of(SettingsFile.values())
-                .filter(file -> !file.essence(text(file)).equals(file.essence(other.text(file))))
+                .filter(file -> !file.significantLines(text(file)).equals(file.significantLines(other.text(file))))
                 .toList();
     }
 
-    /** Equal for configurations without {@link #differences}. */
+    /** Returns a hash that is equal for configurations that have no {@link #differences}. */
     public long digest() {
         return digest(Stream.of(SettingsFile.values())
-                .map(file -> file.essence(text(file)))
+                .map(file -> file.significantLines(text(file)))
                 .toList()
                 .toString());
     }
 
-    /** The first 64 bits of a text's SHA-256. */
+    /** Returns the first 64 bits of the SHA-256 hash of the text. */
     public static long digest(String text) {
         try {
             return ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8)))
                     .getLong();
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java runtime has SHA-256", e);
+            throw new IllegalStateException("SHA-256 is not available in this Java runtime", e);
         }
     }
 
-    /** The form for disk and network: the version, then one line for each file. */
+    /** Encodes the configuration for disk and network: the version, followed by one line per file. */
     public List<String> encode() {
         List<String> lines = new ArrayList<>(List.of(Long.toString(version)));
         for (SettingsFile file : SettingsFile.values()) {
-            lines.add(file.usualName() + " "
+            lines.add(file.defaultName() + " "
                     + Base64.getEncoder().encodeToString(text(file).getBytes(StandardCharsets.ISO_8859_1)));
         }
         return lines;
     }
 
     /**
-     * The inverse of {@link #encode}.
+     * Decodes the output of {@link #encode}.
      *
      * @throws IOException if the lines are not a complete configuration
      */
@@ -112,7 +118,7 @@ public record SharedConfig(long version, Map<SettingsFile, String> texts) {
             for (String line : lines.subList(1, lines.size())) {
                 String[] fields = line.split(" ", -1);
                 String text = new String(Base64.getDecoder().decode(fields[1]), StandardCharsets.ISO_8859_1);
-                SettingsFile.named(fields[0]).ifPresent(file -> texts.put(file, text));
+                SettingsFile.byName(fields[0]).ifPresent(file -> texts.put(file, text));
             }
             return new SharedConfig(Long.parseLong(lines.getFirst()), texts);
         } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
@@ -126,7 +132,10 @@ public record SharedConfig(long version, Map<SettingsFile, String> texts) {
         return "MooseFS configuration " + generation(version);
     }
 
-    /** Whether mfsmaster replays the same changelog to another state with the other configuration (filesystem.c, fsnodes_unlink, 4.57.5). */
+    /**
+     * Returns whether replaying the same changelog produces different metadata under the other configuration
+     * (filesystem.c, fsnodes_unlink, 4.57.5).
+     */
     public boolean replaysDifferentlyFrom(SharedConfig other) {
         return !keepsEmptyFilesInTrash().equals(other.keepsEmptyFilesInTrash());
     }

@@ -1,11 +1,12 @@
 package org.mfsha.agent.config;
 
 /**
- * Times of the election. All in milliseconds on a monotonic clock.
+ * The timeouts and intervals of the election, in milliseconds on a monotonic clock.
  *
- * @param leaseMillis how long a lease lasts, counted from the sending of its renewal
- * @param renewMillis how often the leader renews
- * @param detectionMillis how long a silent leader is waited for
- * @param driftMarginMillis added to every wait for another node's lease, for clocks of different speed
+ * @param leaseMillis the lease duration, counted from the time at which the leader sends the renewal request
+ * @param renewMillis the interval at which the leader renews its lease
+ * @param detectionMillis how long a follower waits without a message from the leader before it considers the leader
+ *     failed
+ * @param driftMarginMillis added to every wait for another node's lease to expire, to allow for clock drift
  */
 public record TimingConfig(long leaseMillis, long renewMillis, long detectionMillis, long driftMarginMillis) {}

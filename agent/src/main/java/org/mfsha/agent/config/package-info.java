@@ -1,12 +1,13 @@
 /**
- * What an administrator says in {@code mfsha.cfg}, checked before anything starts.
+ * Reads and validates the agent's configuration file, {@code mfsha.cfg}, before any other component starts.
  *
- * <p>The file is written in MooseFS's own dialect ({@code KEY = VALUE}, mfscommon/cfg.c 3.0.117) and may be the same on
- * every node, except for {@code NODE_NAME}. It is read in three steps: {@link org.mfsha.agent.config.ConfigText} splits
- * lines, {@link org.mfsha.agent.config.Settings} turns single values into typed ones, and
- * {@link org.mfsha.agent.config.ConfigChecks} compares values with each other and with this host. No step stops at its
- * first problem: {@link org.mfsha.agent.config.ConfigException} carries all of them, each with file, line, what is
- * wrong and what to do. Unlike MooseFS an unknown or a repeated key is an error: a mistyped key would otherwise mean a
- * silent default, and here that could cost a takeover.
+ * <p>The file uses MooseFS's configuration syntax ({@code KEY = VALUE}, mfscommon/cfg.c 3.0.117) and can be identical
+ * on all nodes except for {@code NODE_NAME}. It is read in three steps: {@link org.mfsha.agent.config.ConfigParser}
+ * splits the lines into keys and values, {@link org.mfsha.agent.config.Settings} converts the values to their types,
+ * and {@link org.mfsha.agent.config.ConfigChecks} validates them against each other and against this host.
+ *
+ * <p>No step stops at the first problem. A {@link org.mfsha.agent.config.ConfigException} lists all problems, each with
+ * file, line, description and remedy. Unlike in MooseFS, an unknown or duplicate key is an error, because a misspelled
+ * key would otherwise silently select the default and could make a takeover fail.
  */
 package org.mfsha.agent.config;

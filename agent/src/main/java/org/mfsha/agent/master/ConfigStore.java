@@ -14,16 +14,18 @@ import java.util.Map;
 import java.util.Optional;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.SharedConfig;
-import org.mfsha.agent.store.DurableFile;
-import org.mfsha.agent.store.Ownership;
+import org.mfsha.agent.storage.DurableFile;
+import org.mfsha.agent.storage.Ownership;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterUser;
 
 /**
- * Keeps the MooseFS configuration that is in force on this node: the latest one that was applied to the cluster, or else this host's
- * files as they were when the agent started or {@linkplain #rereadUnlessApplied read them again}.
+ * Holds the MooseFS configuration that is in effect on this node. This is the latest configuration applied to the
+ * cluster or, if there is none, the contents of this host's files when the agent started or last
+ * {@linkplain #rereadUnlessApplied reread them}.
  *
- * <p>mfsmaster reads copies, never the operator's files, so that an edit has no effect until it has been validated. Thread-safe.
+ * <p>mfsmaster reads copies, never the operator's files, so that an edit has no effect until it has been validated.
+ * Thread-safe.
  */
 public final class ConfigStore {
     private final Path masterCfg;
@@ -39,7 +41,7 @@ public final class ConfigStore {
         this.file = file;
     }
 
-    /** The configuration in force. Only the first successful call reads from disk. */
+    /** Returns the configuration in effect. Only the first successful call reads from disk. */
     public SharedConfig current() throws IOException {
         return current.isPresent() ? current.orElseThrow() : load();
     }
@@ -47,33 +49,35 @@ public final class ConfigStore {
     private synchronized SharedConfig load() throws IOException {
         if (current.isEmpty()) {
             Optional<List<String>> saved = DurableFile.read(file);
-            current = Optional.of(saved.isPresent() ? SharedConfig.decode(saved.get()) : edited());
+            current = Optional.of(saved.isPresent() ? SharedConfig.decode(saved.get()) : readOperatorFiles());
         }
         return current.orElseThrow();
     }
 
     /**
-     * Makes the operator's current files the configuration in force, unless one has been applied to the cluster.
+     * Replaces the configuration in effect with the contents of the operator's files, unless a configuration has been
+     * applied to the cluster.
      *
      * @return whether the configuration has changed
      */
     public synchronized boolean rereadUnlessApplied() throws IOException {
         SharedConfig previous = current();
         if (previous.version() == 0) {
-            current = Optional.of(edited());
+            current = Optional.of(readOperatorFiles());
         }
         return !current().equals(previous);
     }
 
-    /** What the operator's files contain now. */
-    public SharedConfig edited() throws IOException {
+    /** Returns the current contents of the operator's files. */
+    public SharedConfig readOperatorFiles() throws IOException {
         return SharedConfig.read(masterCfg);
     }
 
     /**
-     * Persists a configuration, unless a newer one is in force. The caller then has mfsmaster reload it.
+     * Persists a configuration if it is newer than the one in effect. The caller must then trigger a reload of
+     * mfsmaster.
      *
-     * @return whether it has replaced an older one
+     * @return whether the configuration was installed
      */
     public synchronized boolean install(SharedConfig config) throws IOException {
         if (config.version() <= current().version()) {
@@ -84,10 +88,10 @@ public final class ConfigStore {
         return true;
     }
 
-    /** Updates the operator's files, so that the next edit on this host starts from the configuration in force. */
+    /** Updates the operator's files, so that the next edit on this host starts from the configuration in effect. */
     public synchronized void updateOperatorFiles() throws IOException {
         SharedConfig config = current();
-        for (SettingsFile changed : config.differences(edited())) {
+        for (SettingsFile changed : config.differences(readOperatorFiles())) {
             replace(
                     changed.target(masterCfg),
                     changed == SettingsFile.MASTER
@@ -96,7 +100,7 @@ public final class ConfigStore {
         }
     }
 
-    /** Keeps the previous file as FILE.old, and its owner and permissions. */
+    /** Replaces a file, preserving its owner and permissions. The previous contents are saved as FILE.old. */
     private static void replace(Path target, String text) throws IOException {
         Path temporary = target.resolveSibling(target.getFileName() + ".new");
         Files.deleteIfExists(temporary);
@@ -122,22 +126,22 @@ public final class ConfigStore {
         Files.move(temporary, target, StandardCopyOption.ATOMIC_MOVE);
     }
 
-    /** The complete mfsmaster.cfg for a configuration, with this host's own settings. */
+    /** Returns the complete mfsmaster.cfg for a configuration, including the host-specific settings. */
     MasterConfigFile masterCfg(SharedConfig config) throws IOException {
         return config.masterCfg(MasterConfigFile.read(masterCfg)).withWarningsLogged();
     }
 
     /**
-     * Writes the files that mfsmaster reads besides mfsmaster.cfg into a directory.
+     * Writes all configuration files of mfsmaster except mfsmaster.cfg to a directory.
      *
-     * @return the mfsmaster.cfg that refers to them
+     * @return an mfsmaster.cfg that refers to the written files
      */
     MasterConfigFile export(SharedConfig config, Path directory) throws IOException {
         MasterConfigFile cfg = masterCfg(config);
         Map<String, String> paths = new HashMap<>();
         for (SettingsFile each : SettingsFile.values()) {
             if (each != SettingsFile.MASTER) {
-                Path copy = directory.resolve(each.usualName());
+                Path copy = directory.resolve(each.defaultName());
                 writeForMaster(copy, config.text(each), Ownership.of(MasterUser.of(cfg)));
                 paths.put(each.key(), copy.toString());
             }
@@ -149,13 +153,13 @@ public final class ConfigStore {
     static void writeForMaster(Path file, String text, Ownership ownership) throws IOException {
         if (Files.exists(file)
                 && Files.readString(file, StandardCharsets.ISO_8859_1).equals(text)) {
-            ownership.letRead(file);
-            return; // This works on a full disk, too.
+            ownership.grantRead(file);
+            return; // Skipping the write also works on a full disk.
         }
         Path temporary = file.resolveSibling(file.getFileName() + ".new");
         Files.deleteIfExists(temporary);
         Files.writeString(createPrivate(temporary), text, StandardCharsets.ISO_8859_1);
-        ownership.letRead(temporary);
+        ownership.grantRead(temporary);
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
     }
 

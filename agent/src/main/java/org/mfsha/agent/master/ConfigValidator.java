@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.mfsha.agent.config.SharedConfig;
-import org.mfsha.agent.store.Ownership;
+import org.mfsha.agent.storage.Ownership;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterUser;
 
@@ -25,15 +25,18 @@ import org.mfsha.moosefs.config.MasterUser;
 public final class ConfigValidator {
     private static final long TIMEOUT_SECONDS = 20;
 
-    /** exports.c, topology.c, csipmap.c, multilan.c, cfg.c, main.c and chunks.c. mfsmaster ignores most of the lines concerned and continues. */
+    /**
+     * Matches warnings from exports.c, topology.c, csipmap.c, multilan.c, cfg.c, main.c and chunks.c. In most cases,
+     * mfsmaster ignores the invalid line and continues.
+     */
     private static final Pattern WARNING = Pattern.compile(
             "^mfs(exports|topology|\\w*ipmap)[:/]|^bad definition|^config: |^no exports|DANGEROUS|parse error"
                     + "|^error parsing|^wrong value for");
 
-    private static final Pattern COMPLETE =
+    private static final Pattern PARSING_COMPLETE =
             Pattern.compile("^can't (find|open) metadata|^init: metadata manager failed");
 
-    /** These messages repeat the offending text, which may be a password. */
+    /** Matches the invalid text that some warnings quote. It is removed because it may contain a password. */
     private static final Pattern QUOTED_TEXT =
             Pattern.compile("(?<=unknown option|definition)( '.*'| \\(.*\\))|(?<=^bad definition in config file) '.*");
 
@@ -41,7 +44,7 @@ public final class ConfigValidator {
     private final ConfigStore store;
     private final Path directory;
 
-    /** @param directory is created for each validation, and deleted afterwards */
+    /** @param directory a temporary directory that is created for each validation and deleted afterwards */
     ConfigValidator(Path program, ConfigStore store, Path directory) {
         this.program = program;
         this.store = store;
@@ -49,15 +52,16 @@ public final class ConfigValidator {
     }
 
     /**
-     * Returns mfsmaster's complaints, without secrets; empty if the configuration is valid.
+     * Returns the warnings that mfsmaster prints for a configuration, with secrets removed. The list is empty if the
+     * configuration is valid.
      *
-     * @throws IOException if mfsmaster could not be asked
+     * @throws IOException if mfsmaster could not run the validation
      */
     public synchronized List<String> warnings(SharedConfig config) throws IOException, InterruptedException {
         delete();
         try {
             Ownership ownership = Ownership.of(MasterUser.of(store.masterCfg(config)));
-            ownership.keepOthersOut(Files.createDirectory(directory));
+            ownership.restrictAccess(Files.createDirectory(directory));
             Path data = Files.createDirectory(directory.resolve("data"));
             ownership.apply(data);
             MasterConfigFile settings = store.export(config, directory)
@@ -80,7 +84,7 @@ public final class ConfigValidator {
 
     private List<String> run(Path cfg) throws IOException, InterruptedException {
         Path log = directory.resolve("output");
-        Process process = MasterProgram.process(List.of(program.toString(), "-f", "-c", cfg.toString(), "start"))
+        Process process = MasterProgram.processBuilder(List.of(program.toString(), "-f", "-c", cfg.toString(), "start"))
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();
@@ -101,17 +105,17 @@ public final class ConfigValidator {
                 .map(message -> QUOTED_TEXT.matcher(message).replaceAll(""))
                 .distinct()
                 .toList();
-        if (warnings.isEmpty() && messages.stream().noneMatch(COMPLETE.asPredicate())) {
+        if (warnings.isEmpty() && messages.stream().noneMatch(PARSING_COMPLETE.asPredicate())) {
             var failure = new MasterOutput();
             output.forEach(failure::accept);
-            throw new IOException("mfsmaster ended before it had read the configuration: " + failure.cause(true));
+            throw new IOException("mfsmaster exited before it had read the configuration: " + failure.cause(true));
         }
         return warnings;
     }
 
     private void delete() throws IOException {
         if (Files.exists(directory)) {
-            Ownership.takeBack(directory);
+            Ownership.chownToRoot(directory);
             try (Stream<Path> files = Files.walk(directory)) {
                 for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                     Files.deleteIfExists(file);

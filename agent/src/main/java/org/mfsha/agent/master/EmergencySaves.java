@@ -15,15 +15,18 @@ import java.util.stream.Stream;
 import org.mfsha.moosefs.config.MasterUser;
 
 /**
- * Metadata that an mfsmaster could not save where it works, so it left them in its user's home or in another directory that took
- * them (metadata.c, meta_emergency_saves, 3.0.117 and 4.59.2). Every later mfsmaster of this host, also one that only restores, looks
- * there and loads them instead of its own image if they are younger (meta_loadall): changes that never became history, or the
- * present instead of the past that was asked for. So they are renamed before one starts.
+ * Renames emergency metadata files before mfsmaster starts, so that mfsmaster does not load them.
+ *
+ * <p>An mfsmaster that cannot save to its data directory writes the metadata to its user's home directory or to another
+ * writable directory (metadata.c, meta_emergency_saves, 3.0.117 and 4.59.2). Every later mfsmaster on this host,
+ * including {@code mfsmaster restore}, searches these directories and loads such a file instead of its replica if the
+ * file is newer (meta_loadall). It would then load entries that were never committed, or the current state instead of
+ * the requested earlier one.
  */
 public final class EmergencySaves {
     private static final Logger LOG = System.getLogger(EmergencySaves.class.getName());
     private static final String NAME = "metadata.mfs.emergency";
-    private static final Pattern SEEN_OR_HIDDEN = Pattern.compile(Pattern.quote(NAME) + "(\\.[0-9]+)?");
+    private static final Pattern ORIGINAL_OR_RENAMED = Pattern.compile(Pattern.quote(NAME) + "(\\.[0-9]+)?");
     private static final List<String> DIRECTORIES =
             List.of("", "tmp", "var", "usr", "usr/share", "usr/local", "usr/local/var", "usr/local/share");
 
@@ -31,8 +34,8 @@ public final class EmergencySaves {
     private final MasterUser user;
 
     /**
-     * @param root of the host's file system
-     * @param user that mfsmaster runs as
+     * @param root the root of the host's file system
+     * @param user the account that mfsmaster runs as
      */
     public EmergencySaves(Path root, MasterUser user) {
         this.root = root;
@@ -40,9 +43,9 @@ public final class EmergencySaves {
     }
 
     /**
-     * Renames what an mfsmaster would find. Nothing is deleted.
+     * Renames all emergency files that mfsmaster would find. No file is deleted.
      *
-     * @throws IOException when it cannot: then no mfsmaster may be started
+     * @throws IOException if a file cannot be renamed; the caller must not start mfsmaster in that case
      */
     void hide() throws IOException {
         for (Path directory : directories()) {
@@ -53,25 +56,25 @@ public final class EmergencySaves {
                     Files.move(save, hidden, StandardCopyOption.ATOMIC_MOVE);
                     LOG.log(
                             Level.WARNING,
-                            "{0} is {1} now: mfsmaster would load it instead of its image",
+                            "renamed emergency metadata file {0} to {1} because mfsmaster would load it instead of the replica",
                             save,
                             hidden);
                 } catch (NoSuchFileException _) {
-                    LOG.log(Level.DEBUG, "another agent of this host has renamed {0}", save);
+                    LOG.log(Level.DEBUG, "another agent on this host has already renamed {0}", save);
                 }
             }
         }
     }
 
-    /** All that are there, renamed or not; each is as large as the metadata. */
+    /** Returns all emergency files on this host, including renamed ones. Each file is as large as the metadata. */
     public List<Path> files() {
-        return directories().stream().flatMap(EmergencySaves::in).toList();
+        return directories().stream().flatMap(EmergencySaves::listIn).toList();
     }
 
-    private static Stream<Path> in(Path directory) {
+    private static Stream<Path> listIn(Path directory) {
         return Optional.ofNullable(directory.toFile().list()).stream() // Most hosts lack some of the directories.
                 .flatMap(Stream::of)
-                .filter(name -> SEEN_OR_HIDDEN.matcher(name).matches())
+                .filter(name -> ORIGINAL_OR_RENAMED.matcher(name).matches())
                 .sorted()
                 .map(directory::resolve);
     }

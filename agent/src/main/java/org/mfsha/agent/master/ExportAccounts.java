@@ -16,19 +16,20 @@ public final class ExportAccounts {
     private static final Pattern MAPPING = Pattern.compile("(?:^|[ ,])map(?:root|all)=([^,: ]+)(?::([^, ]+))?");
     private static final long TIMEOUT_SECONDS = 10;
 
-    /** getent(1): the key is not in the database. */
+    /** Exit status of getent(1) if the key is not in the database. */
     private static final int NOT_FOUND = 2;
 
     private ExportAccounts() {}
 
     /**
-     * Returns the ids by account, such as {@code user upload} to {@code 1001:1001}; {@code unknown} for an account that does not exist.
+     * Returns the numeric ids of each account, for example {@code 1001:1001} for {@code user upload}, or
+     * {@code unknown} if the account does not exist.
      *
      * @throws IOException if the name service does not reply
      */
     public static SortedMap<String, String> resolve(SharedConfig config) throws IOException, InterruptedException {
         SortedMap<String, String> ids = new TreeMap<>();
-        for (String line : SettingsFile.EXPORTS.essence(config.text(SettingsFile.EXPORTS))) {
+        for (String line : SettingsFile.EXPORTS.significantLines(config.text(SettingsFile.EXPORTS))) {
             for (Matcher mapping = MAPPING.matcher(line); mapping.find(); ) {
                 String user = mapping.group(1);
                 String group = mapping.group(2);
@@ -48,9 +49,9 @@ public final class ExportAccounts {
         return name.matches("[0-9]+");
     }
 
-    /** @param count how many ids follow the name and the password in the database's lines */
+    /** @param count the number of ids that follow the name and the password in a database entry */
     private static String lookUp(String database, String name, int count) throws IOException, InterruptedException {
-        // Through cut, because the members of a group could fill the pipe.
+        // Pipe the output through cut, because the member list of a group could fill the pipe.
         List<Process> pipeline = ProcessBuilder.startPipeline(List.of(
                 new ProcessBuilder("getent", "--", database, name).redirectError(ProcessBuilder.Redirect.DISCARD),
                 new ProcessBuilder("cut", "-d:", "-f3-" + (2 + count))));

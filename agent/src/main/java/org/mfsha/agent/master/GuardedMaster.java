@@ -20,59 +20,67 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.mfsha.linux.ProcessEnd;
+import org.mfsha.linux.ProcessExit;
 import org.mfsha.moosefs.takeover.RejectedEntry;
 
 /**
- * An mfsmaster under its guard. Thread-safe; commands take microseconds and never wait for an answer.
+ * Controls an mfsmaster process through its guard. Thread-safe. Commands take microseconds and never wait for a reply.
  *
- * <p>The guard's language is described in {@code guard/README.md}.
+ * <p>The guard's line protocol is described in {@code guard/README.md}.
  */
 public final class GuardedMaster implements AutoCloseable {
     private static final Logger LOG = System.getLogger(GuardedMaster.class.getName());
-    /** The guard exits, which closes mfsmaster's standard error, right after it has reported the end of mfsmaster. */
+    /**
+     * The guard exits immediately after reporting that mfsmaster has exited, which closes mfsmaster's standard error.
+     */
     private static final Duration OUTPUT_TIMEOUT = Duration.ofMillis(500);
 
-    /** Within the margin that voters wait after a lease (DRIFT_MARGIN_MILLIS, 50 by default). The guard has real-time priority. */
-    private static final Duration OBEDIENCE = Duration.ofMillis(40);
+    /**
+     * Shorter than the margin that voters wait after a lease expires (DRIFT_MARGIN_MILLIS, 50 by default). The guard
+     * has real-time priority.
+     */
+    private static final Duration SUSPEND_TIMEOUT = Duration.ofMillis(40);
 
-    private static final String HELD =
-            "this host has lost its own address, or cannot get the shared one: nobody is served"
-                    + " until both are there (ip address)";
+    private static final String ADDRESS_MISSING_MESSAGE =
+            "this host has lost its node address or could not restore the virtual IP; mfsmaster is suspended"
+                    + " until both addresses are present (check with `ip address`)";
 
-    /** With -f it says everything that it tells syslog, for as long as it lives. */
-    private static final long LOG_BYTES = 8L << 20;
+    /**
+     * The log needs a size limit: with -f, mfsmaster copies every syslog message to its standard error for as long as
+     * it runs.
+     */
+    private static final long MAX_LOG_BYTES = 8L << 20;
 
-    /** A process that was killed gives its memory and its connections back before it is gone. */
-    private static final Duration LAST_BREATH = Duration.ofSeconds(5);
+    /** A killed process needs time to release its memory and connections before it exits. */
+    private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(5);
 
     private final Process guard;
     private final OutputStream commands;
     private final CompletableFuture<Long> pid = new CompletableFuture<>();
-    private final CompletableFuture<Void> addressHere = new CompletableFuture<>();
+    private final CompletableFuture<Void> virtualIpAdded = new CompletableFuture<>();
     private final CompletableFuture<Void> initialized = new CompletableFuture<>();
-    private final CompletableFuture<String> ended = new CompletableFuture<>();
+    private final CompletableFuture<String> exited = new CompletableFuture<>();
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
-    private final Map<Long, CompletableFuture<Void>> shortened = new ConcurrentHashMap<>();
-    private final AddressRemover leftover;
-    private final Duration obedience;
-    private volatile Runnable guardSuspended = () -> {};
-    private volatile List<ProcessHandle> wards = List.of();
-    private final Queue<CompletableFuture<Void>> suspended = new ConcurrentLinkedQueue<>();
-    private volatile boolean held;
+    private final Map<Long, CompletableFuture<Void>> pendingShortens = new ConcurrentHashMap<>();
+    private final VirtualIpRemover virtualIpRemover;
+    private final Duration suspendTimeout;
+    private volatile Runnable suspendListener = () -> {};
+    private volatile List<ProcessHandle> guardedProcesses = List.of();
+    private final Queue<CompletableFuture<Void>> pendingSuspends = new ConcurrentLinkedQueue<>();
+    private volatile boolean addressMissing;
     private final MasterOutput output = new MasterOutput();
-    private final CompletableFuture<Void> outputEnded = new CompletableFuture<>();
+    private final CompletableFuture<Void> outputClosed = new CompletableFuture<>();
 
-    /** Takes the shared address away when the guard could not. */
-    public interface AddressRemover {
-        /** Returns when the address is gone. */
+    /** Removes the virtual IP when the guard could not do so. */
+    public interface VirtualIpRemover {
+        /** Removes the virtual IP and returns once it is off the interface. */
         void remove() throws IOException, InterruptedException;
     }
 
-    private GuardedMaster(Process guard, AddressRemover leftover, Duration obedience) {
-        this.obedience = obedience;
+    private GuardedMaster(Process guard, VirtualIpRemover virtualIpRemover, Duration suspendTimeout) {
+        this.suspendTimeout = suspendTimeout;
         this.guard = guard;
-        this.leftover = leftover;
+        this.virtualIpRemover = virtualIpRemover;
         this.commands = guard.getOutputStream();
     }
 
@@ -80,156 +88,187 @@ public final class GuardedMaster implements AutoCloseable {
      * Starts a guard and its mfsmaster.
      *
      * @param command the guard's command line
-     * @param log where mfsmaster's output goes, appended
-     * @param leftover what to do about the shared address when the guard itself was killed
+     * @param log the file that mfsmaster's output is appended to
+     * @param virtualIpRemover removes the virtual IP if the guard itself is killed
      */
-    public static GuardedMaster start(List<String> command, Path log, AddressRemover leftover) throws IOException {
-        return start(command, log, leftover, OBEDIENCE);
+    public static GuardedMaster start(List<String> command, Path log, VirtualIpRemover virtualIpRemover)
+            throws IOException {
+        return start(command, log, virtualIpRemover, SUSPEND_TIMEOUT);
     }
 
-    /** The same with a guard that may take longer until it has suspended. */
-    static GuardedMaster start(List<String> command, Path log, AddressRemover leftover, Duration obedience)
+    /** Starts a guard and its mfsmaster with a custom timeout for {@link #suspend}. */
+    static GuardedMaster start(
+            List<String> command, Path log, VirtualIpRemover virtualIpRemover, Duration suspendTimeout)
             throws IOException {
-        var master = new GuardedMaster(MasterProgram.process(command).start(), leftover, obedience);
+        var master = new GuardedMaster(MasterProgram.processBuilder(command).start(), virtualIpRemover, suspendTimeout);
         Thread.ofPlatform().daemon().name("guard-events").start(master::readEvents);
-        Thread.ofPlatform().daemon().name("mfsmaster-log").start(() -> master.readLog(new MasterLog(log, LOG_BYTES)));
+        Thread.ofPlatform()
+                .daemon()
+                .name("mfsmaster-log")
+                .start(() -> master.readLog(new MasterLog(log, MAX_LOG_BYTES)));
         return master;
     }
 
-    /** The process id of mfsmaster. */
-    public long awaitPid(Duration limit) throws IOException, InterruptedException {
-        return await(pid, limit, "mfsmaster was not started");
+    /** Waits until mfsmaster has been started and returns its process id. */
+    public long awaitPid(Duration timeout) throws IOException, InterruptedException {
+        return await(pid, timeout, "could not start mfsmaster");
     }
 
-    /** How much processor time mfsmaster has had, in steps of 10 ms; zero when there is no such process. */
-    public Duration processorTime() {
+    /**
+     * Returns the CPU time that mfsmaster has used, with a resolution of 10 ms, or zero if the process does not exist.
+     */
+    public Duration cpuTime() {
         return Optional.of(pid)
-                .filter(known -> known.isDone() && !known.isCompletedExceptionally())
-                .flatMap(known -> ProcessHandle.of(known.join()))
+                .filter(future -> future.isDone() && !future.isCompletedExceptionally())
+                .flatMap(future -> ProcessHandle.of(future.join()))
                 .flatMap(process -> process.info().totalCpuDuration())
                 .orElse(Duration.ZERO);
     }
 
-    /** Waits until the shared address is on the interface. */
-    public void awaitAddress(Duration limit) throws IOException, InterruptedException {
-        await(addressHere, limit, "the shared address could not be added");
+    /** Waits until the virtual IP is on the interface. */
+    public void awaitVirtualIp(Duration timeout) throws IOException, InterruptedException {
+        await(virtualIpAdded, timeout, "could not add the virtual IP");
     }
 
     /**
-     * Waits until mfsmaster logs that it listens on all its ports, which depends on its log level.
+     * Waits until mfsmaster logs that it is listening on all its ports. Whether it logs this message depends on its log
+     * level.
      *
-     * @return false if it has not done so within the timeout
-     * @throws IOException if it has ended
+     * @return false if the message was not logged within the timeout
+     * @throws IOException if mfsmaster has exited
      */
     public boolean awaitInitialized(Duration timeout) throws IOException, InterruptedException {
         try {
             initialized.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
             return true;
         } catch (ExecutionException e) {
-            throw new IOException("mfsmaster does not listen: " + e.getCause().getMessage(), e);
+            throw new IOException(
+                    "mfsmaster did not start listening: " + e.getCause().getMessage(), e);
         } catch (TimeoutException _) {
             return false;
         }
     }
 
-    /** The changelog entry that made mfsmaster exit; final once {@link #ended} has completed. */
+    /**
+     * Returns the changelog entry that caused mfsmaster to exit, if any. The result is final once {@link #exited()} has
+     * completed.
+     */
     public Optional<RejectedEntry> rejectedEntry() {
         return output.rejectedEntry();
     }
 
-    /** The reason, if mfsmaster has decided to terminate. Empty after a signal. */
+    /**
+     * Returns the reason if mfsmaster is terminating because of an internal error. Empty if it was terminated by a
+     * signal.
+     */
     public Optional<String> failure() {
         return output.hasFailed() ? Optional.of(output.cause(true)) : Optional.empty();
     }
 
-    /** Completes, with the reason, when mfsmaster has ended; the shared address is gone by then. */
-    public CompletableFuture<String> ended() {
-        return ended;
+    /**
+     * Returns a future that completes with the exit reason when mfsmaster has exited. The virtual IP has been removed
+     * by then.
+     */
+    public CompletableFuture<String> exited() {
+        return exited;
     }
 
     /**
-     * Completes when mfsmaster was killed and the shared address is gone, or mfsmaster had ended already. Not the same as
-     * {@link #ended()}: the kernel may need seconds to free the memory of a dead process.
+     * Returns a future that completes when mfsmaster has been killed and the virtual IP removed, or when mfsmaster has
+     * exited. It can complete earlier than {@link #exited()}, because the kernel may need seconds to free the memory of
+     * a killed process.
      */
     public CompletableFuture<Void> stopped() {
         return stopped;
     }
 
-    /** What somebody should know: the host lacks an address, so that nobody is served. */
+    /**
+     * Returns a message for the operator if mfsmaster is suspended because the node address or the virtual IP is
+     * missing.
+     */
     public Optional<String> problem() {
-        return held ? Optional.of(HELD) : Optional.empty();
+        return addressMissing ? Optional.of(ADDRESS_MISSING_MESSAGE) : Optional.empty();
     }
 
-    /** Who hears that the guard stopped the process because the lease it knew of ran out. */
+    /** Sets the listener that runs when the guard has suspended mfsmaster because the lease expired. */
     public void onGuardSuspended(Runnable listener) {
-        guardSuspended = listener;
-    }
-
-    /** Add the shared address and serve until a time on the boot clock, in nanoseconds. */
-    public void serve(long leaseUntilNanos) {
-        command("serve " + leaseUntilNanos);
-    }
-
-    /** Serve until a later time. */
-    public void extend(long leaseUntilNanos) {
-        command("lease " + leaseUntilNanos);
+        suspendListener = listener;
     }
 
     /**
-     * Serve only until an earlier time.
+     * Instructs the guard to add the virtual IP and let mfsmaster serve until a {@code CLOCK_BOOTTIME} deadline, in
+     * nanoseconds.
+     */
+    public void serve(long leaseUntilNanos) {
+        sendCommand("serve " + leaseUntilNanos);
+    }
+
+    /** Moves the lease deadline to a later time. */
+    public void extend(long leaseUntilNanos) {
+        sendCommand("lease " + leaseUntilNanos);
+    }
+
+    /**
+     * Moves the lease deadline to an earlier time.
      *
-     * @return completes when no later deadline counts any more, or nothing is left that could serve
+     * @return a future that completes when the guard has applied the deadline, or when mfsmaster has been killed or has
+     *     exited
      */
     public CompletableFuture<Void> shorten(long leaseUntilNanos) {
-        CompletableFuture<Void> confirmed = shortened.computeIfAbsent(leaseUntilNanos, _ -> new CompletableFuture<>());
-        command("shorten " + leaseUntilNanos);
-        return CompletableFuture.anyOf(confirmed, stopped).thenRun(() -> {});
+        CompletableFuture<Void> acknowledged =
+                pendingShortens.computeIfAbsent(leaseUntilNanos, _ -> new CompletableFuture<>());
+        sendCommand("shorten " + leaseUntilNanos);
+        return CompletableFuture.anyOf(acknowledged, stopped).thenRun(() -> {});
     }
 
     /**
-     * Stop the process and take the address away. Somebody else may serve soon, so a guard that does not obey at once is killed: with it
-     * the kernel kills everything in its namespace.
+     * Suspends mfsmaster and removes the virtual IP. Another node may start serving soon, so the guard is killed if it
+     * does not acknowledge the command promptly. The kernel then kills every process in the guard's namespace.
      *
-     * @return completes when the process does nothing more
+     * @return a future that completes when mfsmaster is no longer executing
      */
     public CompletableFuture<Void> suspend() {
-        var obeyed = new CompletableFuture<Void>();
-        suspended.add(obeyed);
-        command("suspend");
-        return CompletableFuture.anyOf(obeyed, ended)
-                .orTimeout(obedience.toNanos(), TimeUnit.NANOSECONDS)
-                .handle((_, late) -> {
-                    if (late instanceof TimeoutException) {
-                        LOG.log(Level.ERROR, "the guard does not answer: killed with its mfsmaster");
+        var acknowledged = new CompletableFuture<Void>();
+        pendingSuspends.add(acknowledged);
+        sendCommand("suspend");
+        return CompletableFuture.anyOf(acknowledged, exited)
+                .orTimeout(suspendTimeout.toNanos(), TimeUnit.NANOSECONDS)
+                .handle((_, error) -> {
+                    if (error instanceof TimeoutException) {
+                        LOG.log(
+                                Level.ERROR,
+                                "the guard did not acknowledge the suspend command in time; killing the guard and its mfsmaster");
                         guard.toHandle().destroyForcibly();
                     }
                     return null;
                 });
     }
 
-    /** Go on after a suspension. */
+    /** Resumes a suspended mfsmaster with a new lease deadline. */
     public void resume(long leaseUntilNanos) {
-        command("resume " + leaseUntilNanos);
+        sendCommand("resume " + leaseUntilNanos);
     }
 
-    /** Let mfsmaster read its configuration again. */
+    /** Instructs mfsmaster to reload its configuration. */
     public void reload() {
-        command("reload");
+        sendCommand("reload");
     }
 
-    /** Take the address away and kill mfsmaster at once; it does not save its metadata. */
+    /** Removes the virtual IP and kills mfsmaster immediately. mfsmaster does not save its metadata. */
     public void kill() {
-        command("kill");
+        sendCommand("kill");
     }
 
-    /** Kills mfsmaster and waits for the guard to go, a few seconds at most. */
+    /** Kills mfsmaster and waits up to a few seconds for the guard to exit. */
     @Override
     public void close() {
         kill();
-        hangUp();
+        closeCommandPipe();
         try {
             if (!guard.waitFor(3, TimeUnit.SECONDS)) {
-                LOG.log(Level.WARNING, "the guard did not end in time: killed");
+                LOG.log(
+                        Level.WARNING,
+                        "the guard did not exit after it was asked to kill mfsmaster; killing the guard");
                 guard.toHandle().destroyForcibly();
             }
         } catch (InterruptedException e) {
@@ -238,106 +277,117 @@ public final class GuardedMaster implements AutoCloseable {
         }
     }
 
-    /** The end of its input tells the guard that nobody is left to talk to. */
-    private void hangUp() {
+    /** Closes the guard's standard input. The guard interprets end of file as the loss of its agent. */
+    private void closeCommandPipe() {
         synchronized (commands) {
             try {
                 commands.close();
             } catch (IOException e) {
-                LOG.log(Level.DEBUG, "the guard was gone already: {0}", e.getMessage());
+                LOG.log(
+                        Level.DEBUG,
+                        "could not close the command pipe because the guard has already exited: {0}",
+                        e.getMessage());
             }
         }
     }
 
-    private void command(String line) {
+    private void sendCommand(String line) {
         byte[] bytes = (line + "\n").getBytes(StandardCharsets.US_ASCII);
         synchronized (commands) {
             try {
                 commands.write(bytes);
                 commands.flush();
             } catch (IOException e) {
-                // The guard is gone; `ended` tells whoever needs to know.
-                LOG.log(Level.DEBUG, () -> "guard did not take '" + line + "': " + e.getMessage());
+                // The guard has exited, which is reported through the future that tracks mfsmaster's exit.
+                LOG.log(Level.DEBUG, () -> "could not send command '" + line + "' to the guard: " + e.getMessage());
             }
         }
     }
 
     private void readEvents() {
-        String reason = "the guard ended without a word";
-        boolean told = false;
+        String reason = "the guard exited without reporting a reason";
+        boolean exitReported = false;
         try (BufferedReader events = reader(guard.getInputStream())) {
             for (String line = events.readLine(); line != null; line = events.readLine()) {
                 LOG.log(Level.DEBUG, "guard: {0}", line);
-                String[] words = line.split(" ", 2);
-                switch (words[0]) {
+                String[] fields = line.split(" ", 2);
+                switch (fields[0]) {
                     case "started" -> {
-                        wards = guard.descendants().toList();
-                        pid.complete(Long.parseLong(words[1]));
+                        guardedProcesses = guard.descendants().toList();
+                        pid.complete(Long.parseLong(fields[1]));
                     }
                     case "serving" -> {
-                        wards = guard.descendants().toList();
-                        held = false;
-                        addressHere.complete(null);
+                        guardedProcesses = guard.descendants().toList();
+                        addressMissing = false;
+                        virtualIpAdded.complete(null);
                     }
                     case "killed" -> stopped.complete(null);
                     case "shortened" ->
-                        Optional.ofNullable(shortened.remove(Long.parseLong(words[1])))
-                                .ifPresent(confirmed -> confirmed.complete(null));
+                        Optional.ofNullable(pendingShortens.remove(Long.parseLong(fields[1])))
+                                .ifPresent(acknowledged -> acknowledged.complete(null));
                     case "exited" -> {
-                        reason = "mfsmaster ended (" + words[1] + "): " + cause(words[1]);
-                        told = true;
+                        reason = "mfsmaster exited (" + fields[1] + "): " + cause(fields[1]);
+                        exitReported = true;
                     }
                     case "error" -> onError(line);
-                    case "held" -> {
-                        held = true;
-                        LOG.log(Level.ERROR, HELD);
+                    case "address-missing" -> {
+                        addressMissing = true;
+                        LOG.log(Level.ERROR, ADDRESS_MISSING_MESSAGE);
                     }
-                    case "healed" -> {
-                        held = false;
-                        LOG.log(Level.WARNING, "somebody removed the shared address: put back");
+                    case "address-restored" -> {
+                        addressMissing = false;
+                        LOG.log(
+                                Level.WARNING,
+                                "the virtual IP was removed from the interface by another process; the guard has restored it");
                     }
                     case "suspended" -> onSuspended(line);
                     default -> {}
                 }
             }
         } catch (IOException e) {
-            reason = "the guard cannot be heard: " + e.getMessage();
+            reason = "could not read from the guard: " + e.getMessage();
         }
-        if (!told) {
+        if (!exitReported) {
             cleanUpAfterGuard();
         }
-        end(reason);
+        onExit(reason);
     }
 
     /**
-     * Does what a guard that was killed left undone. Its end is heard before mfsmaster's: the kernel closes its pipes
-     * first and kills its child then.
+     * Waits for mfsmaster to exit and removes the virtual IP after the guard was killed. The guard's exit is observed
+     * before mfsmaster's, because the kernel closes the guard's pipes before it kills the child.
      */
     private void cleanUpAfterGuard() {
-        long deadline = System.nanoTime() + LAST_BREATH.toNanos();
+        long deadline = System.nanoTime() + EXIT_TIMEOUT.toNanos();
         try {
-            for (ProcessHandle ward : wards) {
-                if (!ProcessEnd.await(ward.pid(), Duration.ofNanos(deadline - System.nanoTime()))) {
-                    LOG.log(Level.ERROR, "{0} does not end though its guard did", ward);
+            for (ProcessHandle process : guardedProcesses) {
+                if (!ProcessExit.await(process.pid(), Duration.ofNanos(deadline - System.nanoTime()))) {
+                    LOG.log(Level.ERROR, "process {0} is still running although its guard has exited", process);
                 }
             }
         } catch (IOException e) {
-            LOG.log(Level.ERROR, "nobody knows whether mfsmaster has ended: {0}", e.getMessage());
+            LOG.log(Level.ERROR, "could not determine whether mfsmaster has exited: {0}", e.getMessage());
         }
         try {
-            leftover.remove();
+            virtualIpRemover.remove();
         } catch (IOException e) {
-            LOG.log(Level.ERROR, "the shared address may be here still: {0}", e.getMessage());
+            LOG.log(
+                    Level.ERROR,
+                    "could not remove the virtual IP after the guard exited; it may still be assigned to this host: {0}",
+                    e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    /** The output of a killed process explains nothing, and a takeover must not wait for it. */
-    private String cause(String how) {
-        boolean exited = how.startsWith("code");
+    /**
+     * Returns the cause of mfsmaster's exit. Waits for the remaining output only after a regular exit: the output of a
+     * killed process does not explain the exit, and waiting would delay a takeover.
+     */
+    private String cause(String exitStatus) {
+        boolean exited = exitStatus.startsWith("code");
         if (exited) {
-            outputEnded
+            outputClosed
                     .completeOnTimeout(null, OUTPUT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                     .join();
         }
@@ -345,29 +395,29 @@ public final class GuardedMaster implements AutoCloseable {
     }
 
     private void onSuspended(String line) {
-        for (var waiting = suspended.poll(); waiting != null; waiting = suspended.poll()) {
+        for (var waiting = pendingSuspends.poll(); waiting != null; waiting = pendingSuspends.poll()) {
             waiting.complete(null);
         }
         LOG.log(Level.WARNING, "guard: {0}", line);
         if (line.startsWith("suspended lease")) {
-            guardSuspended.run();
+            suspendListener.run();
         }
     }
 
     private void onError(String line) {
         LOG.log(Level.ERROR, "guard: {0}", line);
-        if (line.contains("cannot add") || line.contains("is past") || line.contains("suspended")) {
-            addressHere.completeExceptionally(new IOException("guard: " + line));
+        if (line.contains("cannot add") || line.contains("already expired") || line.contains("suspended")) {
+            virtualIpAdded.completeExceptionally(new IOException("guard: " + line));
         }
     }
 
-    private void end(String reason) {
-        ended.complete(reason);
+    private void onExit(String reason) {
+        exited.complete(reason);
         stopped.complete(null);
-        var gone = new IOException(reason);
-        pid.completeExceptionally(gone);
-        addressHere.completeExceptionally(gone);
-        initialized.completeExceptionally(gone);
+        var exitException = new IOException(reason);
+        pid.completeExceptionally(exitException);
+        virtualIpAdded.completeExceptionally(exitException);
+        initialized.completeExceptionally(exitException);
     }
 
     private void readLog(MasterLog log) {
@@ -378,14 +428,14 @@ public final class GuardedMaster implements AutoCloseable {
                     initialized.complete(null);
                 }
                 if (output.isTerminating() && !stopped.isDone()) {
-                    kill(); // Everything that it acknowledged is in its changelog.
+                    kill(); // Every operation that mfsmaster has acknowledged is already in its changelog.
                 }
                 log.add(line);
             }
         } catch (IOException e) {
-            LOG.log(Level.WARNING, "mfsmaster's output cannot be read", e);
+            LOG.log(Level.WARNING, "could not read the output of mfsmaster", e);
         } finally {
-            outputEnded.complete(null);
+            outputClosed.complete(null);
         }
     }
 
@@ -393,14 +443,14 @@ public final class GuardedMaster implements AutoCloseable {
         return new BufferedReader(new InputStreamReader(in, StandardCharsets.ISO_8859_1));
     }
 
-    private static <T> T await(CompletableFuture<T> future, Duration limit, String failure)
+    private static <T> T await(CompletableFuture<T> future, Duration timeout, String failure)
             throws IOException, InterruptedException {
         try {
-            return future.get(limit.toNanos(), TimeUnit.NANOSECONDS);
+            return future.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {
             throw new IOException(failure + ": " + e.getCause().getMessage(), e);
         } catch (TimeoutException e) {
-            throw new IOException(failure + " within " + limit.toMillis() + " ms", e);
+            throw new IOException(failure + " within " + timeout.toMillis() + " ms", e);
         }
     }
 }

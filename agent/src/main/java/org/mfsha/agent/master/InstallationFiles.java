@@ -6,20 +6,23 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Which files of a MooseFS data directory are what (metadata.c, changelog.c, 3.0.117). */
+/** Identifies the metadata files and changelogs in a MooseFS data directory (metadata.c, changelog.c, 3.0.117). */
 public final class InstallationFiles {
-    private static final int NEVER_SAVED_BYTES = 8;
+    private static final int EMPTY_METADATA_BYTES = 8;
 
     private InstallationFiles() {}
 
-    /** Whether a file is metadata that a master has saved, not the 8 bytes a new installation begins with. */
+    /**
+     * Returns whether a file is metadata saved by an mfsmaster, as opposed to the 8-byte placeholder of a new
+     * installation.
+     */
     public static boolean isSavedMetadata(Path file) {
         String name = file.getFileName().toString();
         boolean metadata = name.equals("metadata.mfs") || name.startsWith("metadata.mfs.back");
-        return metadata && sizeOf(file) > NEVER_SAVED_BYTES;
+        return metadata && sizeOf(file) > EMPTY_METADATA_BYTES;
     }
 
-    /** The changelogs of a directory, oldest first. */
+    /** Returns the changelogs in a directory, oldest first. */
     public static List<Path> changelogs(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.filter(file -> file.getFileName().toString().matches("changelog\\.[0-9]{1,9}\\.mfs"))
@@ -36,7 +39,7 @@ public final class InstallationFiles {
         try {
             return Files.size(file);
         } catch (IOException _) {
-            return 0; // Gone since it was listed.
+            return 0; // The file was deleted after the directory was listed.
         }
     }
 }

@@ -16,102 +16,108 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
-import org.mfsha.agent.config.AddressConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.Node;
-import org.mfsha.agent.store.Ownership;
+import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.agent.storage.Ownership;
 import org.mfsha.moosefs.config.ChangelogSaveMode;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterUser;
-import org.mfsha.moosefs.config.MetaloggersHost;
+import org.mfsha.moosefs.config.MetaloggerListenHost;
 
 /**
- * Starts an mfsmaster with the configuration of the {@link ConfigStore} and a few overrides:
- *
+ * Starts an mfsmaster with the configuration from the {@link ConfigStore} and the following overrides:
  * <ul>
- *   <li>{@code DATA_PATH}: the image;
- *   <li>{@code MATOCL_LISTEN_HOST}, {@code MATOCS_LISTEN_HOST} = shared address: without it on an interface mfsmaster
- *       cannot listen, and ends;
- *   <li>{@code MATOML_LISTEN_PORT}, {@code MATOCS_LISTEN_PORT}, {@code MATOCL_LISTEN_PORT}: as the file said when this agent was
- *       started. mfsmaster reads them again on SIGHUP, and everything else here goes by the old ones;
- *   <li>{@code MATOML_LISTEN_HOST}, if the administrator restricted it: the node's own address. Standbys replicate over that one,
- *       which stays when the shared one goes;
- *   <li>{@code REPLICATIONS_DELAY_INIT}: no replication of chunks until the chunkservers have registered after a takeover;
- *       MooseFS would count from the start of the process;
- *   <li>{@code CHANGELOG_SAVE_MODE = 1} unless the administrator chose: the changelog is written before mfsmaster goes
- *       on, so that a dead master's file holds everything it acknowledged.
+ *   <li>{@code DATA_PATH} is the replica directory.
+ *   <li>{@code MATOCL_LISTEN_HOST} and {@code MATOCS_LISTEN_HOST} are the virtual IP. If that address is not on an
+ *       interface, mfsmaster cannot listen and exits.
+ *   <li>{@code MATOML_LISTEN_PORT}, {@code MATOCS_LISTEN_PORT} and {@code MATOCL_LISTEN_PORT} retain the values they
+ *       had when this agent started. mfsmaster rereads them on SIGHUP, but the agent continues to use the old values.
+ *   <li>{@code MATOML_LISTEN_HOST} is the node address if the operator has restricted this setting. Standbys replicate
+ *       through the node address, which remains when the virtual IP is removed.
+ *   <li>{@code REPLICATIONS_DELAY_INIT} disables chunk replication until the chunkservers have registered after a
+ *       takeover. MooseFS would count the delay from the start of the process.
+ *   <li>{@code CHANGELOG_SAVE_MODE} is 1 unless the operator has set it. mfsmaster then writes each entry before it
+ *       continues, so the changelog of a crashed master contains every acknowledged operation.
  * </ul>
  */
 public final class MasterLauncher {
 
     private static final String NEVER_SECONDS = "1000000000";
-    private static final long GUARD_SECONDS = 5;
-    /** The memory of a large mfsmaster that was killed takes a while to be given back. */
-    private static final Duration LEFTOVER_LIMIT = Duration.ofSeconds(30);
+    private static final long GUARD_TIMEOUT_SECONDS = 5;
+    /** The kernel needs some time to free the memory of a large mfsmaster that was killed. */
+    private static final Duration ORPHAN_EXIT_TIMEOUT = Duration.ofSeconds(30);
 
     private final Config config;
-    private final AddressConfig shared;
-    private volatile boolean servesMetaloggersEverywhere;
+    private final VirtualIpConfig virtualIpConfig;
+    private volatile boolean metaloggerPortOnAllAddresses;
     private final Path runDirectory;
     private final RunFiles files;
-    private final BooleanSupplier isInherited;
+    private final BooleanSupplier unmanagedMasterServing;
     private final MasterProgram program;
     private final ConfigStore configStore;
     private final ConfigValidator validator;
     private final AtomicLong revision = new AtomicLong();
 
-    /** The revision of the configuration that each image's mfsmaster has read, or will read after the signal it was sent. */
+    /**
+     * For each replica directory, the configuration revision that its mfsmaster has read or will read when it handles a
+     * pending signal.
+     */
     private final Map<Path, Long> revisionsRead = new ConcurrentHashMap<>();
 
-    private volatile Optional<Path> replicatingImage = Optional.empty();
+    private volatile Optional<Path> replicationEnabledDir = Optional.empty();
     private volatile String version = "";
 
     /**
-     * @param config of a candidate
-     * @param runDirectory where derived configurations and logs go
-     * @param isInherited whether an mfsmaster that mfsha did not start serves at the shared address here: then the address
-     *     stays until one that was started here serves
+     * @param config the configuration of a candidate
+     * @param runDirectory the directory for generated configuration files and logs
+     * @param unmanagedMasterServing reports whether an unmanaged mfsmaster is serving at the virtual IP on this host. If so, the
+     *     virtual IP is left in place until an mfsmaster started by this launcher serves.
      */
-    public MasterLauncher(Config config, Path runDirectory, BooleanSupplier isInherited) {
+    public MasterLauncher(Config config, Path runDirectory, BooleanSupplier unmanagedMasterServing) {
         this.config = config;
-        this.shared = config.address().orElseThrow();
+        this.virtualIpConfig = config.virtualIp().orElseThrow();
         this.runDirectory = runDirectory;
         this.files = new RunFiles(runDirectory);
-        this.isInherited = isInherited;
+        this.unmanagedMasterServing = unmanagedMasterServing;
         this.program = new MasterProgram(config.master().program());
         this.configStore = new ConfigStore(config.master().cfg(), runDirectory.resolveSibling("moosefs-config"));
         this.validator =
                 new ConfigValidator(config.master().program(), configStore, runDirectory.resolve("validation"));
     }
 
-    /** The MooseFS configuration that is in force on this node. */
+    /** Returns the store for the MooseFS configuration that is in effect on this node. */
     public ConfigStore configStore() {
         return configStore;
     }
 
-    /** Validates configurations with this node's mfsmaster. */
+    /** Returns the validator that checks configurations with this node's mfsmaster. */
     public ConfigValidator validator() {
         return validator;
     }
 
-    /** Notes that the configuration in force, or the accounts that it names, have changed since the running processes read it. */
+    /**
+     * Records that the configuration in effect, or an account that it refers to, has changed since the running
+     * processes read it.
+     */
     public void configChanged() {
         revision.incrementAndGet();
     }
 
     /**
-     * Has an mfsmaster reload its configuration if that has changed. A standby's does so when its gate opens, before it reads the
-     * first request: the signal waits in a pipe, and a connection is not read in the iteration that accepts it (main.c, mainloop).
+     * Instructs an mfsmaster to reload its configuration if the configuration has changed. A standby's mfsmaster
+     * reloads when its gate opens, before it reads the first request: the signal waits in a pipe, and a connection is
+     * not read in the loop iteration that accepts it (main.c, mainloop).
      */
-    public void reloadIfChanged(Path image, GuardedMaster master) throws IOException {
-        if (revisionsRead.getOrDefault(image, -1L) != revision.get()) {
-            writeConfiguration(image);
+    public void reloadIfChanged(Path replicaDir, GuardedMaster master) throws IOException {
+        if (revisionsRead.getOrDefault(replicaDir, -1L) != revision.get()) {
+            writeConfiguration(replicaDir);
             master.reload();
         }
     }
 
-    /** The user and group mfsmaster will run as. */
+    /** Returns the user and group that mfsmaster runs as. */
     public Ownership ownership() throws IOException {
         return Ownership.of(user());
     }
@@ -120,42 +126,46 @@ public final class MasterLauncher {
         return MasterUser.of(MasterConfigFile.read(config.master().cfg()));
     }
 
-    /** What the mfsmaster that was started last says its version is; empty before. */
+    /**
+     * Returns the version reported by the most recently started mfsmaster, or an empty string if none has been started.
+     */
     public String version() {
         return version;
     }
 
-    /** What the program on disk says its version is; empty when it cannot be asked. */
+    /**
+     * Returns the version reported by the installed mfsmaster binary, or an empty string if the binary cannot be run.
+     */
     public String installedVersion() {
         try {
             return program.version();
         } catch (IOException _) {
-            return ""; // A package is just being installed or removed. Whoever starts the program is told.
+            return ""; // The package is being installed or removed. An attempt to start mfsmaster reports the error.
         }
     }
 
-    /** Starts an mfsmaster that restores an image and then waits for whoever holds its changelog. */
-    public GuardedMaster launchStandby(Path image) throws IOException {
+    /** Starts an mfsmaster that loads a replica and then blocks at the gate on the replica's changelog. */
+    public GuardedMaster launchStandby(Path replicaDir) throws IOException {
         new EmergencySaves(Path.of("/"), user()).hide();
-        files.forgetOthersThanIn(image.toAbsolutePath().getParent());
-        Path cfg = files.configuration(image);
+        files.deleteStaleFiles(replicaDir.toAbsolutePath().getParent());
+        Path cfg = files.configuration(replicaDir);
         revisionsRead.keySet().removeIf(Files::notExists);
-        writeConfiguration(image);
+        writeConfiguration(replicaDir);
         version = program.version();
         List<String> command = new ArrayList<>();
         command.add(config.local().guardProgram().toString());
         if (config.cluster().isExternal()) {
-            command.add("--foreign-address");
-        } else if (isInherited.getAsBoolean()) {
+            command.add("--external-address");
+        } else if (unmanagedMasterServing.getAsBoolean()) {
             command.add("--inherit-address");
         }
         command.addAll(List.of(
-                "--own-address",
-                ownAddress().getHostAddress(),
+                "--node-address",
+                nodeAddress().getHostAddress(),
                 "--interface",
-                shared.interfaceName(),
+                virtualIpConfig.interfaceName(),
                 "--address",
-                shared.address().getHostAddress() + "/" + prefixLength(),
+                virtualIpConfig.address().getHostAddress() + "/" + prefixLength(),
                 "--",
                 config.master().program().toString(),
                 "-f",
@@ -163,119 +173,131 @@ public final class MasterLauncher {
                 "-c",
                 cfg.toString(),
                 "start"));
-        return GuardedMaster.start(List.copyOf(command), files.log(image), this::removeLeftoverAddress);
+        return GuardedMaster.start(List.copyOf(command), files.log(replicaDir), this::removeStaleVirtualIp);
     }
 
     /**
-     * That of the network in which this host has an address of its own, also where SHARED_ADDRESS says /32. Only then do this host's
-     * connections to the shared address come from the own one: else mfsmaster would know a chunkserver here under an address that
-     * moves.
+     * Returns the prefix length for the virtual IP. If this host has another address in the same network, the prefix
+     * length of that address is used, even if VIRTUAL_IP specifies /32. Only then do local connections to the virtual
+     * IP use the host's permanent address as their source. Otherwise mfsmaster would register a local chunkserver under
+     * the virtual IP, which moves between hosts.
      */
     private int prefixLength() {
-        return Host.real().addresses().stream()
-                .filter(own -> own.interfaceName().equals(shared.interfaceName())
-                        && !own.address().equals(shared.address())
-                        && own.hasInNetwork(shared.address()))
-                .mapToInt(Host.Assigned::prefixLength)
+        return Host.local().addresses().stream()
+                .filter(assigned -> assigned.interfaceName().equals(virtualIpConfig.interfaceName())
+                        && !assigned.address().equals(virtualIpConfig.address())
+                        && assigned.subnetContains(virtualIpConfig.address()))
+                .mapToInt(Host.AssignedAddress::prefixLength)
                 .findFirst()
-                .orElse(shared.prefixLength());
+                .orElse(virtualIpConfig.prefixLength());
     }
 
     /**
-     * The address of this node without which the master that was started last must not serve, and at which this agent reaches it. With
-     * several networks it is the one among the clients, so that any other may fail.
+     * Returns the node address at which this agent reaches the most recently started mfsmaster. That mfsmaster must not
+     * serve while the address is missing. With several networks, the address in the client network is preferred, so
+     * that any other network may fail.
      */
-    public Inet4Address ownAddress() {
+    public Inet4Address nodeAddress() {
         Node self = config.cluster().self();
-        return shared.beside(self).filter(_ -> servesMetaloggersEverywhere).orElseGet(self::masterAddress);
+        return virtualIpConfig
+                .addressInSubnet(self)
+                .filter(_ -> metaloggerPortOnAllAddresses)
+                .orElseGet(self::masterAddress);
     }
 
-    /** A way to have a master that serves save its metadata. */
+    /** Returns a client that requests a metadata save from a serving mfsmaster. */
     public SaveRequest saveRequest() {
         return new SaveRequest(config.master().program());
     }
 
-    /** Leaves the metadata of an empty file system in an empty directory. */
+    /** Writes the metadata of an empty file system to an empty directory. */
     public void createEmptyMetadata(Path directory) throws IOException, InterruptedException {
-        FirstMetadata.create(directory, offlineRestore(OfflineRestore.Pace.URGENT));
+        InitialMetadata.create(directory, offlineRestore(OfflineRestore.RestorePriority.URGENT));
     }
 
-    /** A way to restore copies of images without any network. */
+    /**
+     * Returns an {@link OfflineRestore} that restores copies of replicas at background priority, without using the
+     * network.
+     */
     public OfflineRestore offlineRestore() throws IOException {
-        return offlineRestore(OfflineRestore.Pace.BACKGROUND);
+        return offlineRestore(OfflineRestore.RestorePriority.BACKGROUND);
     }
 
-    private OfflineRestore offlineRestore(OfflineRestore.Pace pace) throws IOException {
+    private OfflineRestore offlineRestore(OfflineRestore.RestorePriority priority) throws IOException {
         return new OfflineRestore(
                 config.master().program(),
                 configStore.masterCfg(configStore.current()),
                 ownership(),
                 runDirectory,
-                pace);
+                priority);
     }
 
     /**
-     * Waits until nothing of an earlier agent of this node runs any more.
+     * Waits until all processes started by a previous agent on this node have exited.
      *
-     * @throws IOException when something does not end
+     * @throws IOException if a process does not exit
      */
-    public void awaitEndOfLeftovers() throws IOException, InterruptedException {
+    public void awaitOrphanExit() throws IOException, InterruptedException {
         Set<String> users = new HashSet<>(Set.of(ownership().user().getName()));
         ProcessHandle.current().info().user().ifPresent(users::add);
-        Leftovers.awaitEnd(runDirectory, users, LEFTOVER_LIMIT);
+        OrphanProcesses.awaitExit(runDirectory, users, ORPHAN_EXIT_TIMEOUT);
     }
 
     /**
-     * Takes the shared address away, wherever it comes from: a guard does so when it starts. Does nothing when an external
-     * elector owns it, or a master serves at it that mfsha did not start.
+     * Removes the virtual IP from the interface, regardless of how it was added, by running a guard, which removes the
+     * address at startup. Does nothing if an external failover manager owns the address or an unmanaged mfsmaster is
+     * serving at it.
      *
-     * @throws IOException when it cannot
+     * @throws IOException if the address cannot be removed
      */
-    public void removeLeftoverAddress() throws IOException, InterruptedException {
-        if (config.cluster().isExternal() || isInherited.getAsBoolean()) {
+    public void removeStaleVirtualIp() throws IOException, InterruptedException {
+        if (config.cluster().isExternal() || unmanagedMasterServing.getAsBoolean()) {
             return;
         }
         Process guard = new ProcessBuilder(
                         config.local().guardProgram().toString(),
                         "--interface",
-                        shared.interfaceName(),
+                        virtualIpConfig.interfaceName(),
                         "--address",
-                        shared.cidr(),
+                        virtualIpConfig.cidr(),
                         "--",
                         "/bin/true")
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
-        if (!guard.waitFor(GUARD_SECONDS, TimeUnit.SECONDS)) {
+        if (!guard.waitFor(GUARD_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             guard.destroyForcibly();
-            throw new IOException("a leftover shared address could not be removed within " + GUARD_SECONDS + " s");
+            throw new IOException("could not remove the stale virtual IP within " + GUARD_TIMEOUT_SECONDS + " s");
         }
     }
 
-    /** Lets the master replicate chunks from its next reload on, however young its process is. */
-    public void allowReplication(Path image) throws IOException {
-        replicatingImage = Optional.of(image);
-        writeConfiguration(image);
+    /**
+     * Enables chunk replication from the next reload of this replica's mfsmaster, regardless of the uptime of the
+     * process.
+     */
+    public void allowReplication(Path replicaDir) throws IOException {
+        replicationEnabledDir = Optional.of(replicaDir);
+        writeConfiguration(replicaDir);
     }
 
-    private synchronized void writeConfiguration(Path image) throws IOException {
+    private synchronized void writeConfiguration(Path replicaDir) throws IOException {
         long written = revision.get();
-        String address = shared.address().getHostAddress();
-        MasterConfigFile chosen = configStore.export(configStore.current(), runDirectory);
+        String address = virtualIpConfig.address().getHostAddress();
+        MasterConfigFile configured = configStore.export(configStore.current(), runDirectory);
         Map<String, String> overrides = new HashMap<>();
         overrides.put(
                 MasterConfigFile.REPLICATIONS_DELAY_INIT,
-                replicatingImage.equals(Optional.of(image)) ? "0" : NEVER_SECONDS);
+                replicationEnabledDir.equals(Optional.of(replicaDir)) ? "0" : NEVER_SECONDS);
         overrides.putAll(config.master().ports().settings());
-        overrides.put(MasterConfigFile.DATA_PATH, image.toString());
-        MetaloggersHost metaloggers =
-                MetaloggersHost.of(chosen, config.cluster().self().masterAddress());
-        servesMetaloggersEverywhere = metaloggers.isEverywhere();
+        overrides.put(MasterConfigFile.DATA_PATH, replicaDir.toString());
+        MetaloggerListenHost metaloggers =
+                MetaloggerListenHost.of(configured, config.cluster().self().masterAddress());
+        metaloggerPortOnAllAddresses = metaloggers.isWildcard();
         overrides.put(MasterConfigFile.METALOGGERS_HOST, metaloggers.effective());
         overrides.put(MasterConfigFile.CHUNKSERVERS_HOST, address);
         overrides.put(MasterConfigFile.CLIENTS_HOST, address);
-        MasterConfigFile derived = ChangelogSaveMode.inForeground(chosen.with(overrides));
-        ConfigStore.writeForMaster(files.configuration(image), derived.text(), ownership());
-        revisionsRead.put(image, written);
+        MasterConfigFile derived = ChangelogSaveMode.withForegroundWrites(configured.with(overrides));
+        ConfigStore.writeForMaster(files.configuration(replicaDir), derived.text(), ownership());
+        revisionsRead.put(replicaDir, written);
     }
 }

@@ -10,37 +10,41 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 
 /**
- * A file with what an mfsmaster says, and one with what it said before that. Lines that cannot be written are left out: the agent must go on listening, for it
- * learns from them that mfsmaster serves. Used by one thread.
+ * Writes the output of an mfsmaster to a log file, and retains one rotated file. Lines that cannot be written are
+ * dropped, because the agent must continue to read the output to detect that mfsmaster is serving. Not thread-safe.
  */
 final class MasterLog {
     private static final Logger LOG = System.getLogger(MasterLog.class.getName());
 
     private final Path file;
-    private final long limitBytes;
+    private final long maxBytes;
     private boolean failed;
 
     /**
-     * @param file gets lines appended
-     * @param limitBytes a file that has as many is renamed, {@code NAME.old}, and takes the place of the one before
+     * @param file the file that lines are appended to
+     * @param maxBytes the size at which the file is renamed to {@code NAME.old}, replacing the previously rotated
+     *     file
      */
-    MasterLog(Path file, long limitBytes) {
+    MasterLog(Path file, long maxBytes) {
         this.file = file;
-        this.limitBytes = limitBytes;
+        this.maxBytes = maxBytes;
     }
 
-    /** Opened for each line: mfsmaster says little, and a full disk is forgotten when there is room again. */
+    /**
+     * Appends a line. The file is reopened for each line: mfsmaster logs little, and logging then resumes as soon as a
+     * full disk has free space again.
+     */
     void add(String line) {
         byte[] bytes = (line + "\n").getBytes(StandardCharsets.ISO_8859_1);
         try {
-            if (Files.exists(file) && Files.size(file) >= limitBytes) {
+            if (Files.exists(file) && Files.size(file) >= maxBytes) {
                 Files.move(file, file.resolveSibling(file.getFileName() + ".old"), StandardCopyOption.REPLACE_EXISTING);
             }
             Files.write(file, bytes, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
             failed = false;
         } catch (IOException e) {
             if (!failed) {
-                LOG.log(Level.WARNING, "mfsmaster''s output cannot be logged: {0}", e.toString());
+                LOG.log(Level.WARNING, "could not write the output of mfsmaster to its log file: {0}", e.toString());
             }
             failed = true;
         }

@@ -6,27 +6,34 @@ import java.util.regex.Pattern;
 import org.mfsha.moosefs.takeover.RejectedEntry;
 
 /**
- * Interprets the lines that an mfsmaster writes to its standard error, which have no level. The texts are those of 3.0.117 to 4.59.2.
+ * Parses the lines that an mfsmaster writes to its standard error, which carry no log level. The patterns match the
+ * messages of MooseFS 3.0.117 to 4.59.2.
  *
- * <p>A serving mfsmaster logs file names, which any user can choose, so a message that has consequences must match as a whole.
- * Thread-safe.
+ * <p>A serving mfsmaster logs file names, which any user can choose, so a message that triggers an action must match in
+ * full. Thread-safe.
  */
 final class MasterOutput {
     /** MooseFS 3 prefixes the copy of a syslog message (LOG_PERROR); MooseFS 4 colours messages until it has read its options. */
     private static final Pattern DECORATION = Pattern.compile("^\\S+\\[[0-9]+]: |\\e(\\[[0-9;]*m|\\(B)");
 
-    /** main.c. It closes its ports after these two, and saves the metadata for as long as that takes. */
+    /**
+     * From main.c. After this message or {@link #SIGNALLED}, mfsmaster closes its ports and saves the metadata, which
+     * can take a long time.
+     */
     private static final String FAILED = "internal terminate request";
 
     private static final String SIGNALLED = "terminate signal received";
 
-    /** restore.c, restore_file. The entry keeps its line end, so the error follows on the next line. */
+    /**
+     * From restore.c, restore_file. The quoted entry includes its line terminator, so the error follows on the next
+     * line.
+     */
     private static final Pattern REJECTION = Pattern.compile("\\S*changelog\\S*\\.mfs:([0-9]{1,18}): (.*)");
 
     private static final Pattern OPERATION = Pattern.compile("operation \\(([0-9]+\\|[A-Z0-9_]+)\\(.*");
     private static final Pattern ERROR = Pattern.compile("can't |!!!|error|- exiting$");
 
-    /** These follow the message that has the reason. */
+    /** Matches follow-up errors, which are logged after the message that states the cause. */
     private static final Pattern CONSEQUENCE =
             Pattern.compile("^init: .* failed|^error occurred during init|^error applying changelogs|^error$");
 
@@ -36,11 +43,11 @@ final class MasterOutput {
     private boolean initialized;
     private boolean terminating;
     private boolean failed;
-    private String lastLine = "it wrote no message";
+    private String lastLine = "mfsmaster produced no output";
     private Optional<String> error = Optional.empty();
     private Optional<RejectedEntry> rejected = Optional.empty();
 
-    /** The message of a line, without prefix and colours. */
+    /** Returns the message in a line, without the syslog prefix and colour codes. */
     static String message(String line) {
         return DECORATION.matcher(line).replaceAll("").strip();
     }
@@ -88,30 +95,33 @@ final class MasterOutput {
         return reason.startsWith("unknown entry") ? "unknown entry" : reason;
     }
 
-    /** Whether all modules, including the listeners, have started. Not reported if SYSLOG_MIN_LEVEL is above INFO. */
+    /**
+     * Returns whether all modules, including the listeners, have started. mfsmaster does not log this if
+     * SYSLOG_MIN_LEVEL is above INFO.
+     */
     synchronized boolean isInitialized() {
         return initialized;
     }
 
-    /** Whether the process has stopped serving and is saving its metadata. */
+    /** Returns whether the process has stopped serving and is saving its metadata. */
     synchronized boolean isTerminating() {
         return terminating;
     }
 
-    /** Whether it terminates because of an error of its own. */
+    /** Returns whether the process is terminating because of an internal error. */
     synchronized boolean hasFailed() {
         return failed;
     }
 
-    /** The entry at which the replay has failed. */
+    /** Returns the changelog entry at which the replay failed, if any. */
     synchronized Optional<RejectedEntry> rejectedEntry() {
         return rejected;
     }
 
     /**
-     * The reason for the end of the process, as far as its output shows one.
+     * Returns the cause of the process's termination, as far as its output shows.
      *
-     * @param exited whether it called exit, as opposed to being killed
+     * @param exited whether the process called exit, as opposed to being killed
      */
     synchronized String cause(boolean exited) {
         if (rejected.isPresent()) {

@@ -10,19 +10,19 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** The program mfsmaster, asked without starting a master. Thread-safe. */
+/** Queries the version of the mfsmaster binary without starting a master. Thread-safe. */
 public final class MasterProgram {
-    private static final long LIMIT_SECONDS = 5;
+    private static final long TIMEOUT_SECONDS = 5;
 
     private final Path program;
-    private Optional<File> asked = Optional.empty();
-    private String answer = "";
+    private Optional<BinaryStamp> cachedStamp = Optional.empty();
+    private String cachedVersion = "";
 
-    /** What changes when a package is installed. */
-    private record File(Object key, FileTime modified, long bytes) {
-        static File at(Path path) throws IOException {
+    /** The file attributes that change when a package is installed. */
+    private record BinaryStamp(Object key, FileTime modified, long bytes) {
+        static BinaryStamp of(Path path) throws IOException {
             BasicFileAttributes file = Files.readAttributes(path, BasicFileAttributes.class);
-            return new File(String.valueOf(file.fileKey()), file.lastModifiedTime(), file.size());
+            return new BinaryStamp(String.valueOf(file.fileKey()), file.lastModifiedTime(), file.size());
         }
     }
 
@@ -30,38 +30,47 @@ public final class MasterProgram {
         this.program = program;
     }
 
-    /** Like {@link #version(Path)}, of the program that is there now; it is started only when that has changed. */
+    /**
+     * Returns the version of the currently installed binary, like {@link #version(Path)}. The result is cached until
+     * the file changes.
+     */
     public synchronized String version() throws IOException {
-        Optional<File> present = Optional.of(File.at(program));
-        if (!present.equals(asked)) {
-            answer = version(program);
-            asked = present;
+        Optional<BinaryStamp> stamp = Optional.of(BinaryStamp.of(program));
+        if (!stamp.equals(cachedStamp)) {
+            cachedVersion = version(program);
+            cachedStamp = stamp;
         }
-        return answer;
+        return cachedVersion;
     }
 
-    /** The first line of what it says its version is; empty when it says nothing in time. */
+    /**
+     * Returns the first line that {@code mfsmaster -v} prints, or an empty string if the command times out or prints
+     * nothing.
+     */
     public static String version(Path program) throws IOException {
         Process process = new ProcessBuilder(program.toString(), "-v")
                 .redirectErrorStream(true)
                 .start();
         try {
-            if (!process.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS)) {
+            if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 process.destroyForcibly();
                 return "";
             }
-            // A line: it fits into the pipe, so the process could end without a reader.
-            String answer = new String(process.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1);
-            return answer.strip().lines().findFirst().orElse("");
+            // The output is one line and fits into the pipe, so the process can exit before it is read.
+            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1);
+            return output.strip().lines().findFirst().orElse("");
         } catch (InterruptedException e) {
             process.destroyForcibly();
             Thread.currentThread().interrupt();
-            throw new IOException("interrupted while mfsmaster tells its version", e);
+            throw new IOException("interrupted while querying the version of mfsmaster", e);
         }
     }
 
-    /** For a command that runs mfsmaster with metadata: what {@code bin/mfsha} tells malloc is for a small process, not for gigabytes. */
-    static ProcessBuilder process(List<String> command) {
+    /**
+     * Returns a process builder for a command that runs mfsmaster with metadata. It removes the malloc settings of
+     * {@code bin/mfsha}, which are tuned for a small process and not for gigabytes of memory.
+     */
+    static ProcessBuilder processBuilder(List<String> command) {
         var builder = new ProcessBuilder(command);
         builder.environment().keySet().removeAll(List.of("MALLOC_ARENA_MAX", "MALLOC_MMAP_THRESHOLD_"));
         return builder;

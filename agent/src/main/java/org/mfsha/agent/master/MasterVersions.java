@@ -4,44 +4,45 @@ import java.util.Optional;
 import org.mfsha.moosefs.wire.MooseVersion;
 
 /**
- * Which mfsmaster this node may use. One that is older than the leader's cannot read the metadata that the leader saves
- * ("metadata in file have been stored by newer version of MFS", metadata.c), nor all its changes. A newer one reads
- * everything that an older one wrote, so an upgrade begins at the standbys.
+ * Checks whether this node's mfsmaster version is compatible with the leader's. An older mfsmaster cannot read the
+ * metadata that the leader saves ("metadata in file have been stored by newer version of MFS", metadata.c), nor all of
+ * the leader's changelog entries. A newer mfsmaster reads everything that an older one wrote, so the standbys are
+ * upgraded first. A version is empty if it is unknown.
  *
- * @param installed of the program on disk; like the others empty when that is not known
- * @param running of the standby's process; empty when there is none
- * @param leaders of the mfsmaster that serves
+ * @param installed the version of the installed binary
+ * @param running the version of the standby's process; empty if no standby is running
+ * @param leader the version of the leader's mfsmaster
  */
 public record MasterVersions(
-        Optional<MooseVersion> installed, Optional<MooseVersion> running, Optional<MooseVersion> leaders) {
+        Optional<MooseVersion> installed, Optional<MooseVersion> running, Optional<MooseVersion> leader) {
 
-    /** From what the three say to {@code -v}. */
-    public static MasterVersions told(String installed, String running, Optional<String> leaders) {
+    /** Parses the three versions from the output of {@code mfsmaster -v}. */
+    public static MasterVersions parse(String installed, String running, Optional<String> leader) {
         return new MasterVersions(
-                MooseVersion.told(installed), MooseVersion.told(running), leaders.flatMap(MooseVersion::told));
+                MooseVersion.parse(installed), MooseVersion.parse(running), leader.flatMap(MooseVersion::parse));
     }
 
-    /** Why no standby can be made with the program on disk; empty when one can. */
-    public Optional<String> whyNoStandby() {
-        return whyTooOld("the installed mfsmaster ", installed);
+    /** Returns an explanation if the installed binary is too old to start a standby. */
+    public Optional<String> installedTooOldReason() {
+        return tooOldReason("the installed mfsmaster ", installed);
     }
 
-    /** Why the standby that runs must not take over; empty when it may. */
-    public Optional<String> whyNotReady() {
-        return whyTooOld("its mfsmaster ", running);
+    /** Returns an explanation if the running standby's mfsmaster is too old to take over. */
+    public Optional<String> runningTooOldReason() {
+        return tooOldReason("the running mfsmaster ", running);
     }
 
-    /** Whether another version was installed since the standby's process began, and a standby can be made with it. */
+    /** Returns whether a different version that can run a standby was installed after the standby's process started. */
     public boolean isReplaced() {
         return running.isPresent()
                 && installed.isPresent()
                 && !installed.equals(running)
-                && whyNoStandby().isEmpty();
+                && installedTooOldReason().isEmpty();
     }
 
-    private Optional<String> whyTooOld(String subject, Optional<MooseVersion> own) {
-        return own.flatMap(version -> leaders.filter(newer -> version.compareTo(newer) < 0)
-                .map(newer -> subject + version + " is older than the leader's " + newer + ": install MooseFS " + newer
-                        + " there"));
+    private Optional<String> tooOldReason(String subject, Optional<MooseVersion> local) {
+        return local.flatMap(version -> leader.filter(newer -> version.compareTo(newer) < 0)
+                .map(newer -> subject + version + " is older than the leader's " + newer + "; install MooseFS " + newer
+                        + " on that node"));
     }
 }

@@ -13,114 +13,125 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
-import org.mfsha.agent.progress.FilesRead;
-import org.mfsha.agent.progress.Progress;
-import org.mfsha.agent.store.Ownership;
+import org.mfsha.agent.storage.Ownership;
+import org.mfsha.agent.storage.progress.FileReadTracker;
+import org.mfsha.agent.storage.progress.Progress;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterUser;
-import org.mfsha.moosefs.files.Image;
+import org.mfsha.moosefs.files.ReplicaDir;
 
 /**
- * {@code mfsmaster restore}: an unmodified mfsmaster loads a base, applies the changelog, saves and ends. It opens no
- * socket, reads no exports and forks no changelog writer (init.h, RestoreRunTab, 3.0.117).
+ * Runs {@code mfsmaster restore}, in which an unmodified mfsmaster loads a checkpoint, replays the changelog, saves the
+ * result and exits. In this mode mfsmaster opens no socket, reads no exports and forks no changelog writer (init.h,
+ * RestoreRunTab, 3.0.117).
  *
- * <p>In the background it runs when nobody else wants the processor or the disk, and is the first to be killed when
- * memory runs out.
+ * <p>A background restore runs at the lowest CPU and I/O priority and is the first process to be killed when memory
+ * runs out.
  */
 public final class OfflineRestore {
     private static final Logger LOG = System.getLogger(OfflineRestore.class.getName());
-    private static final String RESULT = "metadata.mfs";
-    /** What it saves into first (metadata.c, 3.0.117). */
-    private static final String UNFINISHED = "metadata.mfs.back.tmp";
+    private static final String RESULT_FILE = "metadata.mfs";
+    /** The temporary file that mfsmaster saves to (metadata.c, 3.0.117). */
+    private static final String TEMPORARY_FILE = "metadata.mfs.back.tmp";
 
-    private static final String FIRST_TO_GO = "1000";
-    /** A session of its own does not share in the priority of the agent's; nice(1) counts from where the agent is, -19. */
+    private static final String MAX_OOM_SCORE_ADJ = "1000";
+    /**
+     * A separate session does not share the priority of the agent's session. The nice(1) increment is relative to the
+     * agent's value of -19.
+     */
     private static final List<String> LOWEST_PRIORITY = List.of("setsid", "nice", "-n", "38", "ionice", "-c", "3");
 
-    private static final long LOOK_MILLIS = 500;
+    private static final long POLL_INTERVAL_MILLIS = 500;
 
     private final Path program;
     private final MasterConfigFile template;
     private final Ownership ownership;
-    private final Pace pace;
+    private final RestorePriority priority;
     private final Path configuration;
     private final Path log;
 
-    /** How much of the machine it may take. */
-    public enum Pace {
-        /** Only what nobody else wants; the first to be killed when memory runs out. */
+    /** The scheduling priority of a restore. */
+    public enum RestorePriority {
+        /** Uses only idle CPU and disk time, and is killed first when memory runs out. */
         BACKGROUND,
-        /** Somebody waits for it. */
+        /** Runs without lowering its priority, because a caller is waiting for the result. */
         URGENT
     }
 
     /**
-     * @param program mfsmaster
-     * @param template the administrator's configuration
-     * @param ownership of everything that mfsmaster must write
-     * @param runDirectory where the derived configuration and mfsmaster's output go
+     * @param program the mfsmaster binary
+     * @param template the operator's configuration
+     * @param ownership the owner of all files that mfsmaster must write
+     * @param runDirectory the directory for the generated configuration and mfsmaster's output
      */
-    public OfflineRestore(Path program, MasterConfigFile template, Ownership ownership, Path runDirectory, Pace pace) {
+    public OfflineRestore(
+            Path program, MasterConfigFile template, Ownership ownership, Path runDirectory, RestorePriority priority) {
         this.program = program;
         this.template = template;
         this.ownership = ownership;
-        this.pace = pace;
+        this.priority = priority;
         this.configuration = runDirectory.resolve("mfsmaster-restore.cfg");
         this.log = runDirectory.resolve("mfsmaster-restore.log");
     }
 
     /**
-     * Tells from now on how far the restore in a directory is: mfsmaster reads a base and changes, and writes a base.
+     * Starts reporting the progress of the restore in a directory. Progress is measured by the bytes that mfsmaster has
+     * read from the checkpoint and changelog, and written to the new checkpoint.
      *
-     * @param what it is done for, in words
+     * @param description the description of the task, as shown to the operator
      */
-    public static void tell(Progress progress, String what, Path directory) {
-        Path base = directory.resolve(Image.BASE_NAME);
-        FilesRead read = FilesRead.byChild(List.of(base, directory.resolve(Image.CHANGELOG_NAME)));
-        Path saved = directory.resolve(UNFINISHED);
-        progress.begin(what, read.total() + FilesRead.size(base), () -> read.getAsLong() + FilesRead.size(saved));
+    public static void trackProgress(Progress progress, String description, Path directory) {
+        Path checkpoint = directory.resolve(ReplicaDir.CHECKPOINT_NAME);
+        FileReadTracker read =
+                FileReadTracker.byChild(List.of(checkpoint, directory.resolve(ReplicaDir.CHANGELOG_NAME)));
+        Path saved = directory.resolve(TEMPORARY_FILE);
+        progress.start(
+                description,
+                read.total() + FileReadTracker.size(checkpoint),
+                () -> read.getAsLong() + FileReadTracker.size(saved));
     }
 
     /**
-     * Restores what is in a directory.
+     * Restores the metadata from the checkpoint and changelog in a directory.
      *
-     * @param limit how long it may take
-     * @param wanted asked again and again; when it says no the restore is broken off
+     * @param timeout the maximum duration of the restore
+     * @param shouldContinue polled periodically; the restore is aborted when it returns false
      * @return the metadata file that mfsmaster saved
-     * @throws IOException when mfsmaster fails, is not done in time or not wanted any more
+     * @throws IOException if mfsmaster fails, times out or is aborted
      */
-    public Path run(Path directory, Duration limit, BooleanSupplier wanted) throws IOException, InterruptedException {
+    public Path run(Path directory, Duration timeout, BooleanSupplier shouldContinue)
+            throws IOException, InterruptedException {
         new EmergencySaves(Path.of("/"), MasterUser.of(template)).hide();
-        handOver(directory);
+        chownToMaster(directory);
         Files.writeString(
                 configuration,
                 template.withWarningsLogged()
                         .with(Map.of(MasterConfigFile.DATA_PATH, directory.toString()))
                         .text());
         List<String> command = new ArrayList<>();
-        if (pace == Pace.BACKGROUND) {
+        if (priority == RestorePriority.BACKGROUND) {
             command.addAll(LOWEST_PRIORITY);
         }
         command.addAll(List.of(program.toString(), "-f", "-c", configuration.toString(), "restore"));
-        Process restore = MasterProgram.process(command)
+        Process restore = MasterProgram.processBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();
         try {
-            if (pace == Pace.BACKGROUND) {
-                offerToOomKiller(restore.pid());
+            if (priority == RestorePriority.BACKGROUND) {
+                raiseOomScore(restore.pid());
             }
-            await(restore, limit, wanted);
+            await(restore, timeout, shouldContinue);
         } finally {
             restore.destroyForcibly();
         }
         if (restore.exitValue() != 0) {
-            throw new IOException("mfsmaster restore failed (" + restore.exitValue() + "): " + cause());
+            throw new IOException("mfsmaster restore failed (exit status " + restore.exitValue() + "): " + cause());
         }
-        return directory.resolve(RESULT);
+        return directory.resolve(RESULT_FILE);
     }
 
-    private void handOver(Path directory) throws IOException {
+    private void chownToMaster(Path directory) throws IOException {
         ownership.apply(directory);
         try (Stream<Path> files = Files.list(directory)) {
             for (Path file : files.toList()) {
@@ -129,25 +140,25 @@ public final class OfflineRestore {
         }
     }
 
-    private static void await(Process restore, Duration limit, BooleanSupplier wanted)
+    private static void await(Process restore, Duration timeout, BooleanSupplier shouldContinue)
             throws IOException, InterruptedException {
-        long deadline = System.nanoTime() + limit.toNanos();
-        while (!restore.waitFor(LOOK_MILLIS, TimeUnit.MILLISECONDS)) {
-            if (!wanted.getAsBoolean()) {
-                throw new IOException("mfsmaster restore was broken off: this node is no hot standby any more");
+        long deadline = System.nanoTime() + timeout.toNanos();
+        while (!restore.waitFor(POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
+            if (!shouldContinue.getAsBoolean()) {
+                throw new IOException("mfsmaster restore was aborted because this node is no longer a hot standby");
             }
             if (System.nanoTime() > deadline) {
-                throw new IOException("mfsmaster restore is not done after " + limit.toMinutes() + " minutes");
+                throw new IOException("mfsmaster restore did not finish within " + timeout.toMinutes() + " minutes");
             }
         }
     }
 
-    private static void offerToOomKiller(long pid) {
+    private static void raiseOomScore(long pid) {
         try {
-            Files.writeString(Path.of("/proc/" + pid + "/oom_score_adj"), FIRST_TO_GO);
+            Files.writeString(Path.of("/proc/" + pid + "/oom_score_adj"), MAX_OOM_SCORE_ADJ);
         } catch (IOException e) {
-            // It may have ended already; if not, the agent is still well behind it.
-            LOG.log(Level.DEBUG, "oom_score_adj of {0} stays as it is: {1}", pid, e.getMessage());
+            // The process may have exited already. If not, the OOM killer still prefers it to the agent.
+            LOG.log(Level.DEBUG, "could not set oom_score_adj of process {0}: {1}", pid, e.getMessage());
         }
     }
 

@@ -8,27 +8,28 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What each image's mfsmaster has beside the image: its configuration and its log.
+ * Locates the generated configuration file and the log file of each replica's mfsmaster. These files are stored outside
+ * the replica directory.
  *
- * @param directory for all of them
+ * @param directory the directory that contains these files for all replicas
  */
 record RunFiles(Path directory) {
     private static final Pattern NAME = Pattern.compile("mfsmaster-([0-9]+)\\.(cfg|log|log\\.old)");
 
-    Path configuration(Path image) {
-        return directory.resolve("mfsmaster-" + image.getFileName() + ".cfg");
+    Path configuration(Path replicaDir) {
+        return directory.resolve("mfsmaster-" + replicaDir.getFileName() + ".cfg");
     }
 
-    Path log(Path image) {
-        return directory.resolve("mfsmaster-" + image.getFileName() + ".log");
+    Path log(Path replicaDir) {
+        return directory.resolve("mfsmaster-" + replicaDir.getFileName() + ".log");
     }
 
-    /** Deletes the files of images that are not where images are any more. */
-    void forgetOthersThanIn(Path images) throws IOException {
+    /** Deletes the files of replicas that no longer exist in the given parent directory. */
+    void deleteStaleFiles(Path replicasDirectory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             for (Path file : files.toList()) {
                 Matcher name = NAME.matcher(file.getFileName().toString());
-                if (name.matches() && Files.notExists(images.resolve(name.group(1)))) {
+                if (name.matches() && Files.notExists(replicasDirectory.resolve(name.group(1)))) {
                     Files.deleteIfExists(file);
                 }
             }

@@ -12,71 +12,79 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import org.mfsha.moosefs.wire.BaseDownload;
+import org.mfsha.moosefs.wire.CheckpointDownload;
 
 /**
- * Has an mfsmaster that serves save its metadata now. MooseFS brings a program that asks for it, {@code mfssupervisor}, beside
- * mfsmaster since 4.52 (NEWS, 4.59.2); an older master saves on whole hours only. To the master it is one more of its regular
- * saves: it forks, and the child writes (metadata.c, meta_do_store_metadata).
+ * Requests an immediate metadata save from a serving mfsmaster. The request is sent by {@code mfssupervisor}, which
+ * MooseFS has installed next to mfsmaster since 4.52 (NEWS, 4.59.2). An older master saves only on the hour. mfsmaster
+ * handles the request like a regular save: it forks, and the child writes the file (metadata.c,
+ * meta_do_store_metadata).
  */
 public final class SaveRequest {
     private static final Logger LOG = System.getLogger(SaveRequest.class.getName());
     private static final String PROGRAM = "mfssupervisor";
-    /** It gives each step up to two seconds (mastersupervisor.c). */
-    private static final long ANSWER_SECONDS = 15;
+    /** mfssupervisor waits up to two seconds for each step (mastersupervisor.c). */
+    private static final long REPLY_TIMEOUT_SECONDS = 15;
 
-    private static final Duration DOWNLOAD_STEP = Duration.ofSeconds(10);
-    /** 100 million inodes are written in some minutes. */
-    private static final Duration LIMIT = Duration.ofMinutes(15);
+    private static final Duration DOWNLOAD_STEP_TIMEOUT = Duration.ofSeconds(10);
+    /** Saving 100 million inodes takes several minutes. */
+    private static final Duration SAVE_TIMEOUT = Duration.ofMinutes(15);
 
-    private static final long LOOK_MILLIS = 250;
+    private static final long POLL_INTERVAL_MILLIS = 250;
 
     private final Path program;
 
-    /** @param mfsmaster the program beside which the other one is looked for */
+    /** @param mfsmaster the mfsmaster binary; mfssupervisor is expected in the same directory */
     public SaveRequest(Path mfsmaster) {
         this.program = mfsmaster.resolveSibling(PROGRAM);
     }
 
-    /** Whether this host's MooseFS can ask. */
-    public boolean isPossible() {
+    /** Returns whether mfssupervisor is installed on this host. */
+    public boolean isSupported() {
         return Files.isExecutable(program);
     }
 
     /**
-     * What a master saved last. Unless that has a version, it is asked to save and waited for, where that is possible.
+     * Returns a description of a master's latest checkpoint. If that checkpoint is older than the given version, first
+     * requests a save, where supported, and waits for it.
      *
-     * @param version of the metadata
-     * @param master its port for metaloggers
-     * @param wanted asked again and again; nobody waits any more when it says no
-     * @return empty when it has never saved; an older version when it could not be asked, or took too long
-     * @throws IOException when it cannot be reached
+     * @param version the minimum metadata version
+     * @param master the address of the master's metalogger port
+     * @param shouldContinue polled periodically; the wait is aborted when it returns false
+     * @return empty if the master has never saved; an older checkpoint if a save could not be requested or timed out
+     * @throws IOException if the master is unreachable
      */
-    public Optional<BaseDownload.Saved> await(long version, InetSocketAddress master, BooleanSupplier wanted)
+    public Optional<CheckpointDownload.CheckpointInfo> await(
+            long version, InetSocketAddress master, BooleanSupplier shouldContinue)
             throws IOException, InterruptedException {
-        long deadline = System.nanoTime() + LIMIT.toNanos();
-        Optional<BaseDownload.Saved> before = Optional.empty();
-        boolean asked = false;
+        long deadline = System.nanoTime() + SAVE_TIMEOUT.toNanos();
+        Optional<CheckpointDownload.CheckpointInfo> savedAtLastRequest = Optional.empty();
+        boolean requested = false;
         while (true) {
-            Optional<BaseDownload.Saved> saved = BaseDownload.look(master, DOWNLOAD_STEP);
-            boolean enough = saved.filter(found -> found.version() >= version).isPresent();
-            if (enough || !isPossible() || !wanted.getAsBoolean() || System.nanoTime() > deadline) {
+            Optional<CheckpointDownload.CheckpointInfo> saved = CheckpointDownload.probe(master, DOWNLOAD_STEP_TIMEOUT);
+            boolean recentEnough =
+                    saved.filter(found -> found.version() >= version).isPresent();
+            if (recentEnough || !isSupported() || !shouldContinue.getAsBoolean() || System.nanoTime() > deadline) {
                 return saved;
             }
-            // Asked while it was saving already, it takes no notice: what it has saved by then is too old.
-            if (!asked || !saved.equals(before)) {
-                if (!ask(master)) {
+            // mfsmaster ignores a request while it is already saving. If that save turns out to be too old, repeat the
+            // request.
+            if (!requested || !saved.equals(savedAtLastRequest)) {
+                if (!requestSave(master)) {
                     return saved;
                 }
-                asked = true;
-                before = saved;
+                requested = true;
+                savedAtLastRequest = saved;
             }
-            Thread.sleep(LOOK_MILLIS); // Nobody tells when it is done.
+            Thread.sleep(POLL_INTERVAL_MILLIS); // mfsmaster sends no notification when the save completes.
         }
     }
 
-    /** Whether the master took the request; one before 4.0 closes the connection (matomlserv.c, 3.0.117). */
-    private boolean ask(InetSocketAddress master) throws IOException, InterruptedException {
+    /**
+     * Sends the request and returns whether the master accepted it. A master older than 4.0 closes the connection
+     * (matomlserv.c, 3.0.117).
+     */
+    private boolean requestSave(InetSocketAddress master) throws IOException, InterruptedException {
         List<String> command = List.of(
                 program.toString(),
                 "-s",
@@ -86,15 +94,15 @@ public final class SaveRequest {
                 Integer.toString(master.getPort()));
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         try {
-            boolean ended = process.waitFor(ANSWER_SECONDS, TimeUnit.SECONDS);
-            if (ended && process.exitValue() == 0) {
+            boolean exited = process.waitFor(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            if (exited && process.exitValue() == 0) {
                 return true;
             }
-            // A line: it fits into the pipe, so the process could end without a reader.
-            String said = ended
+            // The output is one line and fits into the pipe, so the process can exit before it is read.
+            String output = exited
                     ? new String(process.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1).strip()
-                    : "no answer within " + ANSWER_SECONDS + " s";
-            LOG.log(Level.INFO, "{0} does not save when it is asked to: {1}", master, said);
+                    : "no reply within " + REPLY_TIMEOUT_SECONDS + " s";
+            LOG.log(Level.INFO, "could not request a metadata save from mfsmaster at {0}: {1}", master, output);
             return false;
         } finally {
             process.destroyForcibly();

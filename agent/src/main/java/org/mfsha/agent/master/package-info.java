@@ -1,8 +1,11 @@
 /**
- * One mfsmaster process and the dead-man's switch that guards it.
+ * Starts and controls mfsmaster through the guard, parses its output, and stores and validates its configuration.
  *
- * <p>mfsmaster never runs as a child of this JVM: {@code mfsha-guard} starts it, watches it, stops it and takes the
- * shared address away when the lease it was told runs out or the agent dies. Everything about the shared address on an
- * interface is done by the guard, so that no address is ever there without a deadline.
+ * <p>A standby or serving mfsmaster never runs as a direct child of this JVM. The guard ({@code mfsha-guard}) starts
+ * and monitors it. When the lease expires or the agent dies, the guard stops mfsmaster and removes the virtual IP. Only
+ * the guard adds the virtual IP to an interface or removes it, so the address is never assigned without a deadline.
+ *
+ * <p>The subpackage {@link org.mfsha.agent.master.standby} combines an mfsmaster with a replica and the gate to form a
+ * hot standby.
  */
 package org.mfsha.agent.master;

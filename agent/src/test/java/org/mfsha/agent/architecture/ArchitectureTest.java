@@ -1,5 +1,6 @@
 package org.mfsha.agent.architecture;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -12,41 +13,42 @@ import java.util.Random;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.Main;
-import org.mfsha.agent.control.ControlClient;
-import org.mfsha.agent.daemon.DaemonProcess;
+import org.mfsha.agent.cluster.rpc.ControlClient;
+import org.mfsha.agent.runtime.DaemonProcess;
 
-/** The arrows between packages, as the packages' own texts draw them. */
+/** Enforces the package dependency rules that the {@code package-info} files describe, and other structural rules. */
 final class ArchitectureTest {
     private static final JavaClasses ALL = new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())
             .importPackages("org.mfsha");
 
     @Test
-    void everyModuleIsLookedAt() {
-        assertThat(ALL.stream().map(one -> one.getPackageName().split("\\.", -1)[2]))
+    void importsClassesOfAllModules() {
+        assertThat(ALL.stream().map(javaClass -> javaClass.getPackageName().split("\\.", -1)[2]))
                 .contains("core", "moosefs", "linux", "agent");
     }
 
     @Test
-    void noPackagesOfTheAgentDependOnEachOtherInACircle() {
+    void agentPackagesHaveNoDependencyCycles() {
         slices().matching("org.mfsha.agent.(*)..").should().beFreeOfCycles().check(ALL);
+        slices().matching("org.mfsha.agent.(**)").should().beFreeOfCycles().check(ALL);
     }
 
     @Test
-    void noPackagesOfTheLibrariesDependOnEachOtherInACircle() {
+    void libraryPackagesHaveNoDependencyCycles() {
         slices().matching("org.mfsha.moosefs.(*)..").should().beFreeOfCycles().check(ALL);
         slices().matching("org.mfsha.linux.(*)..").should().beFreeOfCycles().check(ALL);
     }
 
     @Test
-    void modulesKnowOnlyWhatLiesBelow() {
+    void libraryModulesDoNotDependOnOtherModules() {
         for (String module : new String[] {"core", "moosefs", "linux"}) {
             noClasses()
                     .that()
                     .resideInAPackage("org.mfsha." + module + "..")
                     .should()
                     .dependOnClassesThat(com.tngtech.archunit.base.DescribedPredicate.describe(
-                            "are mfsha's, but not of " + module,
+                            "belong to an mfsha module other than " + module,
                             other -> other.getPackageName().startsWith("org.mfsha.")
                                     && !other.getPackageName().startsWith("org.mfsha." + module)))
                     .check(ALL);
@@ -54,7 +56,7 @@ final class ArchitectureTest {
     }
 
     @Test
-    void theCoreNeedsNothingButValues() {
+    void coreUsesNoIoClockOrThread() {
         noClasses()
                 .that()
                 .resideInAPackage("org.mfsha.core..")
@@ -68,7 +70,7 @@ final class ArchitectureTest {
     }
 
     @Test
-    void theRecoveryPolicyUsesNoSocketClockOrThread() {
+    void recoveryPolicyUsesNoSocketClockOrThread() {
         noClasses()
                 .that()
                 .resideInAPackage("org.mfsha.moosefs.recovery")
@@ -82,129 +84,68 @@ final class ArchitectureTest {
     }
 
     @Test
-    void dataFlowsFromBelowToTheDaemon() {
+    void agentPackagesDependOnlyOnTheirOwnAndLowerLayers() {
         layeredArchitecture()
                 .consideringOnlyDependenciesInAnyPackage("org.mfsha.agent..")
-                .layer("main")
-                .definedBy("org.mfsha.agent")
-                .layer("daemon")
-                .definedBy("org.mfsha.agent.daemon")
-                .layer("commands")
-                .definedBy("org.mfsha.agent.cli")
-                .layer("operations")
-                .definedBy("org.mfsha.agent.operations")
-                .layer("readiness")
-                .definedBy("org.mfsha.agent.readiness")
-                .layer("cluster")
-                .definedBy("org.mfsha.agent.cluster")
-                .layer("setup")
-                .definedBy("org.mfsha.agent.setup")
-                .layer("doctor")
-                .definedBy("org.mfsha.agent.doctor")
-                .layer("replica")
-                .definedBy("org.mfsha.agent.replica")
-                .layer("verify")
-                .definedBy("org.mfsha.agent.verify")
-                .layer("archive")
-                .definedBy("org.mfsha.agent.archive..")
-                .layer("hooks")
-                .definedBy("org.mfsha.agent.hooks")
-                .layer("takeover")
-                .definedBy("org.mfsha.agent.takeover")
-                .layer("proxy")
-                .definedBy("org.mfsha.agent.proxy")
-                .layer("standby")
-                .definedBy("org.mfsha.agent.standby")
-                .layer("address")
-                .definedBy("org.mfsha.agent.address")
-                .layer("master")
-                .definedBy("org.mfsha.agent.master")
-                .layer("store")
-                .definedBy("org.mfsha.agent.store")
-                .layer("peer")
-                .definedBy("org.mfsha.agent.peer")
-                .whereLayer("main")
+                .ensureAllClassesAreContainedInArchitectureIgnoring(resideOutsideOfPackage("org.mfsha.agent.."))
+                .layer("entry points")
+                .definedBy("org.mfsha.agent", "..agent.cli..", "..agent.runtime..")
+                .layer("administration")
+                .definedBy("..agent.admin..")
+                .layer("services")
+                .definedBy("..agent.serving..", "..agent.replication..", "..agent.backup..")
+                .layer("infrastructure")
+                .definedBy("..agent.cluster..", "..agent.master..", "..agent.storage..", "..agent.config..")
+                .whereLayer("entry points")
                 .mayNotBeAccessedByAnyLayer()
-                .whereLayer("daemon")
-                .mayOnlyBeAccessedByLayers("main")
-                .whereLayer("operations")
-                .mayOnlyBeAccessedByLayers("daemon")
-                .whereLayer("readiness")
-                .mayOnlyBeAccessedByLayers("daemon")
-                .whereLayer("cluster")
-                .mayOnlyBeAccessedByLayers("readiness", "replica", "operations", "daemon")
-                .whereLayer("setup")
-                .mayOnlyBeAccessedByLayers("commands")
-                .whereLayer("doctor")
-                .mayOnlyBeAccessedByLayers("setup", "operations", "daemon", "commands")
-                .whereLayer("replica")
-                .mayOnlyBeAccessedByLayers("operations", "daemon")
-                .whereLayer("verify")
-                .mayOnlyBeAccessedByLayers("replica", "operations", "daemon")
-                .whereLayer("archive")
-                .mayOnlyBeAccessedByLayers("replica", "daemon", "commands")
-                .whereLayer("hooks")
-                .mayOnlyBeAccessedByLayers("operations", "daemon")
-                .whereLayer("takeover")
-                .mayOnlyBeAccessedByLayers("replica", "daemon")
-                .whereLayer("proxy")
-                .mayOnlyBeAccessedByLayers("takeover", "replica")
-                .whereLayer("standby")
-                .mayOnlyBeAccessedByLayers("takeover", "replica")
-                .whereLayer("address")
-                .mayOnlyBeAccessedByLayers("cluster", "takeover", "replica", "daemon")
-                .whereLayer("master")
-                .mayOnlyBeAccessedByLayers(
-                        "standby", "takeover", "verify", "archive", "replica", "daemon", "doctor", "setup", "readiness")
-                .whereLayer("store")
-                .mayOnlyBeAccessedByLayers(
-                        "master",
-                        "readiness",
-                        "cluster",
-                        "standby",
-                        "takeover",
-                        "verify",
-                        "archive",
-                        "replica",
-                        "operations",
-                        "daemon")
-                .whereLayer("peer")
-                .mayOnlyBeAccessedByLayers(
-                        "readiness", "proxy", "address", "cluster", "takeover", "replica", "operations", "daemon")
+                .whereLayer("administration")
+                .mayOnlyBeAccessedByLayers("entry points")
+                .whereLayer("services")
+                .mayOnlyBeAccessedByLayers("entry points", "administration")
                 .check(ALL);
     }
 
     @Test
-    void whatTheAdministratorUsesDoesNotKnowTheDaemon() {
+    void onlyServingAndReplicationControlStandbyProcesses() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackages("..agent.serving..", "..agent.replication..", "..agent.master.standby")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage("..agent.master.standby", "..agent.serving.proxy")
+                .check(ALL);
+    }
+
+    @Test
+    void operatorFacingAndTransportPackagesDoNotDependOnDaemonInternals() {
         noClasses()
                 .that()
                 .resideInAnyPackage(
-                        "org.mfsha.agent.cli..",
-                        "org.mfsha.agent.config..",
-                        "org.mfsha.agent.control..",
-                        "org.mfsha.agent.http..",
-                        "org.mfsha.agent.security..",
-                        "org.mfsha.agent.transport..")
+                        "..agent.cli",
+                        "..agent.cli.manual",
+                        "..agent.config",
+                        "..agent.admin.http",
+                        "..agent.cluster.rpc",
+                        "..agent.cluster.crypto",
+                        "..agent.cluster.transport")
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage(
-                        "org.mfsha.agent.daemon..",
-                        "org.mfsha.agent.operations..",
-                        "org.mfsha.agent.cluster..",
-                        "org.mfsha.agent.replica..",
-                        "org.mfsha.agent.verify..",
-                        "org.mfsha.agent.hooks..",
-                        "org.mfsha.agent.takeover..",
-                        "org.mfsha.agent.standby..",
-                        "org.mfsha.agent.address..",
-                        "org.mfsha.agent.master..",
-                        "org.mfsha.agent.store..",
-                        "org.mfsha.agent.peer..")
+                        "..agent.runtime",
+                        "..agent.admin.operations",
+                        "..agent.admin.hooks",
+                        "..agent.serving..",
+                        "..agent.replication..",
+                        "..agent.backup.verify",
+                        "..agent.cluster",
+                        "..agent.cluster.codec",
+                        "..agent.master..",
+                        "..agent.storage")
                 .check(ALL);
     }
 
     @Test
-    void chanceComesFromNoPredictableSource() {
+    void noClassUsesPredictableRandomNumbers() {
         noClasses()
                 .should()
                 .dependOnClassesThat()
@@ -217,7 +158,7 @@ final class ArchitectureTest {
     }
 
     @Test
-    void onlyTheDaemonsFrameEndsTheProcess() {
+    void onlyMainAndDaemonProcessExitTheJvm() {
         noClasses()
                 .that()
                 .doNotBelongToAnyOf(Main.class, DaemonProcess.class)
@@ -230,21 +171,21 @@ final class ArchitectureTest {
                 .check(ALL);
     }
 
-    /** Whoever sleeps waits for something that announces itself by no event; each case is listed with its reason. */
+    /** Sleeping is allowed only where there is no event to wait for. Each exception is listed with its reason. */
     @Test
-    void nobodySleepsWithoutAReason() {
+    void onlyListedClassesCallSleep() {
         noClasses()
                 .that()
-                // mfsmaster does not announce that it has saved its metadata.
+                // mfsmaster sends no notification when it has saved its metadata.
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.master.SaveRequest")
                 .and()
-                // A whole second of the wall clock is no event.
-                .doNotHaveFullyQualifiedName("org.mfsha.agent.operations.Switchover")
+                // Waits for the wall clock to reach a full second.
+                .doNotHaveFullyQualifiedName("org.mfsha.agent.admin.operations.SwitchoverOperation")
                 .and()
-                // Whose turn it is to be away depends on other hosts.
+                // Polls for the restart permit, which depends on other hosts.
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.cli.StepDownCommand")
                 .and()
-                // A deadline for a channel that has none of its own.
+                // Implements a timeout for a channel that does not support one.
                 .doNotBelongToAnyOf(ControlClient.class)
                 .should()
                 .callMethod(Thread.class, "sleep", long.class)

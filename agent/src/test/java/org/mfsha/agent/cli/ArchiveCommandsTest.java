@@ -13,17 +13,20 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.archive.Archive;
-import org.mfsha.agent.archive.ImageFiles;
-import org.mfsha.agent.archive.Pasts;
+import org.mfsha.agent.backup.archive.Archive;
+import org.mfsha.agent.backup.archive.ArchiveFixtures;
+import org.mfsha.agent.backup.archive.ReplicaDirScanner;
 import org.mfsha.core.history.Lineage;
 import tools.jackson.jr.ob.JSON;
 
-/** No agent runs. Epoch 1 made changes up to 130, epoch 2 went on from 100; what it made since 150 is not archived yet. */
+/**
+ * Tests the archive and restore commands without a running agent. Epoch 1 reached version 130, and epoch 2 continued
+ * from version 100. The entries of epoch 2 from version 150 onward are not archived yet.
+ */
 class ArchiveCommandsTest {
-    private static final Lineage FIRST = Pasts.lineage(1);
-    private static final Lineage SECOND = Pasts.lineage(1, 100);
-    private static final String BASE = "epoch-000001-24301/base-000000000010-";
+    private static final Lineage FIRST = ArchiveFixtures.lineage(1);
+    private static final Lineage SECOND = ArchiveFixtures.lineage(1, 100);
+    private static final String CHECKPOINT_PREFIX = "epoch-000001-24301/checkpoint-000000000010-";
 
     @TempDir
     private Path directory;
@@ -35,17 +38,17 @@ class ArchiveCommandsTest {
     private Archive archive;
 
     @BeforeEach
-    void fill() throws Exception {
+    void populateArchive() throws Exception {
         data = directory.resolve("data");
         config = Files.writeString(directory.resolve("mfsha.cfg"), "DATA_PATH = " + data + "\n");
         archive = new Archive(data.resolve("archive"));
-        absorb(Pasts.image(directory.resolve("000001"), FIRST, 10, 130));
-        absorb(Pasts.image(directory.resolve("000002"), SECOND, 90, 150));
-        Pasts.image(data.resolve("images/000003"), SECOND, 120, 160);
+        addToArchive(ArchiveFixtures.writeReplica(directory.resolve("000001"), FIRST, 10, 130));
+        addToArchive(ArchiveFixtures.writeReplica(directory.resolve("000002"), SECOND, 90, 150));
+        ArchiveFixtures.writeReplica(data.resolve("replicas/000003"), SECOND, 120, 160);
     }
 
-    private void absorb(Path image) throws IOException {
-        archive.absorb(ImageFiles.scan(image, List.of(), Long.MAX_VALUE));
+    private void addToArchive(Path replica) throws IOException {
+        archive.importReplica(ReplicaDirScanner.scan(replica, List.of(), Long.MAX_VALUE));
     }
 
     private int run(String... arguments) {
@@ -55,85 +58,88 @@ class ArchiveCommandsTest {
     }
 
     @Test
-    void theListTellsWhatCanBeRestoredAlsoWhatIsNotArchivedYetAndWhatWasLost() {
+    void listShowsRestorableVersionsIncludingUnarchivedOnesAndDivergedEpochs() {
         assertThat(run("archive", "list")).isZero();
 
         assertThat(out.toString())
-                .contains("What can be restored, up to epoch 2")
+                .contains("Restorable versions up to epoch 2")
                 .contains("10 to 160")
-                .contains("Changes that never became part of this history", "epoch 1")
-                .contains(BASE, "epoch-000002-24301/changes-000000000100-000000000150-");
+                .contains("Epochs with entries that diverged from this history", "epoch 1")
+                .contains(CHECKPOINT_PREFIX, "epoch-000002-24301/changelog-000000000100-000000000150-");
     }
 
     @Test
-    void theListOfALostHistoryEndsWhereItsLeaderEnded() {
+    void listOfDivergedEpochEndsAtItsLastVersion() {
         assertThat(run("archive", "list", "--epoch", "1")).isZero();
 
         assertThat(out.toString()).contains("up to epoch 1").contains("10 to 130");
     }
 
     @Test
-    void theListIsThereForProgramsToo() throws Exception {
+    void listSupportsJsonOutput() throws Exception {
         assertThat(run("archive", "list", "--json")).isZero();
 
         Map<String, Object> list = JSON.std.mapFrom(out.toString());
-        assertThat(list).containsEntry("epoch", 2).containsEntry("otherEpochs", List.of(1));
+        assertThat(list).containsEntry("epoch", 2).containsEntry("divergedEpochs", List.of(1));
         assertThat(list.get("restorable").toString())
-                .matches("\\[\\{first=10, from=[0-9]+, last=160, to=" + (Pasts.START + 159) + "}]");
+                .matches("\\[\\{first=10, from=[0-9]+, last=160, to=" + (ArchiveFixtures.START_SECONDS + 159) + "}]");
     }
 
     @Test
-    void aWholeArchiveVerifiesAndADamagedFileIsNamed() throws Exception {
+    void verifyAcceptsIntactArchiveAndReportsCorruptFile() throws Exception {
         assertThat(run("archive", "verify")).isZero();
-        assertThat(out.toString()).contains("3 files read, 0 damaged");
+        assertThat(out.toString()).contains("3 files checked, 0 corrupt");
         Path file = archive.read().segments().getLast().file();
         byte[] content = Files.readAllBytes(file);
         content[content.length / 2] ^= 2;
         Files.write(file, content);
 
-        assertThat(run("archive", "verify")).isEqualTo(ExitStatus.DAMAGED);
+        assertThat(run("archive", "verify")).isEqualTo(ExitStatus.CORRUPT);
 
-        assertThat(out.toString()).contains("DAMAGED: " + file).contains("3 files read, 1 damaged");
+        assertThat(out.toString()).contains("CORRUPT: " + file).contains("3 files checked, 1 corrupt");
     }
 
     @Test
-    void anArchiveWithoutItsNodeNeedsNoConfigurationToBeRead() {
+    void readsCopiedArchiveWithoutConfigurationFile() {
         config = directory.resolve("none");
         String archive = data.resolve("archive").toString();
 
         assertThat(run("archive", "list", "--from", archive)).isZero();
-        assertThat(out.toString()).contains(BASE);
+        assertThat(out.toString()).contains(CHECKPOINT_PREFIX);
         assertThat(run("archive", "verify", "--from", archive)).isZero();
     }
 
     @Test
-    void whatCannotBeRestoredIsToldWithWhatCan() {
+    void restoreOfUnavailableTargetFailsAndListsRestorableRanges() {
         Path into = directory.resolve("into");
 
         assertThat(run("restore", "--version", "161", "--into", into.toString()))
                 .isEqualTo(ExitStatus.FAILED);
-        assertThat(err.toString()).contains("version 161 cannot be restored", "version 10 to 160");
+        assertThat(err.toString())
+                .contains("version 161 cannot be restored", "restorable versions up to epoch 2: 10 to 160");
 
         assertThat(run("restore", "--version", "120", "--epoch", "7", "--into", into.toString()))
                 .isEqualTo(ExitStatus.FAILED);
-        assertThat(err.toString()).contains("nothing here belongs to epoch 7");
+        assertThat(err.toString()).contains("the archive contains no data for epoch 7");
 
         assertThat(run("restore", "--at", "2020-01-01 00:00:00", "--into", into.toString()))
                 .isEqualTo(ExitStatus.FAILED);
         assertThat(err.toString())
-                .contains("the state of 2020-01-01 00:00:00 cannot be restored; what can", "version 10 to 160 (");
+                .contains(
+                        "the state at 2020-01-01 00:00:00 cannot be restored; restorable versions",
+                        "up to epoch 2: 10 to 160 (");
 
         assertThat(run("restore", "--at", "2199-01-01 00:00:00", "--into", into.toString()))
                 .isEqualTo(ExitStatus.FAILED);
-        assertThat(err.toString()).contains("has not come yet");
+        assertThat(err.toString()).contains("is in the future");
         assertThat(into)
                 .satisfiesAnyOf(
-                        none -> assertThat(none).doesNotExist(),
-                        none -> assertThat(none).isEmptyDirectory());
+                        path -> assertThat(path).doesNotExist(),
+                        path -> assertThat(path).isEmptyDirectory());
     }
 
     @Test
-    void aRestoreNeedsExactlyOneGoalAndAPlace() {
+    void restoreRequiresExactlyOneValidTargetAndOutputDirectory() {
         assertThat(run("restore", "--into", "/nowhere")).isEqualTo(ExitStatus.USAGE);
         assertThat(run("restore", "--at", "2026-01-01 00:00", "--version", "5", "--into", "/nowhere"))
                 .isEqualTo(ExitStatus.USAGE);
@@ -142,16 +148,16 @@ class ArchiveCommandsTest {
     }
 
     @Test
-    void whereThereIsNothingThatIsSaid() throws Exception {
+    void listFailsForEmptyOrMissingDirectory() throws Exception {
         Path empty = Files.createDirectory(directory.resolve("empty"));
 
         assertThat(run("archive", "list", "--from", empty.toString())).isEqualTo(ExitStatus.FAILED);
-        assertThat(err.toString()).contains(empty + ": no archive");
+        assertThat(err.toString()).contains(empty + ": not an archive");
         Files.writeString(config, "DATA_PATH = " + empty + "\n");
         assertThat(run("archive", "list")).isEqualTo(ExitStatus.FAILED);
-        assertThat(err.toString()).contains("there is nothing to restore from");
+        assertThat(err.toString()).contains("no restorable data found");
         Files.writeString(config, "DATA_PATH = " + directory.resolve("missing") + "\n");
         assertThat(run("archive", "list")).isEqualTo(ExitStatus.FAILED);
-        assertThat(err.toString()).contains("there is no such directory");
+        assertThat(err.toString()).contains("does not exist; check DATA_PATH");
     }
 }

@@ -17,12 +17,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.agent.cluster.rpc.ControlServer;
+import org.mfsha.agent.cluster.rpc.Operation;
+import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.agent.config.Config;
-import org.mfsha.agent.control.ControlServer;
-import org.mfsha.agent.control.Verb;
-import org.mfsha.agent.control.VerbException;
-import org.mfsha.agent.status.RecordJson;
-import org.mfsha.agent.status.StatusExamples;
 
 final class CliTest {
     @TempDir
@@ -48,19 +48,19 @@ final class CliTest {
     }
 
     private int run(String... arguments) {
-        Daemon daemon = read -> {
-            started.add(read);
+        Daemon daemon = parsed -> {
+            started.add(parsed);
             return ExitStatus.OK;
         };
         return Cli.run(daemon, new PrintWriter(out, true), new PrintWriter(err, true), arguments);
     }
 
-    private ControlServer serve(Map<String, Verb> verbs) throws Exception {
-        return new ControlServer(directory.resolve("control.sock"), verbs, Duration.ofSeconds(5));
+    private ControlServer serve(Map<String, Operation> operations) throws Exception {
+        return new ControlServer(directory.resolve("control.sock"), operations, Duration.ofSeconds(5));
     }
 
     private static Object status(Optional<String> leader) {
-        return RecordJson.toMap(StatusExamples.of("w1", leader, "nobody is hot", 2, List.of(), List.of()));
+        return RecordJson.toMap(StatusExamples.of("w1", leader, "no hot standby", 2, List.of(), List.of()));
     }
 
     @Test
@@ -78,7 +78,7 @@ final class CliTest {
                         "failover",
                         "promote",
                         "demote",
-                        "elector-check")
+                        "external-check")
                 .contains("Exit status:", "the cluster has no leader")
                 .doesNotContain("warm-up");
     }
@@ -104,28 +104,28 @@ final class CliTest {
     }
 
     @Test
-    void withoutACommandTheUsageIsShown() {
+    void showsUsageWithoutCommand() {
         assertThat(run()).isEqualTo(ExitStatus.USAGE);
         assertThat(err.toString()).contains("status");
     }
 
     @Test
-    void aMistypedCommandIsAUsageError() {
+    void misspelledCommandIsUsageError() {
         assertThat(run("statsu")).isEqualTo(ExitStatus.USAGE);
         assertThat(err.toString()).contains("status");
     }
 
     @Test
-    void runStartsTheDaemonWithTheConfiguration() {
+    void runStartsAgentWithParsedConfiguration() {
         run("keygen", key.toString());
         assertThat(run("run", "-c", config.toString())).as(err.toString()).isZero();
         assertThat(started)
                 .singleElement()
-                .satisfies(read -> assertThat(read.cluster().self().name()).isEqualTo("w1"));
+                .satisfies(parsed -> assertThat(parsed.cluster().self().name()).isEqualTo("w1"));
     }
 
     @Test
-    void runReportsEveryProblemOfTheConfiguration() throws Exception {
+    void runReportsAllConfigurationErrors() throws Exception {
         Files.writeString(config, "NODE_NAM = m1\nLEASE_MILLIS = soon\n");
         assertThat(run("run", "-c", config.toString())).isEqualTo(ExitStatus.CONFIGURATION);
         assertThat(err.toString())
@@ -139,149 +139,157 @@ final class CliTest {
         try (ControlServer _ = serve(Map.of("status", _ -> status(Optional.of("m1"))))) {
             assertThat(run("status", "-c", config.toString())).isZero();
         }
-        assertThat(out.toString()).startsWith("Leader:   m1, epoch 2");
+        assertThat(out.toString()).startsWith("Leader:     m1, epoch 2");
     }
 
     @Test
-    void statusWithoutALeaderHasItsOwnExitStatus() throws Exception {
+    void statusReturnsNoLeaderExitStatusWithoutLeader() throws Exception {
         try (ControlServer _ = serve(Map.of("status", _ -> status(Optional.empty())))) {
             assertThat(run("status", "--json", "-c", config.toString())).isEqualTo(ExitStatus.NO_LEADER);
         }
-        assertThat(out.toString()).contains("\"whyNoLeader\" : \"nobody is hot\"");
+        assertThat(out.toString()).contains("\"noLeaderReason\" : \"no hot standby\"");
     }
 
     @Test
-    void withoutADaemonCommandsSayWhatToDo() {
+    void statusReportsMissingControlSocketWhenAgentIsNotRunning() {
         assertThat(run("status", "-c", config.toString())).isEqualTo(ExitStatus.UNREACHABLE);
-        assertThat(err.toString()).contains("mfsha status: there is no " + directory.resolve("control.sock"));
+        assertThat(err.toString())
+                .contains("mfsha status: could not find the control socket " + directory.resolve("control.sock"));
     }
 
     @Test
-    void switchoverPassesItsTargetAndItsRefusal() throws Exception {
-        Verb verb = arguments -> {
-            throw new VerbException(arguments.get("target") + " is not hot");
+    void switchoverSendsTargetAndPrintsRefusal() throws Exception {
+        Operation operation = arguments -> {
+            throw new OperationException(arguments.get("target") + " is not a hot standby");
         };
-        try (ControlServer _ = serve(Map.of("switchover", verb))) {
+        try (ControlServer _ = serve(Map.of("switchover", operation))) {
             assertThat(run("switchover", "m2", "-c", config.toString())).isEqualTo(ExitStatus.FAILED);
         }
-        assertThat(err.toString()).isEqualTo("mfsha switchover: m2 is not hot" + System.lineSeparator());
+        assertThat(err.toString()).isEqualTo("mfsha switchover: m2 is not a hot standby" + System.lineSeparator());
     }
 
     @Test
-    void aSwitchoverTellsHowFarItIsAndADryRunWhatClientsWouldNotice() throws Exception {
-        Verb.Telling verb = (arguments, progress) -> {
-            progress.accept("handing over");
-            return arguments.containsKey("dryRun") ? "m1 would hand over" : "m2 leads";
+    void switchoverPrintsProgressAndDryRunPrintsClientImpact() throws Exception {
+        Operation.WithProgress operation = (arguments, progress) -> {
+            progress.accept("switching over");
+            return arguments.containsKey("dryRun") ? "m1 would switch over" : "m2 is the leader";
         };
-        try (ControlServer _ = serve(Map.of("switchover", verb))) {
+        try (ControlServer _ = serve(Map.of("switchover", operation))) {
             assertThat(run("switchover", "-c", config.toString())).isZero();
-            assertThat(out.toString().lines()).containsExactly("handing over ...", "m2 leads");
+            assertThat(out.toString().lines()).containsExactly("switching over ...", "m2 is the leader");
             assertThat(run("switchover", "--dry-run", "-c", config.toString())).isZero();
         }
-        assertThat(out.toString()).contains("m1 would hand over", "Clients would wait", "Nothing was done.");
+        assertThat(out.toString())
+                .contains("m1 would switch over", "Clients would be blocked", "Dry run: nothing was changed.");
     }
 
     @Test
-    void pausePassesHowLongAndWhyAndWhoAsks() throws Exception {
-        List<Map<String, Object>> asked = new ArrayList<>();
-        Verb verb = arguments -> {
-            asked.add(arguments);
+    void pauseSendsDurationReasonAndUser() throws Exception {
+        List<Map<String, Object>> requests = new ArrayList<>();
+        Operation operation = arguments -> {
+            requests.add(arguments);
             return "paused";
         };
-        try (ControlServer _ = serve(Map.of("pause", verb))) {
+        try (ControlServer _ = serve(Map.of("pause", operation))) {
             assertThat(run("pause", "-c", config.toString())).isZero();
-            assertThat(run("pause", "--for", "1h30min", "--why", "a new switch", "-c", config.toString()))
+            assertThat(run("pause", "--for", "1h30min", "--reason", "a new switch", "-c", config.toString()))
                     .isZero();
         }
-        assertThat(asked.getFirst()).containsEntry("millis", "3600000").containsEntry("why", "");
-        assertThat(asked.getLast()).containsEntry("millis", "5400000").containsEntry("why", "a new switch");
-        assertThat(asked.getLast().get("by").toString()).isNotEmpty();
+        assertThat(requests.getFirst()).containsEntry("millis", "3600000").containsEntry("reason", "");
+        assertThat(requests.getLast()).containsEntry("millis", "5400000").containsEntry("reason", "a new switch");
+        assertThat(requests.getLast().get("user").toString()).isNotEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "90", "1x", "h", "25h", "0s", "1h1d"})
-    void aPauseOfAnImpossibleLengthIsAUsageErrorThatSaysWhatIsPossible(String length) {
-        assertThat(run("pause", "--for=" + length, "-c", config.toString())).isEqualTo(ExitStatus.USAGE);
-        assertThat(err.toString()).contains("--for " + length);
+    void invalidPauseDurationIsUsageError(String duration) {
+        assertThat(run("pause", "--for=" + duration, "-c", config.toString())).isEqualTo(ExitStatus.USAGE);
+        assertThat(err.toString()).contains("--for " + duration);
     }
 
     @Test
-    void maintenancePassesTheNodeAndWhatIsWanted() throws Exception {
-        List<Map<String, Object>> asked = new ArrayList<>();
-        Verb verb = arguments -> {
-            asked.add(arguments);
+    void maintenanceSendsNodeStateAndReason() throws Exception {
+        List<Map<String, Object>> requests = new ArrayList<>();
+        Operation operation = arguments -> {
+            requests.add(arguments);
             return "done";
         };
-        try (ControlServer _ = serve(Map.of("maintenance", verb))) {
-            assertThat(run("maintenance", "m2", "on", "--why", "new memory", "-c", config.toString()))
+        try (ControlServer _ = serve(Map.of("maintenance", operation))) {
+            assertThat(run("maintenance", "m2", "on", "--reason", "new memory", "-c", config.toString()))
                     .isZero();
         }
-        assertThat(asked.getFirst())
+        assertThat(requests.getFirst())
                 .containsEntry("node", "m2")
                 .containsEntry("state", "on")
-                .containsEntry("why", "new memory");
+                .containsEntry("reason", "new memory");
         assertThat(run("maintenance", "m2", "perhaps", "-c", config.toString())).isEqualTo(ExitStatus.USAGE);
         assertThat(run("maintenance", "m2", "-c", config.toString())).isEqualTo(ExitStatus.USAGE);
     }
 
     @Test
-    void aFailoverSpellsOutTheLossAndAcceptsJustThat() throws Exception {
+    void failoverPrintsDataLossAndAcceptsExactlyThatLoss() throws Exception {
         String loss = "the changes of epoch 4 are on node m1, which cannot be reached";
-        Verb verb = arguments -> arguments.isEmpty()
-                ? Map.of("node", "m2", "loss", loss, "lastChange", "2026-01-01T00:00:00Z")
-                : arguments.get("accept").equals(loss) ? "m2 leads epoch 5" : "of what?";
-        try (ControlServer _ = serve(Map.of("failover", verb))) {
+        Operation operation = arguments -> arguments.isEmpty()
+                ? Map.of("node", "m2", "reason", loss, "lastChange", "2026-01-01T00:00:00Z")
+                : arguments.get("accept").equals(loss) ? "m2 is the leader in epoch 5" : "unexpected accept argument";
+        try (ControlServer _ = serve(Map.of("failover", operation))) {
             assertThat(run("failover", "--yes", "-c", config.toString())).isZero();
         }
         assertThat(out.toString())
-                .contains("m2 does not lead: " + loss, "made at 2026-01-01T00:00:00Z", "is LOST")
-                .endsWith("m2 leads epoch 5" + System.lineSeparator());
+                .contains(
+                        "m2 cannot become the leader without data loss: " + loss,
+                        "written at 2026-01-01T00:00:00Z",
+                        "will be LOST")
+                .endsWith("m2 is the leader in epoch 5" + System.lineSeparator());
     }
 
     @Test
-    void aFailoverThatNobodyConfirmsDoesNothing() throws Exception {
-        Verb verb = arguments -> {
-            assertThat(arguments).as("only the question what would be lost").isEmpty();
-            return Map.of("node", "m2", "loss", "everything");
+    void failoverIsCancelledWithoutConfirmation() throws Exception {
+        Operation operation = arguments -> {
+            assertThat(arguments)
+                    .as("only the preview of the data loss is requested")
+                    .isEmpty();
+            return Map.of("node", "m2", "reason", "everything");
         };
-        try (ControlServer _ = serve(Map.of("failover", verb))) {
+        try (ControlServer _ = serve(Map.of("failover", operation))) {
             assertThat(run("failover", "-c", config.toString())).isEqualTo(ExitStatus.FAILED);
         }
-        assertThat(err.toString()).contains("nothing was done", "--yes");
+        assertThat(err.toString()).contains("failover cancelled", "--yes");
     }
 
     @Test
-    void resumePassesItsRefusal() throws Exception {
-        Verb verb = _ -> {
-            throw new VerbException("m1 does not answer");
+    void resumePrintsRefusal() throws Exception {
+        Operation operation = _ -> {
+            throw new OperationException("m1 did not respond");
         };
-        try (ControlServer _ = serve(Map.of("resume", verb))) {
+        try (ControlServer _ = serve(Map.of("resume", operation))) {
             assertThat(run("resume", "-c", config.toString())).isEqualTo(ExitStatus.FAILED);
         }
-        assertThat(err.toString()).isEqualTo("mfsha resume: m1 does not answer" + System.lineSeparator());
+        assertThat(err.toString()).isEqualTo("mfsha resume: m1 did not respond" + System.lineSeparator());
     }
 
     @Test
-    void historyMayBeEmpty() throws Exception {
+    void historyReportsWhenNoTakeoversAreRecorded() throws Exception {
         try (ControlServer _ = serve(Map.of("history", _ -> List.of(), "verifications", _ -> List.of()))) {
             assertThat(run("history", "-c", config.toString())).isZero();
         }
-        assertThat(out.toString()).isEqualTo("No takeover yet." + System.lineSeparator());
+        assertThat(out.toString()).isEqualTo("No takeovers recorded." + System.lineSeparator());
     }
 
     @Test
-    void historyTellsTheVerificationsToo() throws Exception {
-        Map<String, Object> verification = outcome("different", "image 000002 DIFFERS", "section NODE: inode 7");
+    void historyIncludesVerifications() throws Exception {
+        Map<String, Object> verification = outcome("different", "replica 000002 DIFFERS", "section NODE: inode 7");
         try (ControlServer _ = serve(Map.of("history", _ -> List.of(), "verifications", _ -> List.of(verification)))) {
             assertThat(run("history", "-c", config.toString())).isZero();
         }
         assertThat(out.toString())
-                .contains("Verifications of this node's image:", "1970-01-01T00:00:01Z image 000002 DIFFERS (2.0 s)");
+                .contains(
+                        "Verifications of this node's replica:", "1970-01-01T00:00:01Z replica 000002 DIFFERS (2.0 s)");
     }
 
     @ParameterizedTest
     @CsvSource({"equal,0", "different,6", "not-compared,7", "failed,1"})
-    void theExitStatusOfVerifyIsItsResult(String result, int status) throws Exception {
+    void verifyExitStatusReflectsResult(String result, int status) throws Exception {
         try (ControlServer _ = serve(Map.of("verify", _ -> verification(result, "its text", "its difference")))) {
             assertThat(run("verify", "-c", config.toString())).isEqualTo(status);
         }
@@ -289,16 +297,16 @@ final class CliTest {
     }
 
     @Test
-    void verifyAsksForTheSameRunUntilItIsDone() throws Exception {
-        List<Map<String, Object>> asked = new ArrayList<>();
-        Verb verb = arguments -> {
-            asked.add(arguments);
-            return asked.size() < 3 ? Map.of("node", "m2", "run", 17) : verification("equal", "proven", "");
+    void verifyPollsSameRunUntilItFinishes() throws Exception {
+        List<Map<String, Object>> requests = new ArrayList<>();
+        Operation operation = arguments -> {
+            requests.add(arguments);
+            return requests.size() < 3 ? Map.of("node", "m2", "run", 17) : verification("equal", "verified", "");
         };
-        try (ControlServer _ = serve(Map.of("verify", verb))) {
+        try (ControlServer _ = serve(Map.of("verify", operation))) {
             assertThat(run("verify", "m2", "--json", "-c", config.toString())).isZero();
         }
-        assertThat(asked)
+        assertThat(requests)
                 .containsExactly(
                         Map.of("node", "m2"), Map.of("node", "m2", "run", "17"), Map.of("node", "m2", "run", "17"));
         assertThat(out.toString()).contains("\"result\" : \"equal\"");
@@ -315,7 +323,7 @@ final class CliTest {
                 "version",
                 5,
                 "finishedAt",
-                1_000,
+                "1970-01-01T00:00:01Z",
                 "millis",
                 2_000,
                 "text",
@@ -332,24 +340,24 @@ final class CliTest {
     }
 
     @Test
-    void versionNamesJavaToo() {
+    void versionIncludesJavaVersion() {
         assertThat(run("version")).isZero();
         assertThat(out.toString()).startsWith("mfsha ").contains("Java ");
     }
 
     @Test
-    void theTrainingRunOfTheStartUpCacheWorks() {
+    void aotCacheTrainingRunSucceeds() {
         assertThat(run("warm-up")).as(err.toString()).isZero();
     }
 
     @Test
-    void lostChangesAreListedInATableAndFetchedInParts() throws Exception {
+    void historyFetchesLostChangesInPagesAndPrintsTable() throws Exception {
         try (ControlServer _ = serve(Map.of("lost", CliTest::lost))) {
             assertThat(run("history", "--lost", "4", "-c", config.toString())).isZero();
         }
         assertThat(out.toString().lines())
                 .containsExactly(
-                        "3 changes were lost with epoch 4, when m2 took over from m1:",
+                        "3 changes were lost in the takeover of epoch 4, when m2 took over from m1:",
                         "",
                         "Version  Time                  Change",
                         "7        2026-11-22T20:31:41Z  removed \"/a\"",
@@ -358,7 +366,7 @@ final class CliTest {
     }
 
     @Test
-    void lostChangesAsJsonAreAllOfThem() throws Exception {
+    void historyJsonContainsAllLostChanges() throws Exception {
         try (ControlServer _ = serve(Map.of("lost", CliTest::lost))) {
             assertThat(run("history", "--lost", "4", "--json", "-c", config.toString()))
                     .isZero();
@@ -369,23 +377,23 @@ final class CliTest {
     }
 
     @Test
-    void whyNoLostChangesAreListedIsAnError() throws Exception {
-        Verb refuses = _ -> {
-            throw new VerbException("m1 knows of no takeover with epoch 9");
+    void historyFailsWhenAgentCannotListLostChanges() throws Exception {
+        Operation failingOperation = _ -> {
+            throw new OperationException("m1 has no record of a takeover in epoch 9");
         };
-        try (ControlServer _ = serve(Map.of("lost", refuses))) {
+        try (ControlServer _ = serve(Map.of("lost", failingOperation))) {
             assertThat(run("history", "--lost", "9", "-c", config.toString())).isEqualTo(ExitStatus.FAILED);
         }
-        assertThat(err.toString()).contains("mfsha history: m1 knows of no takeover with epoch 9");
+        assertThat(err.toString()).contains("mfsha history: m1 has no record of a takeover in epoch 9");
     }
 
     @Test
-    void anEpochIsANumberFromOneOn() {
+    void historyRejectsEpochThatIsNotPositiveInteger() {
         assertThat(run("history", "--lost", "0", "-c", config.toString())).isEqualTo(ExitStatus.USAGE);
         assertThat(run("history", "--lost", "last", "-c", config.toString())).isEqualTo(ExitStatus.USAGE);
     }
 
-    /** Two at a time. */
+    /** Returns a page of at most two lost changes, out of three in total. */
     private static Object lost(Map<String, Object> arguments) {
         int from = ((Number) arguments.get("from")).intValue();
         List<Map<String, Object>> changes = java.util.stream.IntStream.range(7 + from, Math.min(10, 9 + from))
@@ -396,7 +404,7 @@ final class CliTest {
                         "2026-11-22T20:31:41Z",
                         "operation",
                         "UNLINK",
-                        "change",
+                        "description",
                         "removed \"/a\""))
                 .toList();
         return Map.of("epoch", 4, "leader", "m2", "previousLeader", "m1", "count", 3, "changes", changes);

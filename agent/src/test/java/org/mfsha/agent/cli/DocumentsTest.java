@@ -18,22 +18,25 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What the documents say of commands and of each other is so. */
+/** Checks that the commands, options and links in the documentation exist. */
 final class DocumentsTest {
     private static final Path ROOT = Path.of(System.getProperty("mfsha.root"));
 
-    /** A command in a line of text, or one that is typed: after a prompt, a pipe, another command or ssh. */
+    /**
+     * Matches an mfsha command in inline code, at the start of a line, or after a prompt, a pipe, another command or
+     * ssh.
+     */
     private static final Pattern COMMAND =
             Pattern.compile("(?m)(?:`|^ *|# |\\$ |\\| |&& |root@\\S+ )mfsha ([a-z][^`|&;#()\n]*)");
 
-    private static final Pattern PART =
-            Pattern.compile("\\\\\"([^\"\\\\]+)\\\\\" in /usr/share/doc/mfsha/(docs/[a-z-]+\\.md)");
+    private static final Pattern SECTION_REFERENCE =
+            Pattern.compile("\\\\\"([^\"\\\\]+)\\\\\" in /usr/share/doc/mfsha/(docs/[a-z/-]+\\.md)");
 
     private static final Pattern LINK = Pattern.compile("\\]\\(([^)\\s]+)\\)");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
 
-    /** These are no subcommands: bin/mfsha has a program without a JVM do them. */
-    private static final List<String> OF_ELECTORS = List.of("promote", "demote", "elector-check");
+    /** These are not subcommands: bin/mfsha passes them to a native program that needs no JVM. */
+    private static final List<String> FAILOVER_MANAGER_COMMANDS = List.of("promote", "demote", "external-check");
 
     static List<Path> documents() throws IOException {
         try (Stream<Path> files = Files.walk(ROOT.resolve("docs"))) {
@@ -54,7 +57,7 @@ final class DocumentsTest {
         return pattern.matcher(text).results();
     }
 
-    /** What {@code --help} says; empty where there is no such command. */
+    /** Returns the output of {@code --help}, or an empty string if the command does not exist. */
     private static String help(List<String> command) {
         List<String> arguments = new ArrayList<>(command);
         arguments.add("--help");
@@ -69,28 +72,28 @@ final class DocumentsTest {
 
     @ParameterizedTest
     @MethodSource("documents")
-    void everyCommandExistsWithItsOptions(Path document) throws Exception {
-        List<String> wrong = new ArrayList<>();
+    void documentedCommandsAndOptionsExist(Path document) throws Exception {
+        List<String> invalid = new ArrayList<>();
         for (MatchResult match : matches(COMMAND, text(document)).toList()) {
             String command = match.group(1).strip();
             List<String> words = Arrays.asList(command.split("[ \\[\\]=,]+", -1));
-            if (OF_ELECTORS.contains(words.getFirst())) {
+            if (FAILOVER_MANAGER_COMMANDS.contains(words.getFirst())) {
                 continue;
             }
             String help = help(words.subList(0, 1));
-            String more = words.size() == 1 || words.get(1).startsWith("-") ? "" : help(words.subList(0, 2));
+            String subcommandHelp = words.size() == 1 || words.get(1).startsWith("-") ? "" : help(words.subList(0, 2));
             boolean known = !help.isEmpty()
-                    && words.stream().filter(word -> word.startsWith("-")).allMatch((help + more)::contains);
+                    && words.stream().filter(word -> word.startsWith("-")).allMatch((help + subcommandHelp)::contains);
             if (!known) {
-                wrong.add("mfsha " + command);
+                invalid.add("mfsha " + command);
             }
         }
-        assertThat(wrong).isEmpty();
+        assertThat(invalid).isEmpty();
     }
 
     @ParameterizedTest
     @MethodSource("documents")
-    void everyLinkLeadsSomewhere(Path document) throws Exception {
+    void relativeLinksAndAnchorsResolve(Path document) throws Exception {
         List<String> broken = new ArrayList<>();
         for (MatchResult match : matches(LINK, text(document)).toList()) {
             String link = match.group(1);
@@ -101,28 +104,28 @@ final class DocumentsTest {
             Path target = parts[0].isEmpty()
                     ? document
                     : document.resolveSibling(parts[0]).normalize();
-            boolean there = Files.exists(ROOT.resolve(target))
+            boolean exists = Files.exists(ROOT.resolve(target))
                     && (parts.length == 1
                             || matches(HEADING, text(target))
                                     .map(heading -> anchor(heading.group(1)))
                                     .anyMatch(parts[1]::equals));
-            if (!there) {
+            if (!exists) {
                 broken.add(link);
             }
         }
         assertThat(broken).isEmpty();
     }
 
-    /** Messages of the program name parts of the guide where the package puts it. */
+    /** Some messages refer to a section of the documentation by its heading and installed path. */
     @Test
-    void everyPartOfTheGuideThatAMessageNamesExists() throws Exception {
+    void sectionsReferencedByMessagesExist() throws Exception {
         List<String> missing = new ArrayList<>();
-        int named = 0;
+        int references = 0;
         try (Stream<Path> sources = Files.walk(ROOT.resolve("agent/src/main/java"))) {
             for (Path source : sources.filter(Files::isRegularFile).toList()) {
                 String text = Files.readString(source).replaceAll("\"\\s*\\+\\s*\"", "");
-                for (MatchResult match : matches(PART, text).toList()) {
-                    named++;
+                for (MatchResult match : matches(SECTION_REFERENCE, text).toList()) {
+                    references++;
                     if (!text(Path.of(match.group(2))).contains("\n## " + match.group(1) + "\n")) {
                         missing.add(match.group());
                     }
@@ -130,10 +133,10 @@ final class DocumentsTest {
             }
         }
         assertThat(missing).isEmpty();
-        assertThat(named).isPositive();
+        assertThat(references).isPositive();
     }
 
-    /** As GitHub and others make it. */
+    /** Returns the anchor that GitHub and other Markdown renderers generate for a heading. */
     private static String anchor(String heading) {
         return heading.toLowerCase(Locale.ROOT)
                 .replaceAll("[^\\p{L}\\p{N} _-]", "")

@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.status.Paint;
-import org.mfsha.agent.status.Status;
-import org.mfsha.agent.status.StatusExamples;
+import org.mfsha.agent.cluster.status.AnsiStyle;
+import org.mfsha.agent.cluster.status.Status;
+import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.linux.Terminal;
 
 final class LiveViewTest {
@@ -19,11 +19,11 @@ final class LiveViewTest {
     private final PrintWriter out = new PrintWriter(screen, true);
 
     @Test
-    void drawsOverWhatItDrewBeforeAndLeavesTheTerminalAsItWas() throws Exception {
+    void redrawsInPlaceAndRestoresTerminalOnExit() throws Exception {
         var view = new LiveView(out, () -> Optional.of(new Terminal(24, 80)));
         view.run(() -> {
             if (screen.toString().contains("one")) {
-                view.end();
+                view.stop();
                 return "three";
             }
             return "one\ntwo\n";
@@ -35,11 +35,11 @@ final class LiveViewTest {
     }
 
     @Test
-    void whatDoesNotFitIsLeftOutBelow() throws Exception {
+    void omitsLinesBelowBottomOfTerminal() throws Exception {
         var view = new LiveView(out, () -> Optional.of(new Terminal(3, 10)));
         view.run(() -> {
             if (screen.toString().contains("top")) {
-                view.end();
+                view.stop();
             }
             return "top\nwraps into two lines\nbottom\n";
         });
@@ -51,42 +51,44 @@ final class LiveViewTest {
     }
 
     @Test
-    void endsWhenTheTerminalIsGone() throws Exception {
+    void exitsWhenTerminalIsUnavailable() throws Exception {
         new LiveView(out, Optional::empty).run(() -> "text");
 
         assertThat(screen.toString()).doesNotContain("text");
     }
 
     @Test
-    void aDaemonThatIsAwayIsToldTogetherWithWhatItSaidLast() {
-        var answers = List.of(true, false, true).iterator();
+    void showsErrorAndLastKnownStatusWhileAgentIsUnreachable() {
+        var reachable = List.of(true, false, true).iterator();
         var times = List.of(LocalTime.of(3, 0, 1), LocalTime.of(3, 0, 1), LocalTime.of(3, 0, 2), LocalTime.of(3, 0, 3))
                 .iterator();
         var watched = new WatchedStatus(
                 () -> {
-                    if (answers.next()) {
+                    if (reachable.next()) {
                         return status();
                     }
-                    throw new CommandException(ExitStatus.UNREACHABLE, new IllegalStateException("nobody there"));
+                    throw new CommandException(ExitStatus.UNREACHABLE, new IllegalStateException("connection refused"));
                 },
                 () -> times.hasNext() ? times.next() : LocalTime.of(3, 0, 4),
-                Paint.PLAIN);
+                AnsiStyle.PLAIN);
 
-        assertThat(watched.text()).startsWith("03:00:01, every second").contains("Leader:   m1");
-        assertThat(watched.text())
-                .startsWith("03:00:02, no answer: nobody there")
-                .contains("At 03:00:01 it was:\nLeader:   m1");
-        assertThat(watched.text()).contains("every second").doesNotContain("it was");
+        assertThat(watched.render())
+                .startsWith("03:00:01, refreshed every second")
+                .contains("Leader:     m1");
+        assertThat(watched.render())
+                .startsWith("03:00:02, could not get the status: connection refused")
+                .contains("Last known status, from 03:00:01:\nLeader:     m1");
+        assertThat(watched.render()).contains("every second").doesNotContain("Last known status");
     }
 
     @Test
-    void coloursAreForTerminalsOfPeopleWhoWantThem() {
-        Map<String, String> usual = Map.of("TERM", "xterm");
-        assertThat(Colours.wanted(true, usual)).isEqualTo(Paint.COLOURS);
-        assertThat(Colours.wanted(false, usual)).isEqualTo(Paint.PLAIN);
-        assertThat(Colours.wanted(true, Map.of("TERM", "xterm", "NO_COLOR", "1")))
-                .isEqualTo(Paint.PLAIN);
-        assertThat(Colours.wanted(true, Map.of("TERM", "dumb"))).isEqualTo(Paint.PLAIN);
+    void usesColorsOnlyOnCapableTerminalWithoutNoColor() {
+        Map<String, String> environment = Map.of("TERM", "xterm");
+        assertThat(ColorSupport.detect(true, environment)).isEqualTo(AnsiStyle.COLORED);
+        assertThat(ColorSupport.detect(false, environment)).isEqualTo(AnsiStyle.PLAIN);
+        assertThat(ColorSupport.detect(true, Map.of("TERM", "xterm", "NO_COLOR", "1")))
+                .isEqualTo(AnsiStyle.PLAIN);
+        assertThat(ColorSupport.detect(true, Map.of("TERM", "dumb"))).isEqualTo(AnsiStyle.PLAIN);
     }
 
     private static Status status() {

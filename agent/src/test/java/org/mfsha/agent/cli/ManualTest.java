@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a package gets, judged by the programs that will read it. */
+/** Validates the generated manual pages with groff and the generated completion script with bash. */
 final class ManualTest {
     private static final Path EXAMPLE = Path.of(System.getProperty("mfsha.root"), "packaging/mfsha.cfg.dist");
 
@@ -24,7 +24,7 @@ final class ManualTest {
     private Path directory;
 
     @BeforeEach
-    void write() {
+    void generateFiles() {
         var err = new StringWriter();
         int exit = Cli.run(
                 _ -> ExitStatus.OK,
@@ -47,28 +47,29 @@ final class ManualTest {
         return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     }
 
-    /** In lines long enough to hold any paragraph, and without overstriking. */
+    /** Renders a manual page without overstriking, with lines long enough that no paragraph is wrapped. */
     private String text(String page) throws IOException {
         return output("groff", "-man", "-rLL=2000n", "-Tascii", "-P-c", "-P-b", "-P-u", page);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"mfsha.8", "mfsha.cfg.5"})
-    void groffHasNothingToSayAgainstAPage(String page) throws Exception {
+    void groffReportsNoWarnings(String page) throws Exception {
         assertThat(output("groff", "-man", "-ww", "-z", "-Tutf8", page)).isEmpty();
     }
 
     @Test
-    void aReaderFindsCommandsWithTheirOptionsAndExitStatuses() throws Exception {
+    void commandsPageListsCommandsOptionsAndExitStatuses() throws Exception {
         assertThat(text("mfsha.8"))
                 .contains("mfsha - automatic failover of the MooseFS master")
-                .contains("mfsha archive list ", "mfsha restore ", "--into DIR", "(default: 1h)", "mfsha elector-check")
+                .contains(
+                        "mfsha archive list ", "mfsha restore ", "--into DIR", "(default: 1h)", "mfsha external-check")
                 .contains("the cluster has no leader")
                 .doesNotContain("warm-up", "mfsha manual", "[-h]");
     }
 
     @Test
-    void aReaderFindsEveryKeyThatTheExampleHas() throws Exception {
+    void configPageListsEveryKeyOfExampleConfiguration() throws Exception {
         String page = text("mfsha.cfg.5");
         assertThat(Pattern.compile("(?m)^# ([A-Z_]+ = .*)$")
                         .matcher(Files.readString(EXAMPLE))
@@ -81,14 +82,14 @@ final class ManualTest {
     @ParameterizedTest
     @CsvSource({
         "mfsha sta,          status",
-        "mfsha elec,         elector-check",
+        "mfsha exte,         external-check",
         "mfsha archive li,   list",
         "mfsha status --j,   --json",
         "mfsha restore --in, --into",
         "mfsha warm,         ''",
         "mfsha keygen NONE,  ''"
     })
-    void bashCompletes(String typed, String completed) throws Exception {
+    void bashCompletesCommandsAndOptions(String typed, String completed) throws Exception {
         String script = "source ./mfsha.bash; COMP_WORDS=(" + typed.replace("NONE", "''")
                 + "); COMP_CWORD=$((${#COMP_WORDS[@]} - 1));" + " _mfsha; echo \"${COMPREPLY[*]}\"";
         assertThat(output("bash", "-euc", script).strip()).isEqualTo(completed);

@@ -4,7 +4,7 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 import org.mfsha.agent.cli.manual.Page;
 
-/** For readers in a browser. */
+/** Renders a {@link Page} as Markdown, for the reference documentation. */
 final class MarkdownPage implements Page {
     private static final Pattern CAPITALS = Pattern.compile("\\b[A-Z]{2,}\\b");
 
@@ -20,33 +20,34 @@ final class MarkdownPage implements Page {
         return heading("###", title);
     }
 
-    /** Manual pages have headings in capitals. */
-    private Page heading(String mark, String title) {
-        String quiet = CAPITALS.matcher(title).replaceAll(word -> word.group().toLowerCase(Locale.ROOT));
+    /** Appends a heading. Upper-case words, as used in manual page headings, are converted to sentence case. */
+    private Page heading(String prefix, String title) {
+        String lowerCased =
+                CAPITALS.matcher(title).replaceAll(word -> word.group().toLowerCase(Locale.ROOT));
         text.append("\n\n")
-                .append(mark)
+                .append(prefix)
                 .append(' ')
                 .append(title.charAt(0))
-                .append(quiet.substring(1))
+                .append(lowerCased.substring(1))
                 .append('\n');
         return this;
     }
 
     @Override
-    public Page paragraph(String words) {
-        text.append('\n').append(plain(words)).append('\n');
+    public Page paragraph(String content) {
+        text.append('\n').append(escape(content)).append('\n');
         return this;
     }
 
     @Override
-    public Page item(String word, String meaning) {
-        text.append("\n- `").append(word).append("`: ").append(plain(meaning));
+    public Page item(String term, String description) {
+        text.append("\n- `").append(term).append("`: ").append(escape(description));
         return this;
     }
 
-    /** An asterisk is one, but for those in commands. */
-    private static String plain(String words) {
-        String[] parts = words.split("`", -1);
+    /** Escapes asterisks, except inside code spans. */
+    private static String escape(String content) {
+        String[] parts = content.split("`", -1);
         for (int i = 0; i < parts.length; i += 2) {
             parts[i] = parts[i].replace("*", "\\*");
         }

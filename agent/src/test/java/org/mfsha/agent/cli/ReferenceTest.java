@@ -8,75 +8,77 @@ import java.nio.file.Path;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.mfsha.agent.admin.doctor.FindingExamples;
+import org.mfsha.agent.admin.doctor.Severity;
+import org.mfsha.agent.admin.hooks.HookType;
+import org.mfsha.agent.admin.hooks.HookVariable;
+import org.mfsha.agent.admin.http.Metrics;
 import org.mfsha.agent.cli.manual.CommandsPage;
 import org.mfsha.agent.cli.manual.ConfigPage;
 import org.mfsha.agent.cli.manual.Page;
-import org.mfsha.agent.doctor.EveryFinding;
-import org.mfsha.agent.doctor.Severity;
-import org.mfsha.agent.hooks.HookType;
-import org.mfsha.agent.hooks.HookVariable;
-import org.mfsha.agent.http.Metrics;
 
-/** The reference is what the program knows of itself. */
+/** Generates docs/reference/manual.md from the program and checks that the committed file is up to date. */
 final class ReferenceTest {
     private static final Path ROOT = Path.of(System.getProperty("mfsha.root"));
 
-    /** Renews it, as the build formats the code, unless CI is set. */
+    /** Rewrites the file unless the environment variable CI is set, just as the build reformats the code. */
     @Test
-    void theReferenceIsWhatTheProgramSays() throws IOException {
-        Path file = ROOT.resolve("docs/reference.md");
+    void referenceMatchesGeneratedText() throws IOException {
+        Path file = ROOT.resolve("docs/reference/manual.md");
         String current = reference();
         if (System.getenv("CI") == null && !Files.readString(file).equals(current)) {
             Files.writeString(file, current);
         }
 
         assertThat(file)
-                .as("the reference is out of date: run this test without CI in the environment, and commit the file")
+                .as(
+                        "docs/reference/manual.md is out of date: run this test with the environment variable CI unset, then commit the file")
                 .hasContent(current);
     }
 
     private static String reference() throws IOException {
         Page page = new MarkdownPage();
-        CommandsPage.describe(Cli.whole(_ -> ExitStatus.OK).getCommandSpec(), page);
+        CommandsPage.describe(Cli.withAllCommands(_ -> ExitStatus.OK).getCommandSpec(), page);
         ConfigPage.describe(Files.readString(ROOT.resolve("packaging/mfsha.cfg.dist")), page);
 
         page.section("Hooks")
                 .paragraph(
-                        "Programs of yours in `HOOKS_PATH/DIRECTORY`, which the agent of a candidate runs with one argument."
-                                + " [How to use them](tasks.md#run-something-when-the-leader-changes).")
+                        "Hooks are programs that you install in `HOOKS_PATH/DIRECTORY`. The agent on a candidate runs them with one argument."
+                                + " See [how to use hooks](../how-to/operations.md#run-hooks-when-the-leader-changes).")
                 .subsection("Directories and arguments");
         for (HookType type : HookType.values()) {
-            page.item(type.directory() + " " + type.word(), type.meaning());
+            page.item(type.directory() + " " + type.argument(), type.description());
         }
         page.subsection("Environment");
         for (HookVariable variable : HookVariable.values()) {
-            page.item(variable.name(), variable.meaning());
+            page.item(variable.name(), variable.description());
         }
 
-        page.section("Metrics").paragraph("For Prometheus, at `http://NODE:9431/metrics`.");
-        Metrics.ALL.forEach(metric -> page.item(metric.name(), metric.kind() + ". " + metric.meaning()));
+        page.section("Metrics")
+                .paragraph("The agent exports these metrics in Prometheus format at `http://NODE:9431/metrics`.");
+        Metrics.ALL.forEach(metric -> page.item(metric.name(), metric.kind() + ". " + metric.help()));
 
-        page.section("Messages of the doctor")
+        page.section("Doctor findings")
                 .paragraph(
-                        "What `mfsha doctor` may find, why it matters, and what to do. Names, addresses and sizes are examples."
-                                + " Besides these it says what is wrong in `mfsha.cfg`, and the problems that `mfsha status` lists.");
+                        "This section lists the findings of `mfsha doctor`, each with its impact and remedy. Names, addresses and sizes are examples."
+                                + " The command also reports errors in `mfsha.cfg` and the problems that `mfsha status` lists.");
         for (Severity severity : Severity.values()) {
             page.subsection(severity.toString());
-            EveryFinding.inOrder().stream()
+            FindingExamples.sortedBySeverity().stream()
                     .filter(finding -> finding.severity() == severity)
                     .forEach(finding -> page.item(
-                            finding.what(),
-                            Stream.of(finding.why().lines().findFirst().orElse(""), finding.mend())
-                                    .filter(words -> !words.isEmpty())
+                            finding.summary(),
+                            Stream.of(finding.detail().lines().findFirst().orElse(""), finding.remedy())
+                                    .filter(part -> !part.isEmpty())
                                     .collect(Collectors.joining("; "))));
         }
         return """
                 # Reference
 
-                Made from the program, as the manual pages `mfsha(8)` and `mfsha.cfg(5)` are. Do not edit it: `ReferenceTest` renews it.
+                This file is generated from the program, like the manual pages `mfsha(8)` and `mfsha.cfg(5)`. Do not edit it: `ReferenceTest` regenerates it.
 
                 [Commands](#commands), [exit status](#exit-status), [files](#files), [configuration](#configuration), [hooks](#hooks),
-                [metrics](#metrics), [messages of the doctor](#messages-of-the-doctor)
+                [metrics](#metrics), [doctor findings](#doctor-findings)
 
                 """ + page;
     }

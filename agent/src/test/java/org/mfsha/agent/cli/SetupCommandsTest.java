@@ -11,7 +11,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** From one witness to the next: what needs neither root nor a network. {@code GuideLabTest} goes the whole way. */
+/**
+ * Tests the setup commands with witnesses, which need neither root nor a network. {@code GuideLabTest} covers the
+ * complete setup procedure.
+ */
 final class SetupCommandsTest {
     @TempDir
     private Path directory;
@@ -19,13 +22,13 @@ final class SetupCommandsTest {
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
     private Path first;
-    private Path invitation;
+    private Path joinToken;
 
     @BeforeEach
     void configure() throws Exception {
         Path key = directory.resolve("first.key");
         run("keygen", key.toString());
-        invitation = directory.resolve("invitation");
+        joinToken = directory.resolve("join-token");
         first = Files.writeString(directory.resolve("first.cfg"), """
                 NODE_NAME = w1
                 CANDIDATES = m1@127.0.0.2, m2@127.0.0.3
@@ -45,7 +48,7 @@ final class SetupCommandsTest {
                 "join",
                 "w1",
                 "--from",
-                invitation.toString(),
+                joinToken.toString(),
                 "-c",
                 file.toString(),
                 "--set",
@@ -55,31 +58,32 @@ final class SetupCommandsTest {
     }
 
     @Test
-    void anInvitationIsForItsOwnerOnlyAndMakesANode() throws Exception {
-        assertThat(run("invite", "-c", first.toString(), "--into", invitation.toString()))
+    void inviteWritesOwnerOnlyTokenAndJoinSetsUpNodeOnce() throws Exception {
+        assertThat(run("invite", "-c", first.toString(), "--into", joinToken.toString()))
                 .as(err.toString())
                 .isZero();
-        assertThat(Files.getPosixFilePermissions(invitation)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
+        assertThat(Files.getPosixFilePermissions(joinToken)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
 
         Path second = directory.resolve("second.cfg");
         assertThat(join(second)).as(err.toString()).isZero();
-        assertThat(out.toString()).contains("This host is w1@127.0.0.1", "Wrote " + second, "Next: `mfsha doctor`");
+        assertThat(out.toString())
+                .contains("This host is node w1@127.0.0.1", "Wrote " + second, "Next steps: run `mfsha doctor`");
         assertThat(directory.resolve("second.key")).hasSameTextualContentAs(directory.resolve("first.key"));
 
         assertThat(join(second)).isEqualTo(ExitStatus.FAILED);
-        assertThat(err.toString()).contains(second + " is there already and is not overwritten");
+        assertThat(err.toString()).contains(second + " already exists and will not be overwritten");
     }
 
     @Test
-    void whatIsNoInvitationIsRefused() throws Exception {
-        Files.writeString(invitation, "mfsha invite: there is no such file\n");
+    void joinRejectsInvalidToken() throws Exception {
+        Files.writeString(joinToken, "mfsha invite: there is no such file\n");
         assertThat(join(directory.resolve("second.cfg"))).isEqualTo(ExitStatus.FAILED);
-        assertThat(err.toString()).contains("this is no invitation");
+        assertThat(err.toString()).contains("the join token is invalid or truncated");
         assertThat(directory.resolve("second.key")).doesNotExist();
     }
 
     @Test
-    void theDoctorTellsEveryProblemOfTheConfigurationAndWhoWatchesItAnAlarm() throws Exception {
+    void doctorReportsConfigurationErrorsAsCriticalInTextAndJson() throws Exception {
         Files.writeString(first, "LEASE_MILIS = 5\n");
         assertThat(run("doctor", "-c", first.toString())).isEqualTo(ExitStatus.CRITICAL);
         assertThat(out.toString()).contains("CRITICAL", "unknown key LEASE_MILIS", "-> did you mean LEASE_MILLIS?");

@@ -18,19 +18,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.mfsha.agent.control.ControlServer;
-import org.mfsha.agent.control.Verb;
-import org.mfsha.agent.control.VerbException;
-import org.mfsha.agent.status.NodeStatus;
-import org.mfsha.agent.status.PauseStatus;
-import org.mfsha.agent.status.RecordJson;
-import org.mfsha.agent.status.Status;
-import org.mfsha.agent.status.StatusExamples;
+import org.mfsha.agent.cluster.rpc.ControlServer;
+import org.mfsha.agent.cluster.rpc.Operation;
+import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.cluster.status.NodeStatus;
+import org.mfsha.agent.cluster.status.PauseStatus;
+import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.agent.cluster.status.Status;
+import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.core.election.PauseView;
 
-/** The command, with a daemon's answers in a real daemon's place. The answering node is w1. */
+/** Tests {@code mfsha step-down} on node w1 against a control server that returns stubbed replies. */
 final class StepDownTest {
-    private static final String FOLLOWS = "standby";
+    private static final String STANDBY_ROLE = "standby";
 
     @TempDir
     private Path directory;
@@ -58,11 +58,12 @@ final class StepDownTest {
     }
 
     private int stepDown(Status status) throws Exception {
-        return stepDown(Map.of("status", _ -> RecordJson.toMap(status), "leave", _ -> ""));
+        return stepDown(Map.of("status", _ -> RecordJson.toMap(status), "restart-permit", _ -> ""));
     }
 
-    private int stepDown(Map<String, Verb> verbs) throws Exception {
-        try (ControlServer _ = new ControlServer(directory.resolve("control.sock"), verbs, Duration.ofSeconds(5))) {
+    private int stepDown(Map<String, Operation> operations) throws Exception {
+        try (ControlServer _ =
+                new ControlServer(directory.resolve("control.sock"), operations, Duration.ofSeconds(5))) {
             return run("step-down", "-c", config.toString());
         }
     }
@@ -72,7 +73,7 @@ final class StepDownTest {
                 .map(name -> node(
                         name, role, hot, name.equals("w1") || List.of(reachable).contains(name)))
                 .toList();
-        return StatusExamples.of("w1", leader, "nobody is hot", 2, nodes, List.of());
+        return StatusExamples.of("w1", leader, "no hot standby", 2, nodes, List.of());
     }
 
     private static NodeStatus node(String name, String role, boolean hot, boolean reachable) {
@@ -94,70 +95,76 @@ final class StepDownTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {FOLLOWS, "maintenance"})
-    void aNodeThatFollowsMayBeMissed(String role) throws Exception {
+    @ValueSource(strings = {STANDBY_ROLE, "maintenance"})
+    void succeedsOnFollower(String role) throws Exception {
         assertThat(stepDown(status(role, true, Optional.of("m1"), "m1", "m2")))
                 .as(err.toString())
                 .isZero();
-        assertThat(out.toString()).endsWith("w1 may be missed now" + System.lineSeparator());
+        assertThat(out.toString()).endsWith("w1 can now be restarted safely" + System.lineSeparator());
     }
 
     @Test
-    void itWaitsForItsTurnAndSaysWhy() throws Exception {
-        Status follows = status(FOLLOWS, true, Optional.of("m1"), "m1", "m2");
-        Iterator<String> answers = List.of("m2 is away", "m2 is away", "").iterator();
-        assertThat(stepDown(Map.of("status", _ -> RecordJson.toMap(follows), "leave", _ -> answers.next())))
-                .as(err.toString())
-                .isZero();
-        assertThat(out.toString().lines()).endsWith("waiting: m2 is away", "w1 may be missed now");
-        assertThat(answers.hasNext()).isFalse();
-    }
-
-    @Test
-    void anOlderAgentThatCannotAskForItsTurnIsReplacedAllTheSame() throws Exception {
-        Status follows = status(FOLLOWS, true, Optional.of("m1"), "m1", "m2");
-        assertThat(stepDown(Map.of("status", _ -> RecordJson.toMap(follows))))
-                .as(err.toString())
-                .isZero();
-    }
-
-    @Test
-    void whatTheLeaderRefusesIsNotWaitedFor() throws Exception {
-        Verb refusal = _ -> {
-            throw new VerbException("the leader needs this node's vote");
-        };
-        assertThat(stepDown(Map.of("leave", refusal))).isEqualTo(ExitStatus.FAILED);
-        assertThat(err.toString()).contains("needs this node's vote");
-    }
-
-    @Test
-    void aLeaderHandsOverFirst() throws Exception {
-        AtomicReference<Status> now = new AtomicReference<>(status("leader", false, Optional.of("w1"), "m1", "m2"));
-        Verb switchover = _ -> {
-            now.set(status("rebuilding", false, Optional.of("m1"), "m1", "m2"));
-            return "m1 leads epoch 3";
-        };
+    void waitsForRestartPermitAndPrintsReason() throws Exception {
+        Status standbyStatus = status(STANDBY_ROLE, true, Optional.of("m1"), "m1", "m2");
+        Iterator<String> replies =
+                List.of("m2 is restarting", "m2 is restarting", "").iterator();
         assertThat(stepDown(
-                        Map.of("status", _ -> RecordJson.toMap(now.get()), "switchover", switchover, "leave", _ -> "")))
+                        Map.of("status", _ -> RecordJson.toMap(standbyStatus), "restart-permit", _ -> replies.next())))
                 .as(err.toString())
                 .isZero();
-        assertThat(out.toString()).contains("m1 leads epoch 3", "w1 may be missed now");
+        assertThat(out.toString().lines())
+                .endsWith("waiting for a restart permit: m2 is restarting", "w1 can now be restarted safely");
+        assertThat(replies.hasNext()).isFalse();
     }
 
     @Test
-    void aLeaderThatNobodyCanFollowStays() throws Exception {
-        Verb switchover = _ -> {
-            throw new VerbException("no switchover: no standby is hot");
+    void failsImmediatelyWhenLeaderRefusesPermit() throws Exception {
+        Operation refusal = _ -> {
+            throw new OperationException("the quorum depends on this node");
         };
-        Status leads = status("leader", false, Optional.of("w1"), "m1", "m2");
-        assertThat(stepDown(Map.of("status", _ -> RecordJson.toMap(leads), "switchover", switchover, "leave", _ -> "")))
-                .isEqualTo(ExitStatus.FAILED);
-        assertThat(err.toString()).contains("no standby is hot");
+        assertThat(stepDown(Map.of("restart-permit", refusal))).isEqualTo(ExitStatus.FAILED);
+        assertThat(err.toString()).contains("the quorum depends on this node");
     }
 
     @Test
-    void whoCouldLeadWhileNobodyDoesStays() throws Exception {
-        assertThat(stepDown(status(FOLLOWS, true, Optional.empty(), "m1", "m2")))
+    void leaderSwitchesOverFirst() throws Exception {
+        AtomicReference<Status> current = new AtomicReference<>(status("leader", false, Optional.of("w1"), "m1", "m2"));
+        Operation switchover = _ -> {
+            current.set(status("rebuilding", false, Optional.of("m1"), "m1", "m2"));
+            return "m1 is the leader in epoch 3";
+        };
+        assertThat(stepDown(Map.of(
+                        "status",
+                        _ -> RecordJson.toMap(current.get()),
+                        "switchover",
+                        switchover,
+                        "restart-permit",
+                        _ -> "")))
+                .as(err.toString())
+                .isZero();
+        assertThat(out.toString()).contains("m1 is the leader in epoch 3", "w1 can now be restarted safely");
+    }
+
+    @Test
+    void failsOnLeaderWithoutHotStandby() throws Exception {
+        Operation switchover = _ -> {
+            throw new OperationException("switchover refused: no hot standby is available");
+        };
+        Status leaderStatus = status("leader", false, Optional.of("w1"), "m1", "m2");
+        assertThat(stepDown(Map.of(
+                        "status",
+                        _ -> RecordJson.toMap(leaderStatus),
+                        "switchover",
+                        switchover,
+                        "restart-permit",
+                        _ -> "")))
+                .isEqualTo(ExitStatus.FAILED);
+        assertThat(err.toString()).contains("no hot standby is available");
+    }
+
+    @Test
+    void failsWithoutLeaderIfThisNodeCouldServe() throws Exception {
+        assertThat(stepDown(status(STANDBY_ROLE, true, Optional.empty(), "m1", "m2")))
                 .isEqualTo(ExitStatus.FAILED);
         assertThat(stepDown(status("suspended", false, Optional.empty(), "m1", "m2")))
                 .isEqualTo(ExitStatus.FAILED);
@@ -166,7 +173,7 @@ final class StepDownTest {
     }
 
     @Test
-    void nobodyStepsDownInAPause() throws Exception {
+    void failsDuringPause() throws Exception {
         Status running = status("leader", false, Optional.of("w1"), "m1", "m2");
         Status paused = StatusExamples.paused(
                 running,
@@ -178,13 +185,13 @@ final class StepDownTest {
                         "",
                         Optional.empty()));
         assertThat(stepDown(paused)).isEqualTo(ExitStatus.FAILED);
-        assertThat(err.toString()).contains("`mfsha resume` ends it");
+        assertThat(err.toString()).contains("run `mfsha resume` to end the pause");
     }
 
     @Test
-    void anAgentThatWouldNotStartAgainIsNotGivenUp() throws Exception {
+    void failsIfInvalidConfigurationWouldPreventRestart() throws Exception {
         Files.writeString(config, "LEASE_MILIS = 500\n", java.nio.file.StandardOpenOption.APPEND);
-        assertThat(stepDown(status(FOLLOWS, true, Optional.of("m1"), "m1", "m2")))
+        assertThat(stepDown(status(STANDBY_ROLE, true, Optional.of("m1"), "m1", "m2")))
                 .isEqualTo(ExitStatus.CONFIGURATION);
         assertThat(err.toString()).contains("did you mean LEASE_MILLIS?");
     }

@@ -1,11 +1,11 @@
 package org.mfsha.agent.cluster;
 
 import java.util.Optional;
-import org.mfsha.agent.peer.PeerStatus;
+import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.core.history.Position;
 import org.mfsha.moosefs.config.MasterPorts;
 
-/** What a node may tell of itself. */
+/** Creates {@link PeerStatus} values, the content of heartbeats, for tests. */
 public final class PeerStatuses {
     private PeerStatuses() {}
 
@@ -16,7 +16,7 @@ public final class PeerStatuses {
     public static PeerStatus full(
             Role role, Position position, long wallMillis, String hardwareAddress, Optional<String> takeover) {
         return new PeerStatus(
-                role.word(),
+                role.label(),
                 position.epoch(),
                 position,
                 1,
@@ -26,7 +26,7 @@ public final class PeerStatuses {
                 false,
                 hardwareAddress,
                 "version: 3.0.117",
-                MasterPorts.USUAL,
+                MasterPorts.DEFAULT,
                 wallMillis,
                 0,
                 takeover);

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.core.election.Coordinator.LeaderStage;
-import org.mfsha.core.protocol.Report;
+import org.mfsha.core.protocol.ReplicaStatus;
 
 final class RoleTest {
     @ParameterizedTest
@@ -15,32 +15,32 @@ final class RoleTest {
         "STARTING, preparing",
         "SERVING, leader",
         "SUSPENDED, suspended",
-        "HANDING_OVER, leader",
+        "SWITCHING_OVER, leader",
         "SALVAGING, preparing"
     })
-    void aLeaderIsCalledLeaderOnlyWhileItsMasterServes(LeaderStage stage, String word) {
-        assertThat(Role.of(Views.leading(stage), true).word()).isEqualTo(word);
+    void mapsLeaderStageToRole(LeaderStage stage, String label) {
+        assertThat(Role.of(Views.leading(stage), true).label()).isEqualTo(label);
     }
 
     @Test
-    void aNodeThatOnlyVotesIsAWitness() {
-        assertThat(Role.of(Views.idle(Report.EMPTY), false)).isEqualTo(Role.WITNESS);
+    void nonCandidateIsWitness() {
+        assertThat(Role.of(Views.idle(ReplicaStatus.EMPTY), false)).isEqualTo(Role.WITNESS);
         assertThat(Role.of(Views.following("other"), false)).isEqualTo(Role.WITNESS);
     }
 
     @Test
-    void aHotCandidateIsAStandbyWhetherItHearsALeaderOrNot() {
+    void hotCandidateIsStandbyWithOrWithoutLeader() {
         assertThat(Role.of(Views.idle(Views.HOT), true)).isEqualTo(Role.STANDBY);
         assertThat(Role.of(Views.following("other"), true)).isEqualTo(Role.STANDBY);
     }
 
     @Test
-    void aCandidateThatCouldNotServeAtOnceIsRebuilding() {
-        assertThat(Role.of(Views.idle(Report.EMPTY), true)).isEqualTo(Role.REBUILDING);
+    void candidateWithoutHotStandbyIsRebuilding() {
+        assertThat(Role.of(Views.idle(ReplicaStatus.EMPTY), true)).isEqualTo(Role.REBUILDING);
     }
 
     @Test
-    void aCandidateThatBidsIsPreparing() {
-        assertThat(Role.of(Views.bidding("Preparing"), true)).isEqualTo(Role.PREPARING);
+    void campaigningCandidateIsPreparing() {
+        assertThat(Role.of(Views.campaigning("CatchUp"), true)).isEqualTo(Role.PREPARING);
     }
 }

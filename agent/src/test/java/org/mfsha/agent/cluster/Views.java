@@ -4,18 +4,18 @@ import java.util.Optional;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator.LeaderStage;
 import org.mfsha.core.election.Coordinator.View;
-import org.mfsha.core.protocol.Action.Ballot;
-import org.mfsha.core.protocol.InSync;
-import org.mfsha.core.protocol.Report;
+import org.mfsha.core.protocol.Action.VoterState;
+import org.mfsha.core.protocol.InSyncSet;
+import org.mfsha.core.protocol.ReplicaStatus;
 
-/** What a node may believe. */
+/** Creates {@link View} values, the core's view of the cluster, for tests. */
 public final class Views {
     public static final NodeId SELF = new NodeId("self");
-    public static final Report HOT = new Report(Report.EMPTY.position(), 1, true);
+    public static final ReplicaStatus HOT = new ReplicaStatus(ReplicaStatus.EMPTY.position(), 1, true);
 
     private Views() {}
 
-    public static View idle(Report self) {
+    public static View idle(ReplicaStatus self) {
         return view(Optional.empty(), Optional.empty(), Optional.empty(), self);
     }
 
@@ -23,12 +23,12 @@ public final class Views {
         return view(Optional.of(new NodeId(leader)), Optional.empty(), Optional.empty(), HOT);
     }
 
-    /** A hot standby of a leader that says who is in sync. */
-    public static View following(String leader, InSync inSync) {
+    /** Returns the view of a hot standby whose leader has published the given in-sync set. */
+    public static View following(String leader, InSyncSet inSync) {
         return view(Optional.of(new NodeId(leader)), Optional.empty(), Optional.empty(), HOT, inSync);
     }
 
-    public static View bidding(String stage) {
+    public static View campaigning(String stage) {
         return view(Optional.empty(), Optional.empty(), Optional.of(stage), HOT);
     }
 
@@ -37,23 +37,26 @@ public final class Views {
     }
 
     private static View view(
-            Optional<NodeId> leader, Optional<LeaderStage> leading, Optional<String> bidStage, Report self) {
-        return view(leader, leading, bidStage, self, InSync.UNKNOWN);
+            Optional<NodeId> leader,
+            Optional<LeaderStage> leading,
+            Optional<String> campaignStage,
+            ReplicaStatus self) {
+        return view(leader, leading, campaignStage, self, InSyncSet.UNKNOWN);
     }
 
     private static View view(
             Optional<NodeId> leader,
             Optional<LeaderStage> leading,
-            Optional<String> bidStage,
-            Report self,
-            InSync inSync) {
+            Optional<String> campaignStage,
+            ReplicaStatus self,
+            InSyncSet inSync) {
         return new View(
-                Ballot.BLANK,
+                VoterState.INITIAL,
                 leader,
                 1,
                 Optional.empty(),
                 leading,
-                bidStage,
+                campaignStage,
                 self,
                 1,
                 Optional.empty(),

@@ -7,19 +7,19 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** A host on which everything is in order, until a test says otherwise. */
+/** Fake {@link Host} that passes all configuration checks unless a test modifies its fields. */
 final class FakeHost implements Host {
-    final List<Assigned> addresses = new ArrayList<>(List.of(
+    final List<AssignedAddress> addresses = new ArrayList<>(List.of(
             assigned("lo", "127.0.0.1", 8), assigned("eth0", "10.77.0.11", 24), assigned("eth1", "10.88.0.1", 24)));
     final Set<Path> missing = new HashSet<>();
-    boolean keyOpenToOthers;
+    boolean keyAccessibleToOthers;
 
-    static Assigned assigned(String name, String address, int prefix) {
-        return new Assigned(name, Inet4Address.ofLiteral(address), prefix);
+    static AssignedAddress assigned(String name, String address, int prefix) {
+        return new AssignedAddress(name, Inet4Address.ofLiteral(address), prefix);
     }
 
     @Override
-    public List<Assigned> addresses() {
+    public List<AssignedAddress> addresses() {
         return addresses;
     }
 
@@ -44,7 +44,7 @@ final class FakeHost implements Host {
     }
 
     @Override
-    public boolean isOpenToOthers(Path file) {
-        return keyOpenToOthers;
+    public boolean isAccessibleToOthers(Path file) {
+        return keyAccessibleToOthers;
     }
 }

@@ -11,7 +11,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A shell plays the guard, and a process it leaves behind plays mfsmaster. */
+/**
+ * Tests {@link GuardedMaster} with a shell script in place of the guard, and a background process of that script in
+ * place of mfsmaster.
+ */
 @Timeout(60)
 class GuardedMasterTest {
     @TempDir
@@ -20,28 +23,28 @@ class GuardedMasterTest {
     private final AtomicInteger removals = new AtomicInteger();
 
     @Test
-    void aGuardThatWasKilledIsNotTheEndOfMfsmasterUntilThatIsGoneAndTheAddressToo() throws Exception {
-        Path gone = directory.resolve("gone");
-        // Only the guard holds stdout; it is killed when it has told of its child.
+    void waitsForMfsmasterAndRemovesVirtualIpWhenGuardIsKilled() throws Exception {
+        Path exitMarker = directory.resolve("gone");
+        // Only the guard keeps stdout open. It is killed after it has reported its child process.
         GuardedMaster master =
-                start("(sleep 5; touch '" + gone + "') >/dev/null & echo started 2; sleep 3; kill -9 $$");
+                start("(sleep 5; touch '" + exitMarker + "') >/dev/null & echo started 2; sleep 3; kill -9 $$");
 
-        assertThat(master.ended().get(30, TimeUnit.SECONDS)).isEqualTo("the guard ended without a word");
+        assertThat(master.exited().get(30, TimeUnit.SECONDS)).isEqualTo("the guard exited without reporting a reason");
 
-        assertThat(gone).exists();
+        assertThat(exitMarker).exists();
         assertThat(removals).hasValue(1);
     }
 
     @Test
-    void aGuardThatSaidWhatHappenedHasRemovedTheAddressItself() throws Exception {
+    void doesNotRemoveVirtualIpIfGuardReportedExit() throws Exception {
         GuardedMaster master = start("echo exited signal 9");
 
-        assertThat(master.ended().get(30, TimeUnit.SECONDS)).startsWith("mfsmaster ended (signal 9)");
+        assertThat(master.exited().get(30, TimeUnit.SECONDS)).startsWith("mfsmaster exited (signal 9)");
         assertThat(removals).hasValue(0);
     }
 
     @Test
-    void aFullDiskUnderTheLogDoesNotKeepTheAgentFromHearingThatMfsmasterServes() throws Exception {
+    void detectsMfsmasterStartupEvenIfLogDiskIsFull() throws Exception {
         try (GuardedMaster master =
                 start("echo loading >&2; echo daemon initialized properly >&2; read kill", Path.of("/dev/full"))) {
             assertThat(master.awaitInitialized(Duration.ofSeconds(30))).isTrue();
@@ -49,26 +52,26 @@ class GuardedMasterTest {
     }
 
     @Test
-    void aMasterThatLeavesBecauseItCannotSaveIsNotWaitedFor() throws Exception {
-        String words =
+    void killsMfsmasterThatIsExitingAfterFailedSave() throws Exception {
+        String printErrors =
                 "echo 'metadata not stored !!! (child exited) - exiting' >&2; echo 'internal terminate request' >&2";
         GuardedMaster master =
-                start(words + "; read command; sleep 0.1; echo exited signal 9; [ \"$command\" = kill ]");
+                start(printErrors + "; read command; sleep 0.1; echo exited signal 9; [ \"$command\" = kill ]");
 
-        assertThat(master.ended().get(30, TimeUnit.SECONDS))
-                .isEqualTo("mfsmaster ended (signal 9): metadata not stored !!! (child exited) - exiting");
+        assertThat(master.exited().get(30, TimeUnit.SECONDS))
+                .isEqualTo("mfsmaster exited (signal 9): metadata not stored !!! (child exited) - exiting");
     }
 
     @Test
-    void aGuardThatDoesNotSuspendAtOnceIsKilled() throws Exception {
+    void killsGuardThatDoesNotAcknowledgeSuspendInTime() throws Exception {
         GuardedMaster master = start("echo started 2; read suspend; exec sleep 1000");
         master.suspend().get(30, TimeUnit.SECONDS);
 
-        assertThat(master.ended().get(30, TimeUnit.SECONDS)).isEqualTo("the guard ended without a word");
+        assertThat(master.exited().get(30, TimeUnit.SECONDS)).isEqualTo("the guard exited without reporting a reason");
     }
 
     @Test
-    void aGuardThatSuspendsStays() throws Exception {
+    void doesNotKillGuardThatAcknowledgesSuspend() throws Exception {
         String script = "read suspend; echo suspended command; read more; echo exited code 3";
         List<String> command = List.of("sh", "-c", script);
         try (GuardedMaster master = GuardedMaster.start(
@@ -76,21 +79,21 @@ class GuardedMasterTest {
             master.suspend().get(30, TimeUnit.SECONDS);
             master.reload();
 
-            assertThat(master.ended().get(30, TimeUnit.SECONDS)).startsWith("mfsmaster ended (code 3)");
+            assertThat(master.exited().get(30, TimeUnit.SECONDS)).startsWith("mfsmaster exited (code 3)");
         }
     }
 
     @Test
-    void aHostWithoutAnAddressIsAProblemUntilItHasOneAgain() throws Exception {
-        try (GuardedMaster master = start("echo held; read go; echo healed; read kill")) {
+    void reportsMissingAddressUntilItIsRestored() throws Exception {
+        try (GuardedMaster master = start("echo address-missing; read go; echo address-restored; read kill")) {
             awaitProblem(master, true);
-            master.reload(); // Any line will do.
+            master.reload(); // Any command lets the script continue.
             awaitProblem(master, false);
         }
     }
 
-    private static void awaitProblem(GuardedMaster master, boolean wanted) throws InterruptedException {
-        while (master.problem().isPresent() != wanted) { // The class has a time limit.
+    private static void awaitProblem(GuardedMaster master, boolean expected) throws InterruptedException {
+        while (master.problem().isPresent() != expected) { // Bounded by the class-level timeout.
             TimeUnit.MILLISECONDS.sleep(10);
         }
     }

@@ -17,32 +17,32 @@ final class InstallationFilesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"metadata.mfs", "metadata.mfs.back", "metadata.mfs.back.1"})
-    void metadataThatAMasterSavedIsFound(String name) throws IOException {
+    void recognizesSavedMetadataFiles(String name) throws IOException {
         assertThat(InstallationFiles.isSavedMetadata(file(name, "MFSM 2.0 and more")))
                 .isTrue();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"metadata.mfs.empty", "stats.mfs", "changelog.0.mfs", "metadata_ml.mfs.back", "metadata"})
-    void otherFilesAreNoMetadata(String name) throws IOException {
+    void doesNotTreatOtherFilesAsSavedMetadata(String name) throws IOException {
         assertThat(InstallationFiles.isSavedMetadata(file(name, "MFSM 2.0 and more")))
                 .isFalse();
     }
 
     @Test
-    void theEightBytesOfANewInstallationAreNoSavedMetadata() throws IOException {
+    void doesNotTreatPlaceholderOfNewInstallationAsSavedMetadata() throws IOException {
         assertThat(InstallationFiles.isSavedMetadata(file("metadata.mfs", "MFSM NEW")))
                 .isFalse();
     }
 
     @Test
-    void aFileThatIsGoneIsNoMetadata() {
+    void doesNotTreatMissingFileAsSavedMetadata() {
         assertThat(InstallationFiles.isSavedMetadata(directory.resolve("metadata.mfs")))
                 .isFalse();
     }
 
     @Test
-    void changelogsAreListedFromTheOldestToTheNewest() throws IOException {
+    void listsChangelogsFromOldestToNewest() throws IOException {
         for (String name : List.of("changelog.2.mfs", "changelog.0.mfs", "changelog.10.mfs", "changelog.1.mfs")) {
             file(name, "");
         }
@@ -53,7 +53,7 @@ final class InstallationFilesTest {
     }
 
     @Test
-    void namesThatOnlyLookLikeChangelogsAreLeftAlone() throws IOException {
+    void ignoresFileNamesThatOnlyResembleChangelogs() throws IOException {
         for (String name : List.of(
                 "changelog.x.mfs", "changelog.mfs", "changelog.0.mfs.gz", "changelog.99999999999999999999.mfs")) {
             file(name, "");

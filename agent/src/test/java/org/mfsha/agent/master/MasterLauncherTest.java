@@ -6,23 +6,24 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.standby.PrivateHost;
+import org.mfsha.agent.master.standby.PrivateHost;
 import org.mfsha.moosefs.config.MasterConfigFile;
 
 final class MasterLauncherTest {
     @Test
-    void mfsmasterGivesMetadataAwayOnlyWhereTheAdministratorAndStandbysNeedIt() throws Exception {
+    void bindsMetaloggerPortToNodeAddressIfOperatorRestrictedIt() throws Exception {
         try (PrivateHost host = new PrivateHost()) {
-            Path image = host.store().freshImageDirectory();
-            Path data = image.getParent().getParent();
+            Path replicaDir = host.store().nextReplicaDir();
+            Path data = replicaDir.getParent().getParent();
             Files.writeString(
                     data.resolveSibling("mfsmaster.cfg"),
                     "MATOML_LISTEN_HOST = 127.0.0.1\n",
                     StandardOpenOption.APPEND);
 
-            host.launcher().allowReplication(image);
+            host.launcher().allowReplication(replicaDir);
 
-            MasterConfigFile derived = MasterConfigFile.read(new RunFiles(data.resolve("run")).configuration(image));
+            MasterConfigFile derived =
+                    MasterConfigFile.read(new RunFiles(data.resolve("run")).configuration(replicaDir));
             assertThat(derived.value(MasterConfigFile.METALOGGERS_HOST)).contains("10.0.0.1");
         }
     }

@@ -14,12 +14,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class MasterLogTest {
     @Test
-    void whyAFileCannotBeWrittenIsToldOnce(@TempDir Path directory) {
-        List<String> told = new ArrayList<>();
+    void logsWriteFailureOnlyOnce(@TempDir Path directory) {
+        List<String> messages = new ArrayList<>();
         var listener = new Handler() {
             @Override
             public void publish(LogRecord message) {
-                told.add(new SimpleFormatter().formatMessage(message));
+                messages.add(new SimpleFormatter().formatMessage(message));
             }
 
             @Override
@@ -37,9 +37,11 @@ final class MasterLogTest {
         } finally {
             log.removeHandler(listener);
         }
-        assertThat(told)
+        assertThat(messages)
                 .singleElement()
                 .asString()
-                .startsWith("mfsmaster's output cannot be logged: java.nio.file.NoSuchFileException: " + directory);
+                .startsWith(
+                        "could not write the output of mfsmaster to its log file: java.nio.file.NoSuchFileException: "
+                                + directory);
     }
 }

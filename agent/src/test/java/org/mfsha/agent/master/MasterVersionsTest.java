@@ -10,34 +10,34 @@ class MasterVersionsTest {
     private static final String NEW = "version: 4.57.5-1 ; build: 1937";
 
     @Test
-    void anOlderMasterThanTheLeadersMakesNoStandbyAndDoesNotTakeOver() {
-        MasterVersions versions = MasterVersions.told(OLD, OLD, Optional.of(NEW));
-        assertThat(versions.whyNoStandby())
-                .contains("the installed mfsmaster 3.0.117 is older than the leader's 4.57.5:"
-                        + " install MooseFS 4.57.5 there");
-        assertThat(versions.whyNotReady()).isPresent();
+    void versionOlderThanLeaderVersionPreventsStandbyAndTakeover() {
+        MasterVersions versions = MasterVersions.parse(OLD, OLD, Optional.of(NEW));
+        assertThat(versions.installedTooOldReason())
+                .contains(
+                        "the installed mfsmaster 3.0.117 is older than the leader's 4.57.5; install MooseFS 4.57.5 on that node");
+        assertThat(versions.runningTooOldReason()).isPresent();
         assertThat(versions.isReplaced()).isFalse();
     }
 
     @Test
-    void aNewerOneThatWasInstalledTakesTheOldStandbysPlace() {
-        MasterVersions versions = MasterVersions.told(NEW, OLD, Optional.of(OLD));
+    void newerInstalledVersionReplacesRunningStandby() {
+        MasterVersions versions = MasterVersions.parse(NEW, OLD, Optional.of(OLD));
         assertThat(versions.isReplaced()).isTrue();
-        assertThat(versions.whyNotReady()).isEmpty();
+        assertThat(versions.runningTooOldReason()).isEmpty();
     }
 
     @Test
-    void anOlderOneThatWasInstalledLeavesTheStandbyAsItIs() {
-        MasterVersions versions = MasterVersions.told(OLD, NEW, Optional.of(NEW));
+    void olderInstalledVersionDoesNotReplaceRunningStandby() {
+        MasterVersions versions = MasterVersions.parse(OLD, NEW, Optional.of(NEW));
         assertThat(versions.isReplaced()).isFalse();
-        assertThat(versions.whyNotReady()).isEmpty();
+        assertThat(versions.runningTooOldReason()).isEmpty();
     }
 
     @Test
-    void whatIsNotKnownKeepsNobodyFromServing() {
-        MasterVersions versions = MasterVersions.told("", "some day another wording", Optional.empty());
-        assertThat(versions.whyNoStandby()).isEmpty();
-        assertThat(versions.whyNotReady()).isEmpty();
+    void unknownVersionsDoNotPreventStandbyOrTakeover() {
+        MasterVersions versions = MasterVersions.parse("", "unrecognized version output", Optional.empty());
+        assertThat(versions.installedTooOldReason()).isEmpty();
+        assertThat(versions.runningTooOldReason()).isEmpty();
         assertThat(versions.isReplaced()).isFalse();
     }
 }

@@ -14,27 +14,27 @@ class RunFilesTest {
     @TempDir
     private Path directory;
 
-    private Path images;
+    private Path replicas;
     private RunFiles files;
 
     @BeforeEach
-    void make() throws IOException {
-        images = Files.createDirectory(directory.resolve("images"));
+    void setUp() throws IOException {
+        replicas = Files.createDirectory(directory.resolve("replicas"));
         files = new RunFiles(Files.createDirectory(directory.resolve("run")));
     }
 
     @Test
-    void anImageThatIsGoneLeavesNothing() throws IOException {
-        Path gone = images.resolve("000001");
-        Path present = Files.createDirectory(images.resolve("000002"));
-        for (Path image : List.of(gone, present)) {
-            Files.createFile(files.configuration(image));
-            new MasterLog(files.log(image), 1).add("loading");
-            new MasterLog(files.log(image), 1).add("ready");
+    void deletesOnlyRunFilesOfDeletedReplicas() throws IOException {
+        Path deleted = replicas.resolve("000001");
+        Path present = Files.createDirectory(replicas.resolve("000002"));
+        for (Path replicaDir : List.of(deleted, present)) {
+            Files.createFile(files.configuration(replicaDir));
+            new MasterLog(files.log(replicaDir), 1).add("loading");
+            new MasterLog(files.log(replicaDir), 1).add("ready");
         }
         Path other = Files.createFile(files.directory().resolve("mfsmaster-restore.log"));
 
-        files.forgetOthersThanIn(images);
+        files.deleteStaleFiles(replicas);
 
         assertThat(files.directory())
                 .isDirectoryContaining(other::equals)
@@ -44,7 +44,7 @@ class RunFilesTest {
     }
 
     @Test
-    void aLogHasABound() throws IOException {
+    void rotatesLogAtSizeLimit() throws IOException {
         Path file = directory.resolve("log");
         var log = new MasterLog(file, 100);
 

@@ -14,9 +14,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.standby.PrivateHost;
+import org.mfsha.agent.master.standby.PrivateHost;
 
-/** A real mfsmaster of a new installation, which has never saved its metadata. */
+/** Tests save requests against a real mfsmaster of a new installation that has never saved its metadata. */
 @Tag("moosefs")
 @Timeout(60)
 class SaveRequestTest {
@@ -26,35 +26,35 @@ class SaveRequestTest {
     private PrivateHost host;
 
     @BeforeEach
-    void serve() throws Exception {
+    void startMaster() throws Exception {
         host = new PrivateHost();
         host.run(() -> {
-            Path directory = Files.createDirectories(host.store().run().resolve("new"));
+            Path directory = Files.createDirectories(host.store().runDirectory().resolve("new"));
             Files.writeString(directory.resolve("metadata.mfs"), "MFSM NEW");
             host.launcher().ownership().apply(directory);
             host.launcher().ownership().apply(directory.resolve("metadata.mfs"));
-            host.serveWithoutMfsha(directory);
+            host.startUnmanagedMaster(directory);
         });
     }
 
     @Test
-    void aMasterOfMooseFs4SavesWhenItIsAsked() throws Exception {
-        assumeTrue(host.launcher().saveRequest().isPossible(), "MooseFS 3 cannot be asked");
+    void mooseFs4MasterSavesOnRequest() throws Exception {
+        assumeTrue(host.launcher().saveRequest().isSupported(), "MooseFS 3 does not support save requests");
         host.run(() -> assertThat(host.launcher().saveRequest().await(1, MASTER, () -> true))
                 .hasValueSatisfying(saved -> assertThat(saved.metadataId()).isNotZero()));
     }
 
     @Test
-    void nobodyWaitsWhereThereIsNothingToAskWith(@TempDir Path directory) throws Exception {
-        var none = new SaveRequest(directory.resolve("mfsmaster"));
-        host.run(() -> assertThat(none.await(1, MASTER, () -> true)).isEmpty());
+    void findsNoCheckpointIfMasterNeverSavedAndMfssupervisorIsMissing(@TempDir Path directory) throws Exception {
+        var unsupported = new SaveRequest(directory.resolve("mfsmaster"));
+        host.run(() -> assertThat(unsupported.await(1, MASTER, () -> true)).isEmpty());
     }
 
     @Test
-    void nobodyWaitsForAMasterThatRefuses(@TempDir Path directory) throws Exception {
-        Path refused =
+    void findsNoCheckpointIfMasterNeverSavedAndSaveRequestFails(@TempDir Path directory) throws Exception {
+        Path failingSupervisor =
                 Files.writeString(directory.resolve("mfssupervisor"), "#!/bin/sh\necho socket read error\nexit 1\n");
-        Files.setPosixFilePermissions(refused, PosixFilePermissions.fromString("rwx------"));
+        Files.setPosixFilePermissions(failingSupervisor, PosixFilePermissions.fromString("rwx------"));
         var request = new SaveRequest(directory.resolve("mfsmaster"));
         host.run(() -> assertThat(request.await(1, MASTER, () -> true)).isEmpty());
     }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.SharedConfig;
 
-/** Storing, validating and resolving the MooseFS configuration. */
+/** Tests storing and validating the MooseFS configuration, and resolving the accounts that it names. */
 final class SharedConfigurationTest {
     private static final Path MFSMASTER =
             Path.of(System.getenv().getOrDefault("MFSHA_MOOSEFS", "/"), "usr/sbin/mfsmaster");
@@ -44,14 +44,14 @@ final class SharedConfigurationTest {
         assumeTrue(
                 Files.isExecutable(MFSMASTER) && System.getProperty("user.name").equals("root"));
         return new ConfigValidator(MFSMASTER, store, root.resolve("validation"))
-                .warnings(host("m2", exports, settings).edited());
+                .warnings(host("m2", exports, settings).readOperatorFiles());
     }
 
     @Test
     void installKeepsHostSpecificSettingsAndThePreviousFiles() throws IOException {
         SharedConfig applied = host("m2", "10.0.0.1 / ro\n", "NICE_LEVEL = 3\nBACK_LOGS = 7\n")
-                .edited()
-                .after(0);
+                .readOperatorFiles()
+                .asSuccessorOf(0);
 
         assertThat(store.install(applied)).isTrue();
         store.updateOperatorFiles();
@@ -62,13 +62,13 @@ final class SharedConfigurationTest {
                 .content()
                 .contains("BACK_LOGS = 7", "m1/exports")
                 .doesNotContain("NICE_LEVEL", "m2/");
-        assertThat(store.edited().digest()).isEqualTo(applied.digest());
+        assertThat(store.readOperatorFiles().digest()).isEqualTo(applied.digest());
     }
 
     @Test
     void appliedConfigurationSurvivesARestartAndIgnoresEditsAndOlderVersions() throws IOException {
-        SharedConfig first = store.edited().after(0);
-        SharedConfig second = first.after(first.version());
+        SharedConfig first = store.readOperatorFiles().asSuccessorOf(0);
+        SharedConfig second = first.asSuccessorOf(first.version());
         store.install(second);
 
         ConfigStore restarted = host("m1", "edited", "");
@@ -87,7 +87,7 @@ final class SharedConfigurationTest {
         assertThat(store.rereadUnlessApplied()).isTrue();
         assertThat(store.current().text(SettingsFile.EXPORTS)).contains("10.0.0.1");
 
-        store.install(atStart.after(0));
+        store.install(atStart.asSuccessorOf(0));
         assertThat(store.rereadUnlessApplied()).isFalse();
     }
 
@@ -95,9 +95,13 @@ final class SharedConfigurationTest {
     void recognizesAChangeThatAffectsTheReplay() throws IOException {
         SharedConfig current = store.current();
 
-        assertThat(host("m2", "", "KEEP_EMPTY_FILES_IN_TRASH = 0\n").edited().replaysDifferentlyFrom(current))
+        assertThat(host("m2", "", "KEEP_EMPTY_FILES_IN_TRASH = 0\n")
+                        .readOperatorFiles()
+                        .replaysDifferentlyFrom(current))
                 .isFalse();
-        assertThat(host("m2", "", "KEEP_EMPTY_FILES_IN_TRASH = 1\n").edited().replaysDifferentlyFrom(current))
+        assertThat(host("m2", "", "KEEP_EMPTY_FILES_IN_TRASH = 1\n")
+                        .readOperatorFiles()
+                        .replaysDifferentlyFrom(current))
                 .isTrue();
     }
 
@@ -107,7 +111,7 @@ final class SharedConfigurationTest {
         Files.createSymbolicLink(root.resolve("m1/exports.new"), victim);
         Files.createSymbolicLink(root.resolve("m1/exports.old"), victim);
 
-        store.install(host("m2", "10.0.0.1 / ro\n", "").edited().after(0));
+        store.install(host("m2", "10.0.0.1 / ro\n", "").readOperatorFiles().asSuccessorOf(0));
         store.updateOperatorFiles();
 
         assertThat(victim).hasContent("unchanged");
@@ -134,14 +138,14 @@ final class SharedConfigurationTest {
 
     @Tag("moosefs")
     @Test
-    void rejectsEmptyExports() throws Exception {
+    void validationWarnsWhenNoExportsAreDefined() throws Exception {
         assertThat(warnings("# none\n", "")).containsExactly("no exports defined !!!");
     }
 
     @Test
     void resolvesTheAccountsThatDependOnTheHost() throws Exception {
         SharedConfig config = host("m2", "* / rw,maproot=5:5\n* /a maproot=0,mapall=root:no-such-group\n", "")
-                .edited();
+                .readOperatorFiles();
 
         assertThat(ExportAccounts.resolve(config).toString())
                 .isEqualTo("{group no-such-group=unknown, user 0=0:0, user root=0:0}");

@@ -1,16 +1,16 @@
 package org.mfsha.core.election;
 
 import java.util.Optional;
+import org.mfsha.core.MemberSet;
 import org.mfsha.core.Membership;
-import org.mfsha.core.Roster;
 import org.mfsha.core.Timing;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Actions;
 import org.mfsha.core.protocol.Message;
 
-/** The handling of one event: the state it works on, and the time it happens at. */
+/** The context for handling one event: the node's state, the current time and the actions produced so far. */
 final class Context extends Actions {
-    /** The nodes of the latest epoch that this node accepted. */
+    /** The membership of the latest epoch that this node has accepted. */
     Membership members;
 
     final Timing timing;
@@ -18,48 +18,57 @@ final class Context extends Actions {
     final long now;
     private final Membership configured;
 
-    /** @param configured who belongs to the cluster unless that was changed while it ran */
+    /**
+     * Creates the context for one event.
+     *
+     * @param configured the configured membership, which applies unless the membership was changed at run time
+     */
     Context(Membership configured, Timing timing, NodeState state, long now) {
         this.configured = configured;
-        this.members = state.voter.roster().seenFrom(configured);
+        this.members = state.voter.memberSet().toMembership(configured);
         this.timing = timing;
         this.state = state;
         this.now = now;
     }
 
-    /** A list as this node sees it. */
-    Membership membersOf(Roster roster) {
-        return roster.seenFrom(configured);
+    /** Returns the given member set from this node's point of view. */
+    Membership membersOf(MemberSet memberSet) {
+        return memberSet.toMembership(configured);
     }
 
     void broadcast(Message message) {
         send(members.peers(), message);
     }
 
-    /** This node's vote changes: what it must not forget is written before anything is sent. */
-    void vote(Voter next) {
-        Action.Ballot before = state.voter.ballot();
+    /**
+     * Replaces the voter. If its persistent state changes, the state is written to disk before any later message is
+     * sent.
+     */
+    void updateVoter(Voter next) {
+        Action.VoterState before = state.voter.voterState();
         state.voter = next;
         if (next.promised() > before.promised()) {
-            ElectionTimeout.voted(this);
+            ElectionTimeout.onPromised(this);
         }
-        if (!next.ballot().equals(before)) {
-            members = membersOf(next.roster());
-            state.self = MasterRules.underKnownNumber(this, state.self);
-            act(new Action.Persist(next.ballot()));
+        if (!next.voterState().equals(before)) {
+            members = membersOf(next.memberSet());
+            state.localStatus = MasterRules.withKnownEpoch(this, state.localStatus);
+            emit(new Action.Persist(next.voterState()));
         }
     }
 
-    /** What this node knows as a leader changes. */
-    void lead(Leadership next) {
-        if (state.leadership.filter(led -> led.since() == next.since()).isEmpty()) {
-            throw new IllegalStateException("epoch " + next.epoch() + " is not led any more");
+    /** Replaces the state of the current leadership. */
+    void updateLeadership(LeaderState next) {
+        if (state.leadership
+                .filter(current -> current.firstEpoch() == next.firstEpoch())
+                .isEmpty()) {
+            throw new IllegalStateException("this node is no longer the leader of epoch " + next.epoch());
         }
         state.leadership = Optional.of(next);
     }
 
-    /** An epoch was heard of. */
-    void seen(long epoch) {
+    /** Records that an epoch exists, so that the next campaign uses a higher one. */
+    void observeEpoch(long epoch) {
         state.highestSeen = Math.max(state.highestSeen, epoch);
     }
 }

@@ -8,17 +8,18 @@ import org.mfsha.core.NodeId;
 import org.mfsha.core.Timing;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.protocol.Action;
-import org.mfsha.core.protocol.Action.Ballot;
+import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.Event;
-import org.mfsha.core.protocol.InSync;
+import org.mfsha.core.protocol.InSyncSet;
 import org.mfsha.core.protocol.Message;
 
 /**
- * One node's decisions: an event in, actions out. Not thread-safe; the shell calls it from one thread.
+ * The state machine of one node in the internal election: takes an event and returns actions. Not thread-safe; the
+ * runtime calls it from a single thread.
  *
- * <p>Times are nanoseconds of a clock that never goes back and counts suspended time too (Linux: {@code CLOCK_BOOTTIME}).
+ * <p>Times are nanoseconds of a monotonic clock that includes time spent suspended ({@code CLOCK_BOOTTIME} on Linux).
  */
-public final class Coordinator implements Decider {
+public final class Coordinator implements ElectionStateMachine {
     private static final long NEVER = Long.MAX_VALUE;
 
     private final Membership members;
@@ -26,19 +27,20 @@ public final class Coordinator implements Decider {
     private final NodeState state;
 
     /**
-     * A node that starts, or starts again.
+     * Creates the state machine of a node that is starting or restarting.
      *
-     * @param ballot what it wrote last; {@link Ballot#BLANK} for a new member only, never for one whose disk was lost
-     * @param inSync the latest of {@link View#inSync} that it wrote
-     * @param now current time
+     * @param voterState the last persisted voter state; {@link VoterState#INITIAL} only for a new member, never for a node that
+     *     lost its disk
+     * @param inSync the last persisted value of {@link View#inSync}
+     * @param now the current time
      */
-    public Coordinator(Membership members, Timing timing, Ballot ballot, InSync inSync, long now) {
-        this(members, timing, new NodeState(ballot, inSync, now));
+    public Coordinator(Membership members, Timing timing, VoterState voterState, InSyncSet inSync, long now) {
+        this(members, timing, new NodeState(voterState, inSync, now));
     }
 
-    /** A node that never heard who is in sync. */
-    public Coordinator(Membership members, Timing timing, Ballot ballot, long now) {
-        this(members, timing, ballot, InSync.UNKNOWN, now);
+    /** Creates the state machine of a node that has no persisted in-sync set. */
+    public Coordinator(Membership members, Timing timing, VoterState voterState, long now) {
+        this(members, timing, voterState, InSyncSet.UNKNOWN, now);
     }
 
     Coordinator(Membership members, Timing timing, NodeState state) {
@@ -47,16 +49,16 @@ public final class Coordinator implements Decider {
         this.state = state;
     }
 
-    /** What this node wants done because of an event, in order. */
+    /** Handles an event and returns the actions to execute, in order. */
     @Override
     public List<Action> handle(Event event, long now) {
         var context = new Context(members, timing, state, now);
-        // Time first: a lease that has run out must not be revived by what happens to arrive now.
+        // Process timeouts first, so that the event cannot revive an expired lease.
         LeaderRules.tick(context);
         dispatch(context, event);
         FollowerRules.tick(context);
         LeaderRules.tick(context);
-        BidRules.tick(context);
+        CampaignRules.tick(context);
         return context.actions();
     }
 
@@ -64,216 +66,222 @@ public final class Coordinator implements Decider {
         switch (event) {
             case Event.Tick _ -> {}
             case Event.Received(NodeId from, Message message) -> receive(context, from, message);
-            case Event.SelfReported(var report) -> MasterRules.onReport(context, report);
-            case Event.TailFetched(var report) -> {
-                MasterRules.onReport(context, report);
-                PreparingRules.onTailFetched(context);
+            case Event.LocalStatusChanged(var status) -> MasterRules.onLocalStatus(context, status);
+            case Event.TailFetched(var status) -> {
+                MasterRules.onLocalStatus(context, status);
+                CatchUpRules.onTailFetched(context);
             }
-            case Event.TailFailed(NodeId from, String why) -> PreparingRules.onTailFailed(context, from, why);
+            case Event.TailFailed(NodeId from, String reason) -> CatchUpRules.onTailFailed(context, from, reason);
             case Event.MasterListening listening -> MasterRules.onListening(context, listening);
             case Event.MasterFailed failed -> MasterRules.onFailed(context, failed);
             case Event.MasterHangs hangs -> MasterRules.onHangs(context, hangs);
-            case Event.MasterAnswers answers -> MasterRules.onAnswers(context, answers);
+            case Event.MasterResponsive responsive -> MasterRules.onResponsive(context, responsive);
             case Event.MasterLost lost -> MasterRules.onLost(context, lost);
             case Event.Salvaged salvaged -> MasterRules.onSalvaged(context, salvaged);
-            case Event.Drained drained -> HandoverRules.onDrained(context, drained);
-            case Event.DrainFailed failed -> HandoverRules.onDrainFailed(context, failed);
-            case Event.Confirming confirming -> InSyncRules.onConfirming(context, confirming);
+            case Event.Drained drained -> SwitchoverRules.onDrained(context, drained);
+            case Event.DrainFailed failed -> SwitchoverRules.onDrainFailed(context, failed);
+            case Event.SyncStandbysChanged changed -> InSyncRules.onSyncStandbysChanged(context, changed);
             case Event.LeaseShortened shortened -> PauseRules.onShortened(context, shortened);
-            case Event.SwitchoverRequested request -> HandoverRules.onSwitchover(context, request);
-            case Event.SwitchoverRehearsed rehearsal -> HandoverRules.onRehearsal(context, rehearsal);
+            case Event.SwitchoverRequested request -> SwitchoverRules.onSwitchover(context, request);
+            case Event.SwitchoverDryRun dryRun -> SwitchoverRules.onDryRun(context, dryRun);
             case Event.FailoverRequested request -> FailoverRules.onRequest(context, request);
-            case Event.MembersRequested request -> MemberRules.onRequest(context, request);
+            case Event.MembershipChangeRequested request -> MemberRules.onRequest(context, request);
             case Event.PauseRequested request -> PauseRules.onRequest(context, request);
             case Event.ResumeRequested _ -> PauseRules.onResume(context);
-            case Event.AddressSeen _ -> {}
-            case Event.ElectorCommand _ ->
-                context.answer(
-                        false, "mfsha elects the leader itself here (ELECTION = internal): use mfsha switchover");
+            case Event.VirtualIpObserved _ -> {}
+            case Event.FailoverManagerCommand _ ->
+                context.reply(
+                        false,
+                        "this cluster does not use an external failover manager (ELECTION = internal): use mfsha switchover");
         }
     }
 
     /**
-     * Whoever asks is answered: what a voter may say depends on what it said before, and on no list of nodes, which may be out of
-     * date here. Answers count only where the list of their epoch has the voter.
+     * Dispatches a message. Requests from any node are answered, because a voter's reply depends only on its earlier
+     * votes and not on its membership, which may be out of date. A reply counts only if the sender is a member in the
+     * epoch concerned.
      */
     private static void receive(Context context, NodeId from, Message message) {
         boolean member = context.members.isPeer(from);
         switch (message) {
             case Message.Renew renew -> {
                 VoterRules.onRenew(context, from, renew);
-                if (member && !renew.leased() && goesOnWithOurLog(context, renew)) {
-                    // It serves nobody, but can be asked for what it has.
-                    BidRules.onReport(context, from, renew.report());
+                if (member && !renew.leased() && continuesLocalLog(context, renew)) {
+                    // A leader without a lease serves no clients, but its entries can still be fetched.
+                    CampaignRules.onPeerStatus(context, from, renew.status());
                 }
             }
             case Message.Accept accept -> VoterRules.onAccept(context, from, accept);
             case Message.Propose propose -> {
                 if (member) {
-                    BidRules.onReport(context, from, propose.report());
+                    CampaignRules.onPeerStatus(context, from, propose.status());
                 }
                 VoterRules.onPropose(context, from, propose);
             }
             case Message.Grant _ when !member -> {}
             case Message.Grant grant -> {
-                CommittingRules.onGrant(context, from, grant);
+                AcceptRules.onGrant(context, from, grant);
                 LeaseRules.onGrant(context, from, grant);
             }
-            case Message.Refusal refusal -> LeaseRules.onRefusal(context, from, refusal);
+            case Message.LeaseDenied denial -> LeaseRules.onLeaseDenied(context, from, denial);
             case Message.Promise promise -> {
-                BidRules.onReport(context, from, promise.report());
-                BidRules.onPromise(context, from, promise);
+                CampaignRules.onPeerStatus(context, from, promise.status());
+                CampaignRules.onPromise(context, from, promise);
             }
-            case Message.Rejection rejection -> BidRules.onRejection(context, from, rejection);
-            case Message.Paused paused -> BidRules.onPaused(context, from, paused);
-            case Message.PauseEnded ended -> HoldRules.onEnded(context, from, ended);
-            case Message.Release(var handback) -> FollowerRules.onRelease(context, handback);
+            case Message.VoteDenied denial -> CampaignRules.onVoteDenied(context, from, denial);
+            case Message.Paused paused -> CampaignRules.onPaused(context, from, paused);
+            case Message.PauseEnded ended -> VoterPauseRules.onEnded(context, from, ended);
+            case Message.Resign(var resignation) -> FollowerRules.onResignation(context, resignation);
         }
     }
 
-    private static boolean goesOnWithOurLog(Context context, Message.Renew renew) {
-        return renew.report().position().epoch()
-                == context.state.self.position().epoch();
+    private static boolean continuesLocalLog(Context context, Message.Renew renew) {
+        return renew.status().position().epoch()
+                == context.state.localStatus.position().epoch();
     }
 
     /**
-     * When a {@link Event.Tick} is due at the latest.
+     * Returns the time by which the runtime must deliver an {@link Event.Tick}.
      *
-     * @param now current time
-     * @return a time on the node's clock, not before {@code now}; empty when only an event can change anything
+     * @param now the current time
+     * @return a time on the node's clock, not before {@code now}; empty if no timeout is pending
      */
     @Override
     public OptionalLong nextDeadline(long now) {
         var context = new Context(members, timing, state, now);
-        long next = BidTiming.bidAt(context).orElse(NEVER);
-        if (state.bid.isPresent()) {
-            Bid bid = state.bid.get();
-            next = Math.min(next, Math.min(bid.deadline(), bid.resendAt()));
-            if (bid.stage() instanceof Bid.Stage.Preparing preparing) {
+        long next = CampaignTiming.nextCampaignAt(context).orElse(NEVER);
+        if (state.campaign.isPresent()) {
+            Campaign campaign = state.campaign.get();
+            next = Math.min(next, Math.min(campaign.deadline(), campaign.resendAt()));
+            if (campaign.stage() instanceof Campaign.Stage.CatchUp catchUp) {
                 next = Math.min(
-                        next, PreparingRules.nextAt(context, bid, preparing).orElse(NEVER));
+                        next, CatchUpRules.nextAt(context, campaign, catchUp).orElse(NEVER));
             }
         }
         if (state.leadership.isPresent()) {
             next = Math.min(next, nextDeadline(state.leadership.get()));
-        } else if (state.following.leader().isPresent()) {
+        } else if (state.follower.leader().isPresent()) {
             next = Math.min(next, FollowerRules.followsUntil(context));
         }
-        if (state.stepDownNotice.isPresent()) {
-            next = Math.min(next, state.stepDownNotice.get().nextAt());
+        if (state.resignationNotice.isPresent()) {
+            next = Math.min(next, state.resignationNotice.get().nextAt());
         }
-        if (HoldRules.holds(context)) {
-            next = Math.min(next, state.voter.heldUntil());
+        if (VoterPauseRules.isPaused(context)) {
+            next = Math.min(next, state.voter.pausedUntil());
         }
         return next == NEVER ? OptionalLong.empty() : OptionalLong.of(Math.max(next, now));
     }
 
-    private static long nextDeadline(Leadership leadership) {
+    private static long nextDeadline(LeaderState leadership) {
         long next =
                 Math.min(leadership.lease().renewAt(), stageDeadline(leadership).orElse(NEVER));
-        next = Math.min(next, PauseRules.deadline(leadership.pausing()).orElse(NEVER));
-        boolean serves = !leadership.suspended() && !(leadership.stage() instanceof Leadership.Stage.Elected);
+        next = Math.min(next, PauseRules.deadline(leadership.pauseState()).orElse(NEVER));
+        boolean serves = !leadership.suspended() && !(leadership.stage() instanceof LeaderState.Stage.Elected);
         return serves ? Math.min(next, leadership.servesUntil()) : next;
     }
 
-    private static Optional<Long> stageDeadline(Leadership leadership) {
+    private static Optional<Long> stageDeadline(LeaderState leadership) {
         return switch (leadership.stage()) {
-            case Leadership.Stage.Draining(NodeId _, long deadline) -> Optional.of(deadline);
-            case Leadership.Stage.AwaitingSuccessor(NodeId _, var _, long deadline) -> Optional.of(deadline);
-            case Leadership.Stage.Salvaging(long deadline) -> Optional.of(deadline);
+            case LeaderState.Stage.Draining(NodeId _, long deadline) -> Optional.of(deadline);
+            case LeaderState.Stage.AwaitingSuccessor(NodeId _, var _, long deadline) -> Optional.of(deadline);
+            case LeaderState.Stage.Salvaging(long deadline) -> Optional.of(deadline);
             default -> Optional.empty();
         };
     }
 
-    /** The current timeout for one stage of an election, in nanoseconds. It grows while votes do not produce a leader. */
+    /**
+     * Returns the current timeout for one stage of an election, in nanoseconds. It grows while votes do not produce a
+     * leader.
+     */
     public long electionTimeoutNanos() {
         return ElectionTimeout.nanos(timing, state);
     }
 
-    /** A node in the same state that goes its own way from here: for searches that try every continuation. */
+    /** Returns an independent copy of this state machine, for searches that explore every possible continuation. */
     public Coordinator fork() {
         return new Coordinator(members, timing, state.copy());
     }
 
-    /** What this node believes, for status and tests. */
+    /** Returns this node's current view of the cluster, for status reports and tests. */
     @Override
     public View view(long now) {
-        Optional<Leadership> leadership = state.leadership;
+        Optional<LeaderState> leadership = state.leadership;
         return new View(
-                state.voter.ballot(),
-                state.following.leader(),
-                state.following.epoch(),
-                leadership.map(Leadership::servesUntil).filter(until -> until > now),
+                state.voter.voterState(),
+                state.follower.leader(),
+                state.follower.epoch(),
+                leadership.map(LeaderState::servesUntil).filter(until -> until > now),
                 leadership.map(LeaderStage::of),
-                state.bid.map(bid -> bid.stage().getClass().getSimpleName()),
-                state.self,
+                state.campaign.map(campaign -> campaign.stage().getClass().getSimpleName()),
+                state.localStatus,
                 state.highestSeen,
                 PauseView.of(new Context(members, timing, state, now)),
                 state.inSync,
-                state.candidacy.unfit());
+                state.backoff.ineligible());
     }
 
     /**
-     * What a node believes.
+     * A node's view of the election at one point in time.
      *
-     * @param ballot on its stable storage
-     * @param leader whom it follows; itself when it leads
-     * @param leaderEpoch in which epoch
-     * @param leaseUntil when it leads and holds a lease: until when, on its own clock
-     * @param leading when it leads: how
-     * @param bidStage when it bids: how far it is
-     * @param self its own data
-     * @param highestSeen highest epoch it ever heard of
-     * @param pause what it knows of a pause
-     * @param inSync which nodes may replace the leader: to be on stable storage soon, though nothing waits for that
-     * @param unfit why its data keeps it from leading, as its latest bid found out; empty when it does not, or did not bid
+     * @param voterState the persistent voter state
+     * @param leader the leader that the node follows, or the node itself if it is the leader
+     * @param leaderEpoch that leader's epoch
+     * @param leaseUntil the expiry of the lease on the node's clock, if the node is the leader and holds a lease
+     * @param leading the stage of the leadership, if the node is the leader
+     * @param campaignStage the name of the campaign stage, if the node is campaigning
+     * @param localStatus the node's replica status
+     * @param highestSeen the highest epoch that the node has seen
+     * @param pause the current pause, if the node knows of one
+     * @param inSync the nodes that may replace the leader; the runtime persists this set asynchronously
+     * @param ineligible why the latest campaign found the node ineligible; empty if the node is eligible or has not
+     *     campaigned
      */
     public record View(
-            Ballot ballot,
+            VoterState voterState,
             Optional<NodeId> leader,
             long leaderEpoch,
             Optional<Long> leaseUntil,
             Optional<LeaderStage> leading,
-            Optional<String> bidStage,
-            org.mfsha.core.protocol.Report self,
+            Optional<String> campaignStage,
+            org.mfsha.core.protocol.ReplicaStatus localStatus,
             long highestSeen,
             Optional<PauseView> pause,
-            InSync inSync,
-            Optional<CatchUp.Verdict.Hopeless> unfit) {
-        /** The history this node accepted. */
+            InSyncSet inSync,
+            Optional<LogComparison.Verdict.Ineligible> ineligible) {
+        /** Returns the lineage that this node has accepted. */
         public Lineage lineage() {
-            return ballot.accepted();
+            return voterState.accepted();
         }
     }
 
-    /** How a leader leads, in a word. */
+    /** The stage of a leadership, as reported outside the core. */
     public enum LeaderStage {
-        /** No lease that runs yet. */
+        /** The node is elected but does not hold a valid lease yet. */
         ELECTED,
-        /** The gate is open. */
+        /** The gate is open, but mfsmaster is not listening yet. */
         STARTING,
-        /** mfsmaster serves. */
+        /** mfsmaster is serving clients. */
         SERVING,
-        /** The lease is lost; stopped until it is back. */
+        /** The lease has expired, and mfsmaster is stopped until the lease is renewed. */
         SUSPENDED,
-        /** The clients are being handed to another node. */
-        HANDING_OVER,
-        /** mfsmaster is gone, and in the pause nobody does anything about it. */
+        /** A switchover to another node is in progress. */
+        SWITCHING_OVER,
+        /** mfsmaster has exited, and no action is taken because the cluster is paused. */
         DOWN,
-        /** mfsmaster is gone; what it left is being read. */
+        /** mfsmaster has exited, and its last changelog entries are being read from disk. */
         SALVAGING;
 
-        private static LeaderStage of(Leadership leadership) {
+        private static LeaderStage of(LeaderState leadership) {
             if (leadership.suspended()) {
                 return SUSPENDED;
             }
             return switch (leadership.stage()) {
-                case Leadership.Stage.Elected _ -> ELECTED;
-                case Leadership.Stage.Starting _ -> STARTING;
-                case Leadership.Stage.Serving _ -> SERVING;
-                case Leadership.Stage.Draining _, Leadership.Stage.AwaitingSuccessor _ -> HANDING_OVER;
-                case Leadership.Stage.Down _ -> DOWN;
-                case Leadership.Stage.Salvaging _ -> SALVAGING;
+                case LeaderState.Stage.Elected _ -> ELECTED;
+                case LeaderState.Stage.Starting _ -> STARTING;
+                case LeaderState.Stage.Serving _ -> SERVING;
+                case LeaderState.Stage.Draining _, LeaderState.Stage.AwaitingSuccessor _ -> SWITCHING_OVER;
+                case LeaderState.Stage.Down _ -> DOWN;
+                case LeaderState.Stage.Salvaging _ -> SALVAGING;
             };
         }
     }

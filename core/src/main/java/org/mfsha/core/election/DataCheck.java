@@ -8,59 +8,67 @@ import java.util.stream.Stream;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.protocol.Message.Promise;
 
-/** Whether a bidder may lead with the data it has, as far as the answers to its bid tell. */
+/** Decides from the replies to a campaign whether this node's log makes it eligible to become the leader. */
 final class DataCheck {
-    private static final int FETCHES_FROM_LOST_HOLDER = 3;
+    private static final int MAX_FETCH_ATTEMPTS = 3;
 
     private DataCheck() {}
 
-    static CatchUp.Verdict verdict(Context context, Bid bid, Map<NodeId, Integer> failures) {
+    static LogComparison.Verdict verdict(Context context, Campaign campaign, Map<NodeId, Integer> failures) {
         if (context.state.leadership.isPresent()) {
-            return incumbentVerdict(context, bid);
+            return incumbentVerdict(context, campaign);
         }
-        if (MemberRules.isRemoved(context, bid)) {
-            return new CatchUp.Verdict.Hopeless("this node was removed from the cluster");
+        if (MemberRules.isRemoved(context, campaign)) {
+            return new LogComparison.Verdict.Ineligible("this node was removed from the cluster");
         }
         List<NodeId> lostHolders = Stream.concat(
                         Stream.of(context.members.self()),
                         failures.entrySet().stream()
-                                .filter(entry -> entry.getValue() >= FETCHES_FROM_LOST_HOLDER)
+                                .filter(entry -> entry.getValue() >= MAX_FETCH_ATTEMPTS)
                                 .map(Map.Entry::getKey)
-                                .filter(node -> isGivenUp(context, bid, node)))
+                                .filter(node -> isLostHolder(context, campaign, node)))
                 .toList();
-        CatchUp.Verdict verdict = catchUp(context, bid).verdict(lostHolders);
-        boolean accepted = verdict instanceof CatchUp.Verdict.Hopeless(String _, boolean onlyLoss)
-                && onlyLoss
+        LogComparison.Verdict verdict = compareLogs(context, campaign).verdict(lostHolders);
+        boolean lossAccepted = verdict instanceof LogComparison.Verdict.Ineligible(String _, boolean onlyDataLoss)
+                && onlyDataLoss
                 && FailoverRules.isLossAccepted(context);
-        return accepted ? new CatchUp.Verdict.Ready() : verdict;
+        return lossAccepted ? new LogComparison.Verdict.Ready() : verdict;
     }
 
     /**
-     * Whether nobody waits any longer for the changes a node handed back. One that does not answer has had its chances.
-     * One that answers, if only that it bids itself, is alive and may still be reading its disk: it has {@code settledNanos} from the
-     * first failure on, over as many bids as that takes. What it says it has <em>now</em> is never given up, only what it said once.
+     * Returns whether to stop waiting for the entries that a node announced in its resignation. A node that does not
+     * reply is not waited for any longer. A node that replies, even if only to deny its vote, is alive and may still be
+     * reading its disk. It gets {@link org.mfsha.core.Timing#graceNanos} from the first failed fetch, across any
+     * number of campaigns. Only entries announced earlier are ever abandoned, never entries that the node reports
+     * <em>now</em>.
      */
-    private static boolean isGivenUp(Context context, Bid bid, NodeId holder) {
-        boolean silent =
-                !bid.promises().containsKey(holder) && !bid.rejectedBy().contains(holder);
-        return silent
-                || Optional.ofNullable(context.state.candidacy.inVainSince().get(holder))
-                        .filter(since -> context.now - since >= context.timing.settledNanos())
+    private static boolean isLostHolder(Context context, Campaign campaign, NodeId holder) {
+        boolean unreachable =
+                !campaign.promises().containsKey(holder) && !campaign.deniedBy().contains(holder);
+        return unreachable
+                || Optional.ofNullable(context.state.backoff.fetchFailingSince().get(holder))
+                        .filter(since -> context.now - since >= context.timing.graceNanos())
                         .isPresent();
     }
 
-    /** A leader's own log is ahead of every copy; only a later epoch may be ahead of the leader. */
-    private static CatchUp.Verdict incumbentVerdict(Context context, Bid bid) {
-        long own = context.state.leadership.orElseThrow().epoch();
-        boolean overtaken =
-                bid.answers().stream().anyMatch(promise -> promise.accepted().epoch() > own);
-        return overtaken ? new CatchUp.Verdict.Hopeless("a later epoch was accepted") : new CatchUp.Verdict.Ready();
+    /**
+     * Returns the verdict for an epoch bump. The leader's log is ahead of every replica, so only a later epoch can
+     * supersede it.
+     */
+    private static LogComparison.Verdict incumbentVerdict(Context context, Campaign campaign) {
+        long leaderEpoch = context.state.leadership.orElseThrow().epoch();
+        boolean superseded = campaign.receivedPromises().stream()
+                .anyMatch(promise -> promise.accepted().epoch() > leaderEpoch);
+        return superseded
+                ? new LogComparison.Verdict.Ineligible("a later epoch has been accepted")
+                : new LogComparison.Verdict.Ready();
     }
 
-    static CatchUp catchUp(Context context, Bid bid) {
-        Map<NodeId, Promise> promises = bid.promises().entrySet().stream()
+    static LogComparison compareLogs(Context context, Campaign campaign) {
+        Map<NodeId, Promise> promises = campaign.promises().entrySet().stream()
                 .collect(Collectors.toMap(
                         Map.Entry::getKey, entry -> entry.getValue().promise()));
-        return new CatchUp(context.state.self, promises, bid.heard(), context.state.following.handback());
+        return new LogComparison(
+                context.state.localStatus, promises, campaign.peerStatuses(), context.state.follower.resignation());
     }
 }

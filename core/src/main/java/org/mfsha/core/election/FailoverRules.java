@@ -4,55 +4,63 @@ import java.util.Optional;
 import org.mfsha.core.protocol.Event;
 
 /**
- * How an administrator lets a node lead that lacks changes, because nobody who has them comes back. This overrules the judgement
- * of what would be lost, for one bid, and nothing else: promises, leases and waiting are those of any bid, and what somebody in
- * reach has is fetched as always. So there is never a second leader, and never one without a majority.
+ * Handles a forced failover, in which the operator lets a node become the leader although it lacks entries that exist
+ * only on nodes that will not return. This overrides only the data loss check, and only for one takeover. Promises,
+ * leases and waiting times apply as in any campaign, and entries on reachable nodes are still fetched. A forced
+ * failover therefore never produces a second leader or a leader without a quorum.
  */
 final class FailoverRules {
-    private static final int BIDS = 4;
+    private static final int LOSS_ACCEPTED_ELECTION_TIMEOUTS = 4;
 
     private FailoverRules() {}
 
     static void onRequest(Context context, Event.FailoverRequested request) {
         NodeState state = context.state;
-        Optional<String> obstacle = obstacle(context, request.loss());
-        if (obstacle.isPresent()) {
-            context.answer(false, obstacle.get());
+        Optional<String> blocker = blocker(context, request.loss());
+        if (blocker.isPresent()) {
+            context.reply(false, blocker.get());
             return;
         }
-        long until = context.now + BIDS * ElectionTimeout.nanos(context) + context.timing.catchUpNanos();
-        state.candidacy = state.candidacy.acceptingLoss(until, context.now);
-        state.bid = Optional.empty();
-        context.note("an administrator accepts a loss: " + request.loss());
-        context.answer(true, "this node bids");
+        long until = context.now
+                + LOSS_ACCEPTED_ELECTION_TIMEOUTS * ElectionTimeout.nanos(context)
+                + context.timing.catchUpNanos();
+        state.backoff = state.backoff.acceptingLoss(until, context.now);
+        state.campaign = Optional.empty();
+        context.log("the operator accepted data loss for a forced failover: " + request.loss());
+        context.reply(true, "this node is starting an election");
     }
 
-    private static Optional<String> obstacle(Context context, String loss) {
+    private static Optional<String> blocker(Context context, String loss) {
         NodeState state = context.state;
-        if (FollowerRules.hearsLiveLeader(context) || state.leadership.isPresent()) {
+        if (FollowerRules.hasLiveLeader(context) || state.leadership.isPresent()) {
+            return Optional.of(state.follower.leader().orElse(context.members.self())
+                    + " is the leader, so no failover is needed");
+        }
+        if (VoterPauseRules.isPaused(context)) {
             return Optional.of(
-                    state.following.leader().orElse(context.members.self()) + " leads: there is nothing to force");
+                    "the cluster is paused, and the unreachable leader may still be serving: resume the cluster first");
         }
-        if (HoldRules.holds(context)) {
-            return Optional.of("a leader that is not heard may be serving in a pause: resume first");
+        if (!state.localStatus.hot()) {
+            return Optional.of("this node is not a hot standby and cannot serve now");
         }
-        if (!state.self.hot()) {
-            return Optional.of("this node could not serve now: it is not hot");
+        if (state.backoff.ineligible().isEmpty()) {
+            return Optional.of(
+                    "no problem was found with this node's metadata: it takes over automatically once a quorum is reachable");
         }
-        if (state.candidacy.unfit().isEmpty()) {
-            return Optional.of("nothing is wrong with this node's data: it leads by itself when a majority is there");
+        LogComparison.Verdict.Ineligible ineligible = state.backoff.ineligible().get();
+        if (!ineligible.onlyDataLoss()) {
+            return Optional.of("a failover cannot be forced: " + ineligible.reason());
         }
-        CatchUp.Verdict.Hopeless unfit = state.candidacy.unfit().get();
-        if (!unfit.onlyLoss()) {
-            return Optional.of("this cannot be forced: " + unfit.why());
-        }
-        return unfit.why().equals(loss)
+        return ineligible.reason().equals(loss)
                 ? Optional.empty()
-                : Optional.of("it has changed what would be lost: " + unfit.why());
+                : Optional.of("the expected data loss has changed: " + ineligible.reason());
     }
 
-    /** Whether this node may lead without what nobody in reach has. */
+    /**
+     * Returns whether the operator currently permits this node to become the leader without entries that no reachable
+     * node has.
+     */
     static boolean isLossAccepted(Context context) {
-        return context.now < context.state.candidacy.lossAcceptedUntil();
+        return context.now < context.state.backoff.lossAcceptedUntil();
     }
 }

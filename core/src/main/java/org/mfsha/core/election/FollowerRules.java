@@ -3,88 +3,91 @@ package org.mfsha.core.election;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.protocol.Action;
-import org.mfsha.core.protocol.Handback;
 import org.mfsha.core.protocol.Message.Renew;
+import org.mfsha.core.protocol.Resignation;
 
-/** Whom this node follows, and since when it has heard nothing. */
+/** Tracks the leader that this node follows and detects its failure. */
 final class FollowerRules {
     private FollowerRules() {}
 
-    /** A leader of an epoch spoke. */
-    static void hear(Context context, NodeId leader, long epoch) {
+    /** Records a message from the leader of an epoch, and starts following that leader if necessary. */
+    static void onLeaderContact(Context context, NodeId leader, long epoch) {
         NodeState state = context.state;
-        boolean news = state.following.isNews(epoch);
-        state.following = state.following.hearing(leader, epoch, context.now);
-        state.candidacy = state.candidacy.settled(context.now);
+        boolean isNewLeader = state.follower.isNewLeader(epoch);
+        state.follower = state.follower.withContact(leader, epoch, context.now);
+        state.backoff = state.backoff.reset(context.now);
         boolean known = epoch == state.voter.accepted().epoch();
-        if (news && known && !leader.equals(context.members.self())) {
-            context.act(new Action.Follow(leader, state.voter.accepted()));
+        if (isNewLeader && known && !leader.equals(context.members.self())) {
+            context.emit(new Action.Follow(leader, state.voter.accepted()));
         }
     }
 
     /**
-     * Whether a leader has asked for its lease for a whole detection time without getting one. It may be heard without
-     * hearing the answers: it serves nobody, and must not keep others from it.
+     * Records a lease request and returns whether the leader has been without a lease for a whole detection timeout.
+     * Such a leader may be able to send but not to receive. It serves no clients and must not prevent an election.
      */
-    static boolean asksInVain(Context context, Renew renew) {
-        Following asked = context.state.following.asked(renew.leased(), context.now);
-        context.state.following = asked;
-        return asked.askedInVainSince().isPresent()
-                && context.now - asked.askedInVainSince().getAsLong() >= context.timing.detectionNanos();
+    static boolean trackFailingRenewals(Context context, Renew renew) {
+        FollowerState updated = context.state.follower.withLeaseRequest(renew.leased(), context.now);
+        context.state.follower = updated;
+        return updated.renewalsFailingSince().isPresent()
+                && context.now - updated.renewalsFailingSince().getAsLong() >= context.timing.detectionNanos();
     }
 
-    /** A new epoch was accepted; follow its leader, whose lineage is known now. */
+    /** Follows the leader of a newly accepted epoch, whose lineage is now known. */
     static void accept(Context context, NodeId leader, Lineage lineage) {
-        context.state.following = context.state.following.startingAnew(context.now);
-        hear(context, leader, lineage.epoch());
+        context.state.follower = context.state.follower.reset(context.now);
+        onLeaderContact(context, leader, lineage.epoch());
     }
 
-    /** A leader has handed back. */
-    static void onRelease(Context context, Handback handback) {
+    /** Handles a leader's resignation. */
+    static void onResignation(Context context, Resignation resignation) {
         NodeState state = context.state;
-        context.seen(handback.epoch());
-        HoldRules.onRelease(context, handback.epoch());
-        if (!state.following.isHandedBack(handback.epoch())) {
-            state.following = state.following.released(handback, context.now);
-            state.candidacy = state.candidacy.withNewChances();
-            if (handback.epoch() == state.voter.promised()) {
-                ElectionTimeout.decided(context);
+        context.observeEpoch(resignation.epoch());
+        VoterPauseRules.onResignation(context, resignation.epoch());
+        if (!state.follower.hasResigned(resignation.epoch())) {
+            state.follower = state.follower.withResignation(resignation, context.now);
+            state.backoff = state.backoff.withoutFetchFailures();
+            if (resignation.epoch() == state.voter.promised()) {
+                ElectionTimeout.onDecided(context);
             }
         }
-        if (state.following.leader().isPresent() && handback.epoch() >= state.following.epoch()) {
+        if (state.follower.leader().isPresent() && resignation.epoch() >= state.follower.epoch()) {
             loseLeader(context);
         }
     }
 
     static void loseLeader(Context context) {
-        context.state.following = context.state.following.withoutLeader();
-        context.act(new Action.LoseLeader());
+        context.state.follower = context.state.follower.withoutLeader();
+        context.emit(new Action.LoseLeader());
     }
 
     static void tick(Context context) {
         NodeState state = context.state;
-        boolean follows = state.following.leader().isPresent() && state.leadership.isEmpty();
+        boolean follows = state.follower.leader().isPresent() && state.leadership.isEmpty();
         if (follows && context.now >= followsUntil(context)) {
             loseLeader(context);
         }
     }
 
-    /** Whether this node, as a voter, still hears a leader that may well be alive. */
-    static boolean hearsLiveLeader(Context context) {
+    /** Returns whether this voter is still in contact with a leader, or is itself a leader with a valid lease. */
+    static boolean hasLiveLeader(Context context) {
         NodeState state = context.state;
         if (state.leadership.isPresent()) {
             return state.leadership.get().holdsLease(context.now);
         }
-        return state.following.leader().isPresent() && context.now < silenceEnd(context);
+        return state.follower.leader().isPresent() && context.now < detectionDeadline(context);
     }
 
-    /** A paused leader's mfsmaster may serve on without its agent: its changes are followed as long. */
+    /**
+     * Returns the time until which this node follows a silent leader. During a pause the leader's mfsmaster may serve
+     * without its agent, so replication continues until the pause ends.
+     */
     static long followsUntil(Context context) {
-        return Math.max(silenceEnd(context), context.state.voter.heldUntil());
+        return Math.max(detectionDeadline(context), context.state.voter.pausedUntil());
     }
 
-    /** When silence has lasted long enough to call the leader lost. */
-    static long silenceEnd(Context context) {
-        return context.state.following.heardAt() + context.timing.detectionNanos();
+    /** Returns the time at which the leader is considered failed if no further message arrives. */
+    static long detectionDeadline(Context context) {
+        return context.state.follower.lastContactAt() + context.timing.detectionNanos();
     }
 }

@@ -5,206 +5,225 @@ import java.util.List;
 import java.util.Set;
 import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
-import org.mfsha.core.election.Leadership.Stage;
+import org.mfsha.core.election.LeaderState.Stage;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Lineage.Relation;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
-import org.mfsha.core.protocol.InSync;
-import org.mfsha.core.protocol.Report;
+import org.mfsha.core.protocol.InSyncSet;
+import org.mfsha.core.protocol.ReplicaStatus;
 
 /**
- * How a leader knows which standbys have what it has. One that answers may be behind by up to two {@code Timing.lagNanos}. One that
- * does not answer may come back with what it had, so it stays in sync until the leader's data goes on without it. One that catches
- * up is in sync once it says so: until then a power cut may take from it what it has just copied.
+ * Maintains the leader's in-sync set. A responsive standby may lag by up to twice {@code Timing.lagNanos}. An
+ * unresponsive standby may return with the entries it had, so it stays in the set until the leader's log advances past
+ * it. A standby that is catching up joins only when it reports that it has caught up, because until then a power
+ * failure could destroy the entries it has just copied.
  *
- * <p>Where clients are told nothing that not all synchronous standbys have, these are in sync and nobody else. The order is what
- * matters: a standby is named after its confirmations are awaited, and left out before they are not.
+ * <p>With synchronous replication, the set consists of exactly the leader and the synchronous standbys. The order of
+ * steps is essential: a standby is added to the set only after the leader has started waiting for its acknowledgements,
+ * and is removed before the leader stops waiting for them.
  */
 final class InSyncRules {
     private InSyncRules() {}
 
     /**
-     * What this node had as a leader a while ago, and who confirms what it has.
+     * Two recent samples of the leader's log position, and the leader's synchronous standbys.
      *
-     * @param before no later than {@code lately}
-     * @param lookedAt when {@code lately} was true
+     * @param older the older sample, which is not ahead of the newer one
+     * @param sampledAt the time of the newer sample
      */
-    record Progress(Position before, Position lately, long lookedAt, Confirming confirming) {
-        static final Progress NONE = new Progress(Position.NONE, Position.NONE, 0, Confirming.NOBODY);
+    record Progress(Position older, Position newer, long sampledAt, SyncStandbyUpdate syncStandbys) {
+        static final Progress NONE = new Progress(Position.NONE, Position.NONE, 0, SyncStandbyUpdate.NONE);
 
-        private Progress with(Confirming next) {
-            return new Progress(before, lately, lookedAt, next);
+        private Progress with(SyncStandbyUpdate next) {
+            return new Progress(older, newer, sampledAt, next);
         }
 
-        /** Whoever is not in sync yet needs this at least; it may not be on any disk yet. */
-        private Progress needing(Position has, long now) {
-            return new Progress(before, has, now, confirming);
+        /**
+         * Sets the position that a standby must reach to join the in-sync set. That position may not be on any disk
+         * yet.
+         */
+        private Progress requiring(Position position, long now) {
+            return new Progress(older, position, now, syncStandbys);
         }
 
-        /** Requests are counted anew. */
-        Progress renumbered() {
-            return confirming.isKnown() ? this : with(Confirming.by(confirming.standbys()));
+        /** Restarts a pending update after an epoch bump, because request rounds are counted per epoch. */
+        Progress afterEpochBump() {
+            return syncStandbys.isAgreed() ? this : with(SyncStandbyUpdate.pending(syncStandbys.standbys()));
         }
     }
 
     /**
-     * The standbys without which the leader's clients are told nothing.
+     * The standbys that must acknowledge an entry before the leader replies to clients, and the progress of announcing
+     * them to a quorum.
      *
-     * @param rounds requests that said so, until a majority has heard one
-     * @param heardBy voters that have
-     * @param isKnown whether a majority has
+     * @param rounds the lease request rounds that carried this set, tracked until a quorum has received it
+     * @param receivedBy the voters that have received the set
+     * @param isAgreed whether a quorum has received the set
      */
-    record Confirming(Set<NodeId> standbys, Set<Long> rounds, Set<NodeId> heardBy, boolean isKnown) {
-        static final Confirming NOBODY = new Confirming(Set.of(), Set.of(), Set.of(), true);
+    record SyncStandbyUpdate(Set<NodeId> standbys, Set<Long> rounds, Set<NodeId> receivedBy, boolean isAgreed) {
+        static final SyncStandbyUpdate NONE = new SyncStandbyUpdate(Set.of(), Set.of(), Set.of(), true);
 
-        Confirming {
+        SyncStandbyUpdate {
             rounds = Set.copyOf(rounds);
-            heardBy = Set.copyOf(heardBy);
+            receivedBy = Set.copyOf(receivedBy);
         }
 
-        private static Confirming by(Set<NodeId> standbys) {
-            return new Confirming(standbys, Set.of(), Set.of(), false);
+        private static SyncStandbyUpdate pending(Set<NodeId> standbys) {
+            return new SyncStandbyUpdate(standbys, Set.of(), Set.of(), false);
         }
 
-        private Confirming saidIn(long round) {
-            return isKnown ? this : new Confirming(standbys, with(rounds, round), heardBy, false);
+        private SyncStandbyUpdate sentIn(long round) {
+            return isAgreed ? this : new SyncStandbyUpdate(standbys, with(rounds, round), receivedBy, false);
         }
 
-        private Confirming heardBy(NodeId voter) {
-            return new Confirming(standbys, rounds, with(heardBy, voter), false);
+        private SyncStandbyUpdate receivedBy(NodeId voter) {
+            return new SyncStandbyUpdate(standbys, rounds, with(receivedBy, voter), false);
         }
 
-        private Confirming known() {
-            return new Confirming(standbys, Set.of(), Set.of(), true);
+        private SyncStandbyUpdate agreed() {
+            return new SyncStandbyUpdate(standbys, Set.of(), Set.of(), true);
         }
 
-        private static <T> Set<T> with(Set<T> some, T one) {
-            var more = new HashSet<>(some);
-            more.add(one);
-            return more;
+        private static <T> Set<T> with(Set<T> set, T element) {
+            var updated = new HashSet<>(set);
+            updated.add(element);
+            return updated;
         }
     }
 
-    /** The next request, which goes out at once, says who confirms changes. Asked for again it changes nothing. */
-    static void onConfirming(Context context, Event.Confirming event) {
-        LeaderRules.known(context, event.epoch()).ifPresent(leadership -> {
+    /**
+     * Announces a new set of synchronous standbys with an immediate lease request. Repeating the event while the update
+     * is pending has no effect.
+     */
+    static void onSyncStandbysChanged(Context context, Event.SyncStandbysChanged event) {
+        LeaderRules.leadershipIncluding(context, event.epoch()).ifPresent(leadership -> {
             Progress progress = leadership.progress();
-            if (progress.confirming().isKnown()
-                    || !progress.confirming().standbys().equals(event.standbys())) {
-                Progress next = progress.with(Confirming.by(event.standbys()));
+            if (progress.syncStandbys().isAgreed()
+                    || !progress.syncStandbys().standbys().equals(event.standbys())) {
+                Progress next = progress.with(SyncStandbyUpdate.pending(event.standbys()));
                 boolean ends =
                         context.state.inSync.synchronous() && event.standbys().isEmpty();
-                context.lead(leadership.withProgress(
-                        ends // A standby that was not awaited may lack what clients were told because others had it.
-                                ? next.needing(new Position(leadership.epoch(), event.toldBefore()), context.now)
+                context.updateLeadership(leadership.withProgress(
+                        ends // An asynchronous standby may lack entries already acknowledged to clients.
+                                ? next.requiring(
+                                        new Position(leadership.epoch(), event.clientAckedBefore()), context.now)
                                 : next));
                 LeaseRules.renew(context);
             }
-            answerIfKnown(context);
+            replyIfAgreed(context);
         });
     }
 
-    /** A voter has heard a request. */
-    static void onHeard(Context context, NodeId voter, long round) {
-        Leadership leadership = context.state.leadership.orElseThrow();
+    /** Records that a voter has received the lease request of the given round. */
+    static void onGrant(Context context, NodeId voter, long round) {
+        LeaderState leadership = context.state.leadership.orElseThrow();
         Progress progress = leadership.progress();
-        if (progress.confirming().rounds().contains(round)) {
-            context.lead(
-                    leadership.withProgress(progress.with(progress.confirming().heardBy(voter))));
-            answerIfKnown(context);
-        }
-    }
-
-    /** This voter knows by itself. In a pause nobody takes over, whatever the others know. */
-    private static void answerIfKnown(Context context) {
-        Leadership leadership = context.state.leadership.orElseThrow();
-        Confirming confirming = leadership.progress().confirming();
-        Membership members = context.membersOf(leadership.roster());
-        long heard = members.voters().stream()
-                .filter(voter ->
-                        voter.equals(members.self()) || confirming.heardBy().contains(voter))
-                .count();
-        boolean isKnown = heard >= members.majority() || leadership.pausing().isInForce(context.now);
-        if (isKnown && !confirming.isKnown()) {
-            context.lead(leadership.withProgress(leadership.progress().with(confirming.known())));
-            context.act(new Action.AwaitConfirmations(leadership.epoch(), confirming.standbys()));
+        if (progress.syncStandbys().rounds().contains(round)) {
+            context.updateLeadership(leadership.withProgress(
+                    progress.with(progress.syncStandbys().receivedBy(voter))));
+            replyIfAgreed(context);
         }
     }
 
     /**
-     * Whether this node has everything that the clients of the leader before were told of. It was named, and has followed ever since:
-     * what a standby that was off has lost with its power nobody knows.
-     *
-     * @param word the latest of who was in sync
-     * @param lineage of this node's own epoch
+     * Notifies the runtime once a quorum, counting this node, has received the new set. During a pause no quorum is
+     * needed, because no node can take over.
      */
-    static boolean hasEverything(Context context, InSync word, Lineage lineage) {
-        return word.synchronous()
-                && word.nodes().contains(context.members.self())
-                && word.epoch() == lineage.beforeLatestLog().epoch()
-                && context.state.isOfThisLife(word)
-                && context.state.self.caughtUp()
+    private static void replyIfAgreed(Context context) {
+        LeaderState leadership = context.state.leadership.orElseThrow();
+        SyncStandbyUpdate syncStandbys = leadership.progress().syncStandbys();
+        Membership members = context.membersOf(leadership.memberSet());
+        long received = members.voters().stream()
+                .filter(voter -> voter.equals(members.self())
+                        || syncStandbys.receivedBy().contains(voter))
+                .count();
+        boolean isAgreed =
+                received >= members.quorum() || leadership.pauseState().isInForce(context.now);
+        if (isAgreed && !syncStandbys.isAgreed()) {
+            context.updateLeadership(
+                    leadership.withProgress(leadership.progress().with(syncStandbys.agreed())));
+            context.emit(new Action.AwaitAcks(leadership.epoch(), syncStandbys.standbys()));
+        }
+    }
+
+    /**
+     * Returns whether this node has every entry that the previous leader acknowledged to clients. The node must have
+     * been a synchronous standby and must have followed the leader ever since, because a standby that was down may have
+     * lost entries in a power failure.
+     *
+     * @param inSync the latest in-sync set
+     * @param lineage the lineage of this node's new epoch
+     */
+    static boolean hasAllAcked(Context context, InSyncSet inSync, Lineage lineage) {
+        return inSync.synchronous()
+                && inSync.nodes().contains(context.members.self())
+                && inSync.epoch() == lineage.beforeLatestLog().epoch()
+                && context.state.isFromThisIncarnation(inSync)
+                && context.state.localStatus.caughtUp()
                 && !FailoverRules.isLossAccepted(context);
     }
 
-    /** What this leader says with its next request. */
-    static InSync word(Context context) {
-        Leadership leadership = context.state.leadership.orElseThrow();
+    /** Updates the in-sync set and returns it for the leader's next lease request. */
+    static InSyncSet refresh(Context context) {
+        LeaderState leadership = context.state.leadership.orElseThrow();
         if (!(leadership.stage() instanceof Stage.Elected)) {
             Progress progress = progress(context, leadership);
-            Leadership looking = leadership.withProgress(progress.with(
-                    progress.confirming().saidIn(leadership.lease().round())));
-            context.lead(looking);
-            look(context, looking);
+            LeaderState updated = leadership.withProgress(progress.with(
+                    progress.syncStandbys().sentIn(leadership.lease().round())));
+            context.updateLeadership(updated);
+            updateInSyncSet(context, updated);
         }
         return context.state.inSync;
     }
 
-    private static Progress progress(Context context, Leadership leadership) {
-        InSync before = context.state.inSync;
-        Progress known = leadership.progress();
-        if (before.epoch() < leadership.since()) { // Its first word: what the leader before knew still counts.
-            return new Progress(before.position(), leadership.entry(), context.now, known.confirming());
+    private static Progress progress(Context context, LeaderState leadership) {
+        InSyncSet previous = context.state.inSync;
+        Progress current = leadership.progress();
+        if (previous.epoch() < leadership.firstEpoch()) { // First update: the previous leader's position still applies.
+            return new Progress(previous.position(), leadership.startPosition(), context.now, current.syncStandbys());
         }
-        return context.now - known.lookedAt() >= context.timing.lagNanos()
-                ? new Progress(known.lately(), context.state.self.position(), context.now, known.confirming())
-                : known;
+        return context.now - current.sampledAt() >= context.timing.lagNanos()
+                ? new Progress(
+                        current.newer(), context.state.localStatus.position(), context.now, current.syncStandbys())
+                : current;
     }
 
-    private static void look(Context context, Leadership leadership) {
-        InSync before = context.state.inSync;
-        Position has = leadership.progress().before();
-        Set<NodeId> confirming = leadership.progress().confirming().standbys();
-        // In a pause it may go on alone, though nobody hears that.
-        boolean synchronous = !confirming.isEmpty() && !leadership.pausing().isThere();
+    private static void updateInSyncSet(Context context, LeaderState leadership) {
+        InSyncSet previous = context.state.inSync;
+        Position position = leadership.progress().older();
+        Set<NodeId> syncStandbys = leadership.progress().syncStandbys().standbys();
+        // During a pause the leader may continue without its standbys, and no voter would learn of it.
+        boolean synchronous =
+                !syncStandbys.isEmpty() && !leadership.pauseState().isActive();
         List<NodeId> nodes = context.members.candidates().stream()
                 .filter(node -> node.equals(context.members.self())
-                        || (synchronous ? confirming.contains(node) : isInSync(context, leadership, node)))
+                        || (synchronous ? syncStandbys.contains(node) : isInSync(context, leadership, node)))
                 .toList();
-        if (before.epoch() != leadership.epoch()
-                || before.synchronous() != synchronous
-                || !before.nodes().equals(nodes)
-                || !before.position().equals(has)) {
-            long serial = before.epoch() == leadership.epoch() ? before.serial() + 1 : 1;
-            context.state.inSync = new InSync(leadership.epoch(), serial, has, nodes, synchronous);
+        if (previous.epoch() != leadership.epoch()
+                || previous.synchronous() != synchronous
+                || !previous.nodes().equals(nodes)
+                || !previous.position().equals(position)) {
+            long serial = previous.epoch() == leadership.epoch() ? previous.serial() + 1 : 1;
+            context.state.inSync = new InSyncSet(leadership.epoch(), serial, position, nodes, synchronous);
         }
     }
 
-    private static boolean isInSync(Context context, Leadership leadership, NodeId node) {
+    private static boolean isInSync(Context context, LeaderState leadership, NodeId node) {
         NodeState state = context.state;
-        long lately = context.now - context.timing.detectionNanos();
-        boolean answers = leadership.lease().grants().isGrantedBy(node, lately) || state.following.heardAt() > lately;
-        boolean wasInSync = state.inSync.mayHave(node);
-        Report report = leadership.peers().get(node);
-        if (report == null) {
-            return answers && wasInSync; // The leadership has just begun.
+        long cutoff = context.now - context.timing.detectionNanos();
+        boolean responsive =
+                leadership.lease().grants().isGrantedBy(node, cutoff) || state.follower.lastContactAt() > cutoff;
+        boolean wasInSync = state.inSync.mayContain(node);
+        ReplicaStatus status = leadership.peers().get(node);
+        if (status == null) {
+            return responsive && wasInSync; // The leadership has just started.
         }
         Progress progress = leadership.progress();
-        Position needed = !answers ? state.self.position() : wasInSync ? progress.before() : progress.lately();
-        return (wasInSync || report.caughtUp())
-                && leadership.lineage().relationOf(report.position()) instanceof Relation.Prefix
-                && report.position().version() >= needed.version();
+        Position needed = !responsive ? state.localStatus.position() : wasInSync ? progress.older() : progress.newer();
+        return (wasInSync || status.caughtUp())
+                && leadership.lineage().relationOf(status.position()) instanceof Relation.Prefix
+                && status.position().version() >= needed.version();
     }
 }

@@ -1,36 +1,37 @@
 package org.mfsha.core.election;
 
 import java.util.Optional;
+import org.mfsha.core.MemberSet;
 import org.mfsha.core.NodeId;
-import org.mfsha.core.Roster;
-import org.mfsha.core.election.Leadership.Stage;
+import org.mfsha.core.election.LeaderState.Stage;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Action;
 
-/** A leadership from its beginning to its end. */
+/** Manages the life cycle of a leadership: its start, its timeouts and its end. */
 final class LeaderRules {
     private LeaderRules() {}
 
-    /** A majority accepted this node's epoch. */
+    /** Starts a leadership, or completes an epoch bump, after a quorum has accepted this node's epoch. */
     static void elected(Context context, Lineage lineage, long round, LeaseTracker grants) {
         NodeState state = context.state;
-        Roster roster = state.voter.roster();
-        long until = LeaseRules.leaseUntil(context, roster, grants);
+        MemberSet memberSet = state.voter.memberSet();
+        long until = LeaseRules.leaseUntil(context, memberSet, grants);
         var lease = new Lease(grants, until, round, context.now + context.timing.renewNanos());
-        state.following = state.following.withoutLeader().hearing(context.members.self(), lineage.epoch(), context.now);
-        state.candidacy = state.candidacy.settled(context.now);
+        state.follower =
+                state.follower.withoutLeader().withContact(context.members.self(), lineage.epoch(), context.now);
+        state.backoff = state.backoff.reset(context.now);
         if (state.leadership.isPresent()) {
-            Leadership renumbered = state.leadership.get().renumbered(lineage, roster, lease);
-            context.lead(renumbered);
-            boolean gateOpen = !(renumbered.stage() instanceof Stage.Elected);
-            if (gateOpen) { // Else no data has the old number, and it must not get the new one before it is served in.
-                context.act(new Action.Renumber(lineage));
+            LeaderState bumped = state.leadership.get().withEpochBump(lineage, memberSet, lease);
+            context.updateLeadership(bumped);
+            boolean gateOpen = !(bumped.stage() instanceof Stage.Elected);
+            if (gateOpen) { // Before the gate opens, the log must not be labelled with an epoch that has not served.
+                context.emit(new Action.BumpEpoch(lineage));
             }
         } else {
-            var entry = new Position(
-                    lineage.withoutLast().epoch(), state.self.position().version());
-            state.leadership = Optional.of(Leadership.elected(lineage, roster, entry, lease));
+            var startPosition = new Position(
+                    lineage.withoutLast().epoch(), state.localStatus.position().version());
+            state.leadership = Optional.of(LeaderState.elected(lineage, memberSet, startPosition, lease));
         }
         LeaseRules.leaseRenewed(context);
     }
@@ -43,70 +44,76 @@ final class LeaderRules {
                 .filter(leadership -> context.now >= leadership.lease().renewAt())
                 .ifPresent(_ -> LeaseRules.renew(context));
         context.state.leadership.ifPresent(leadership -> checkStageDeadline(context, leadership));
-        context.state.stepDownNotice.ifPresent(notice -> StepDownRules.repeat(context, notice));
+        context.state.resignationNotice.ifPresent(notice -> ResignationRules.repeat(context, notice));
     }
 
-    private static void checkStageDeadline(Context context, Leadership leadership) {
+    private static void checkStageDeadline(Context context, LeaderState leadership) {
         switch (leadership.stage()) {
             case Stage.Draining(NodeId _, long deadline)
             when context.now >= deadline ->
-                HandoverRules.callOffHandover(context, "the clients' last changes could not be collected in time");
+                SwitchoverRules.cancelSwitchover(context, "could not collect the last changelog entries in time");
             case Stage.AwaitingSuccessor(NodeId target, Position _, long deadline)
             when context.now >= deadline ->
-                HandoverRules.callOffHandover(context, target + " did not catch up in time");
+                SwitchoverRules.cancelSwitchover(context, target + " did not catch up in time");
             case Stage.Salvaging(long deadline)
             when context.now >= deadline ->
-                StepDownRules.handBack(
+                ResignationRules.resign(
                         context,
                         leadership,
                         MasterRules.salvageableEnd(context, leadership),
                         Optional.empty(),
-                        "its mfsmaster was lost");
+                        "the leader's mfsmaster exited or was killed");
             default -> {}
         }
     }
 
-    /** Somebody leads a later epoch: whatever this node led is over. */
+    /** Ends this node's leadership, if any, because another node is the leader of a later epoch. */
     static void deposeBy(Context context, long epoch, NodeId leader) {
         context.state
                 .leadership
                 .filter(leadership -> leadership.epoch() < epoch)
                 .ifPresent(leadership -> {
                     context.state.leadership = Optional.empty();
-                    context.state.following = context.state.following.withoutLeader();
-                    context.act(new Action.StopServing(leadership.epoch(), leader + " leads epoch " + epoch));
+                    context.state.follower = context.state.follower.withoutLeader();
+                    context.emit(
+                            new Action.StopServing(leadership.epoch(), leader + " is the leader of epoch " + epoch));
                 });
     }
 
-    /** A later epoch was accepted though its leader is not heard: this leadership is over, and nothing can revive it. */
-    static void stepDown(Context context, String why) {
+    /**
+     * Ends this node's leadership permanently because a later epoch was accepted, even if its leader is unreachable.
+     */
+    static void stepDown(Context context, String reason) {
         context.state.leadership.ifPresent(leadership -> {
             context.state.leadership = Optional.empty();
-            context.state.following = context.state.following.withoutLeader();
-            context.state.bid = Optional.empty();
-            context.act(new Action.StopServing(leadership.epoch(), why));
+            context.state.follower = context.state.follower.withoutLeader();
+            context.state.campaign = Optional.empty();
+            context.emit(new Action.StopServing(leadership.epoch(), reason));
         });
     }
 
     /**
-     * For whoever asks this node, which does not lead, for what only a leader can do.
+     * Returns the error message for a command that only the leader can execute.
      *
-     * @param nobody what to say when there is no leader
+     * @param noLeaderMessage the message to return if there is no leader
      */
-    static String askElsewhere(Context context, String nobody) {
+    static String notLeaderMessage(Context context, String noLeaderMessage) {
         return context.state
-                .following
+                .follower
                 .leader()
-                .map(leader -> "this node does not lead, " + leader + " does: ask there")
-                .orElse(nobody);
+                .map(leader -> "this node is not the leader: run the command on " + leader)
+                .orElse(noLeaderMessage);
     }
 
-    /** The leadership that an event about mfsmaster belongs to. */
-    static Optional<Leadership> known(Context context, long epoch) {
-        return context.state.leadership.filter(leadership -> leadership.isKnownAs(epoch));
+    /**
+     * Returns the current leadership if the given epoch belongs to it. Events about mfsmaster may carry an epoch from
+     * before an epoch bump.
+     */
+    static Optional<LeaderState> leadershipIncluding(Context context, long epoch) {
+        return context.state.leadership.filter(leadership -> leadership.includesEpoch(epoch));
     }
 
-    static Optional<Leadership> of(Context context, long epoch) {
+    static Optional<LeaderState> leadershipAt(Context context, long epoch) {
         return context.state.leadership.filter(leadership -> leadership.epoch() == epoch);
     }
 }

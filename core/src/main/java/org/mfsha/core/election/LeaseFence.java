@@ -1,25 +1,26 @@
 package org.mfsha.core.election;
 
 import org.mfsha.core.Membership;
-import org.mfsha.core.election.Bid.TimedPromise;
-import org.mfsha.core.protocol.Handback;
+import org.mfsha.core.election.Campaign.TimedPromise;
 import org.mfsha.core.protocol.Message.LastGrant;
+import org.mfsha.core.protocol.Resignation;
 
-/** When no older lease can run any more. */
+/** Computes the time by which all leases of earlier epochs have expired. */
 final class LeaseFence {
     private LeaseFence() {}
 
     /**
-     * When every older lease is over; never while the promises of a majority are missing. It is enough to wait for the
-     * grants of a majority: every majority that supported an older lease shares a voter with it.
+     * Returns the time by which all older leases have expired, or {@link Long#MAX_VALUE} if no quorum has promised. It
+     * is sufficient to wait for the grants of one quorum, because that quorum shares a voter with every quorum that
+     * supported an older lease.
      */
-    static long until(Context context, Bid bid) {
-        Membership electors = MemberRules.electors(context, bid);
-        return bid.promises().entrySet().stream()
-                .filter(entry -> electors.contains(entry.getKey()))
+    static long until(Context context, Campaign campaign) {
+        Membership electorate = MemberRules.electorate(context, campaign);
+        return campaign.promises().entrySet().stream()
+                .filter(entry -> electorate.contains(entry.getKey()))
                 .mapToLong(entry -> endOf(context, entry.getValue()))
                 .sorted()
-                .skip(electors.majority() - 1L)
+                .skip(electorate.quorum() - 1L)
                 .findFirst()
                 .orElse(Long.MAX_VALUE);
     }
@@ -28,12 +29,12 @@ final class LeaseFence {
         LastGrant grant = timed.promise().lastGrant();
         boolean ownLease = context.state
                 .leadership
-                .map(Leadership::epoch)
-                .filter(own -> own == grant.epoch())
+                .map(LeaderState::epoch)
+                .filter(leaderEpoch -> leaderEpoch == grant.epoch())
                 .isPresent();
-        boolean handedBack = context.state.following.isHandedBack(grant.epoch())
-                || timed.promise().handback().map(Handback::epoch).orElse(0L) >= grant.epoch();
-        if (ownLease || handedBack) {
+        boolean resigned = context.state.follower.hasResigned(grant.epoch())
+                || timed.promise().resignation().map(Resignation::epoch).orElse(0L) >= grant.epoch();
+        if (ownLease || resigned) {
             return context.now;
         }
         return timed.grantedAt() + context.timing.leaseNanos() + context.timing.marginNanos();

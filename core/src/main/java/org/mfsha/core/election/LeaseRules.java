@@ -1,142 +1,157 @@
 package org.mfsha.core.election;
 
+import org.mfsha.core.MemberSet;
 import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
-import org.mfsha.core.Roster;
-import org.mfsha.core.election.Leadership.Stage;
+import org.mfsha.core.election.LeaderState.Stage;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Message.Accept;
 import org.mfsha.core.protocol.Message.Grant;
-import org.mfsha.core.protocol.Message.Refusal;
+import org.mfsha.core.protocol.Message.LeaseDenied;
 import org.mfsha.core.protocol.Message.Renew;
 import org.mfsha.core.protocol.Pause;
 
-/** How a leader keeps its lease, and serves only under it. */
+/** Renews the leader's lease and ensures that the leader serves only while the lease is valid. */
 final class LeaseRules {
     private LeaseRules() {}
 
     static void onGrant(Context context, NodeId from, Grant grant) {
-        LeaderRules.of(context, grant.epoch()).ifPresent(leadership -> {
-            Lease lease = counted(context, leadership, leadership.lease().granted(from, grant.round()));
-            context.lead(leadership.withPeer(from, grant.report()).withLease(lease));
+        LeaderRules.leadershipAt(context, grant.epoch()).ifPresent(leadership -> {
+            Lease lease =
+                    recomputeExpiry(context, leadership, leadership.lease().granted(from, grant.round()));
+            context.updateLeadership(leadership.withPeer(from, grant.status()).withLease(lease));
             if (lease.until() > leadership.lease().until()) {
                 leaseRenewed(context);
             }
             PauseRules.onConfirmed(context, from, grant.pauseSerial());
-            InSyncRules.onHeard(context, from, grant.round());
+            InSyncRules.onGrant(context, from, grant.round());
             if (grant.acceptedEpoch() < grant.epoch()) {
-                tellEpoch(context, from);
+                resendAccept(context, from);
             }
-            HandoverRules.continueHandover(context);
+            SwitchoverRules.continueSwitchover(context);
         });
     }
 
-    static void onRefusal(Context context, NodeId from, Refusal refusal) {
-        context.seen(refusal.promised());
-        LeaderRules.of(context, refusal.epoch()).ifPresent(leadership -> {
-            if (refusal.promised() > leadership.epoch()) {
-                context.lead(leadership.needingNewNumber());
-            } else if (refusal.promised() < leadership.epoch()) {
-                tellEpoch(context, from);
+    static void onLeaseDenied(Context context, NodeId from, LeaseDenied denial) {
+        context.observeEpoch(denial.promised());
+        LeaderRules.leadershipAt(context, denial.epoch()).ifPresent(leadership -> {
+            if (denial.promised() > leadership.epoch()) {
+                context.updateLeadership(leadership.needingEpochBump());
+            } else if (denial.promised() < leadership.epoch()) {
+                resendAccept(context, from);
             }
         });
     }
 
-    /** A voter missed the epoch's record. */
-    private static void tellEpoch(Context context, NodeId voter) {
-        Leadership next = nextRound(context, context.state.leadership.orElseThrow());
+    /** Sends the current epoch record to a voter that missed it. */
+    private static void resendAccept(Context context, NodeId voter) {
+        LeaderState next = nextRound(context, context.state.leadership.orElseThrow());
         long round = next.lease().round();
-        context.send(voter, new Accept(next.epoch(), round, next.lineage(), context.state.self, next.roster()));
+        context.send(
+                voter, new Accept(next.epoch(), round, next.lineage(), context.state.localStatus, next.memberSet()));
     }
 
     static void leaseRenewed(Context context) {
-        Leadership leadership = context.state.leadership.orElseThrow();
+        LeaderState leadership = context.state.leadership.orElseThrow();
         if (!leadership.holdsLease(context.now)) {
             return;
         }
-        if (context.state.voter.promised() == leadership.epoch() && !leadership.needsNewNumber()) {
-            ElectionTimeout.decided(context);
+        if (context.state.voter.promised() == leadership.epoch() && !leadership.needsEpochBump()) {
+            ElectionTimeout.onDecided(context);
         }
         long until = leadership.servesUntil();
         if (leadership.stage() instanceof Stage.Elected) {
-            // Else some bidder was told that nothing was served in this epoch. That must stay true: not under this
-            // number.
+            // If this node has promised a higher epoch, it has reported to that campaign that nothing was served in
+            // this epoch. That must remain true, so it must not start serving in this epoch.
             if (context.state.voter.promised() != leadership.epoch()) {
                 return;
             }
-            context.lead(leadership.in(new Stage.Starting()));
-            MasterRules.onReport(context, context.state.self);
-            context.act(new Action.StartServing(leadership.lineage(), until, isComplete(context, leadership)));
+            context.updateLeadership(leadership.withStage(new Stage.Starting()));
+            MasterRules.onLocalStatus(context, context.state.localStatus);
+            context.emit(new Action.StartServing(leadership.lineage(), until, isComplete(context, leadership)));
         } else if (leadership.suspended()) {
-            context.lead(leadership.withSuspended(false));
-            context.act(new Action.Resume(until));
-            context.note("the lease of epoch " + leadership.epoch() + " is back: going on");
-            // It may have promised its vote meanwhile, to somebody who did not win. A new number is needed before this
-            // lease ends.
-            context.state.candidacy = context.state.candidacy.quietNoLongerThan(until - context.timing.renewNanos());
-        } else if (until == leadership.lease().until()) { // Else the dead-man's switch knows of a later end already.
-            context.act(new Action.ExtendLease(until));
+            context.updateLeadership(leadership.withSuspended(false));
+            context.emit(new Action.Resume(until));
+            context.log("the lease of epoch " + leadership.epoch()
+                    + " was renewed after it had expired; resuming mfsmaster");
+            // While suspended, this node may have promised its vote to a campaign that failed. It then needs an epoch
+            // bump before this lease expires.
+            context.state.backoff = context.state.backoff.capBackoffAt(until - context.timing.renewNanos());
+        } else if (until == leadership.lease().until()) { // Otherwise the guard already has a later deadline.
+            context.emit(new Action.ExtendLease(until));
         }
     }
 
-    private static boolean isComplete(Context context, Leadership leadership) {
-        return context.state.vouched
-                || leadership.lineage().beginning().orElseThrow().reason().leavesNothingBehind();
+    private static boolean isComplete(Context context, LeaderState leadership) {
+        return context.state.hasAllAcked
+                || leadership.lineage().latestLogStart().orElseThrow().reason().isLossless();
     }
 
-    private static Lease counted(Context context, Leadership leadership, Lease lease) {
-        return lease.runningUntil(leaseUntil(context, leadership.roster(), lease.grants()));
+    private static Lease recomputeExpiry(Context context, LeaderState leadership, Lease lease) {
+        return lease.extendedTo(leaseUntil(context, leadership.memberSet(), lease.grants()));
     }
 
-    static long leaseUntil(Context context, Roster roster, LeaseTracker grants) {
-        Membership voters = context.membersOf(roster);
-        return grants.of(voters)
-                .until(voters.majority(), context.timing.leaseNanos())
+    static long leaseUntil(Context context, MemberSet memberSet, LeaseTracker grants) {
+        Membership voters = context.membersOf(memberSet);
+        return grants.restrictedTo(voters)
+                .until(voters.quorum(), context.timing.leaseNanos())
                 .orElse(context.now);
     }
 
-    static void suspendWithoutLease(Context context, Leadership leadership) {
+    static void suspendWithoutLease(Context context, LeaderState leadership) {
         boolean serves = !(leadership.stage() instanceof Stage.Elected);
         if (serves && !leadership.suspended() && !leadership.holdsLease(context.now)) {
-            context.lead(leadership.withSuspended(true));
-            context.act(new Action.Suspend());
-            context.note("the lease of epoch " + leadership.epoch() + " ran out: suspended");
-            HandoverRules.callOffHandover(context, "the lease ran out");
-            PauseRules.callOff(context, "the lease ran out");
+            context.updateLeadership(leadership.withSuspended(true));
+            context.emit(new Action.Suspend());
+            context.log("the lease of epoch " + leadership.epoch()
+                    + " expired because no quorum renewed it; suspending mfsmaster");
+            SwitchoverRules.cancelSwitchover(context, "the lease expired");
+            PauseRules.cancelRequest(context, "the lease expired");
         }
     }
 
     static void renew(Context context) {
-        Leadership next = nextRound(context, context.state.leadership.orElseThrow());
+        LeaderState next = nextRound(context, context.state.leadership.orElseThrow());
         boolean leased = next.holdsLease(context.now);
-        Pause word = next.pausing().word(context.timing, context.now);
-        if (context.state.voter.promised() == next.epoch()) { // What it asks of others this voter does itself, first.
-            HoldRules.hear(context, word);
-            PauseRules.onConfirmed(context, context.members.self(), word.serial());
+        Pause pause = next.pauseState().toMessage(context.timing, context.now);
+        if (context.state.voter.promised() == next.epoch()) { // Apply the pause to the local voter before sending it.
+            VoterPauseRules.onPauseUpdate(context, pause);
+            PauseRules.onConfirmed(context, context.members.self(), pause.serial());
         }
         context.broadcast(new Renew(
-                next.epoch(), next.lease().round(), leased, context.state.self, word, InSyncRules.word(context)));
+                next.epoch(),
+                next.lease().round(),
+                leased,
+                context.state.localStatus,
+                pause,
+                InSyncRules.refresh(context)));
         if (context.members.peers().isEmpty()) {
             leaseRenewed(context);
         }
     }
 
-    /** A new round of requests; this node answers its own at once, if it may. */
-    private static Leadership nextRound(Context context, Leadership leadership) {
-        Lease asked = leadership.lease().asked(context.now, context.now + renewPause(context, leadership));
-        boolean grants = context.state.voter.promised() == leadership.epoch();
-        if (grants) {
+    /**
+     * Starts a new round of lease requests. This node grants its own request immediately, unless it has promised
+     * another epoch.
+     */
+    private static LeaderState nextRound(Context context, LeaderState leadership) {
+        Lease requested = leadership.lease().nextRound(context.now, context.now + renewInterval(context, leadership));
+        boolean grantsOwnRequest = context.state.voter.promised() == leadership.epoch();
+        if (grantsOwnRequest) {
             VoterRules.grant(context, leadership.epoch());
         }
-        Lease lease = grants ? asked.granted(context.members.self(), asked.round()) : asked;
-        Leadership asking = leadership.withLease(counted(context, leadership, lease));
-        Leadership next = grants ? asking : asking.needingNewNumber();
-        context.lead(next);
+        Lease lease = grantsOwnRequest ? requested.granted(context.members.self(), requested.round()) : requested;
+        LeaderState updated = leadership.withLease(recomputeExpiry(context, leadership, lease));
+        LeaderState next = grantsOwnRequest ? updated : updated.needingEpochBump();
+        context.updateLeadership(next);
         return next;
     }
 
-    /** While a successor catches up its answers are awaited eagerly: the clients are being held. */
-    private static long renewPause(Context context, Leadership leadership) {
+    /**
+     * Returns the renewal interval. It is shorter while a switchover target catches up, because grants carry the
+     * target's position and clients are blocked in the meantime.
+     */
+    private static long renewInterval(Context context, LeaderState leadership) {
         boolean eager = leadership.stage() instanceof Stage.AwaitingSuccessor;
         return eager ? context.timing.renewNanos() / 10 : context.timing.renewNanos();
     }

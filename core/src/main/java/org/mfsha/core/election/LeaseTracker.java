@@ -8,13 +8,13 @@ import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
 
 /**
- * Which voter granted which request, and hence how long a lease runs. Immutable.
+ * Tracks which voter has granted which lease request, and computes the expiry of the lease. Immutable.
  *
- * @param sentAt when each recent round was sent, on the leader's clock
- * @param granted for each voter the sending time of the latest round it granted
+ * @param sentAt the send time of each recent round, on the leader's clock
+ * @param granted for each voter, the send time of the latest round that it has granted
  */
 record LeaseTracker(Map<Long, Long> sentAt, Map<NodeId, Long> granted) {
-    private static final int REMEMBERED_ROUNDS = 16;
+    private static final int MAX_TRACKED_ROUNDS = 16;
 
     static final LeaseTracker EMPTY = new LeaseTracker(Map.of(), Map.of());
 
@@ -23,52 +23,52 @@ record LeaseTracker(Map<Long, Long> sentAt, Map<NodeId, Long> granted) {
         granted = Map.copyOf(granted);
     }
 
-    /** A round is being sent; answers to rounds long past are not counted any more. */
+    /** Records that a round is being sent. Old rounds are dropped, so grants for them no longer count. */
     LeaseTracker sent(long round, long now) {
         var rounds = new HashMap<>(sentAt);
         rounds.put(round, now);
-        rounds.keySet().removeIf(old -> old <= round - REMEMBERED_ROUNDS);
+        rounds.keySet().removeIf(old -> old <= round - MAX_TRACKED_ROUNDS);
         return new LeaseTracker(rounds, granted);
     }
 
-    /** A voter granted a round; a late or doubled answer changes nothing. */
+    /** Records a voter's grant for a round. A late or duplicate grant has no effect. */
     LeaseTracker granted(NodeId voter, long round) {
         Optional<Long> sent = Optional.ofNullable(sentAt.get(round));
         if (sent.isEmpty()) {
             return this;
         }
-        var more = new HashMap<>(granted);
-        more.merge(voter, sent.get(), Math::max);
-        return new LeaseTracker(sentAt, more);
+        var updated = new HashMap<>(granted);
+        updated.merge(voter, sent.get(), Math::max);
+        return new LeaseTracker(sentAt, updated);
     }
 
-    /** What some voters granted. */
-    LeaseTracker of(Membership voters) {
+    /** Returns a tracker with only the grants of the given voters. */
+    LeaseTracker restrictedTo(Membership voters) {
         if (granted.keySet().stream().allMatch(voters::contains)) {
             return this;
         }
-        var fewer = new HashMap<>(granted);
-        fewer.keySet().removeIf(voter -> !voters.contains(voter));
-        return new LeaseTracker(sentAt, fewer);
+        var updated = new HashMap<>(granted);
+        updated.keySet().removeIf(voter -> !voters.contains(voter));
+        return new LeaseTracker(sentAt, updated);
     }
 
-    /** Whether a voter granted a round that was sent at some time or later. */
+    /** Returns whether the voter has granted a round that was sent at or after the given time. */
     boolean isGrantedBy(NodeId voter, long since) {
         return Optional.ofNullable(granted.get(voter))
                 .filter(sent -> sent >= since)
                 .isPresent();
     }
 
-    /** Number of voters that granted anything. */
+    /** Returns the number of voters that have granted at least one round. */
     int voters() {
         return granted.size();
     }
 
-    /** Until when the lease runs; empty while no majority granted. */
-    Optional<Long> until(int majority, long leaseNanos) {
+    /** Returns the expiry time of the lease, or empty if no quorum has granted it. */
+    Optional<Long> until(int quorum, long leaseNanos) {
         return granted.values().stream()
                 .sorted(Comparator.reverseOrder())
-                .skip(majority - 1L)
+                .skip(quorum - 1L)
                 .findFirst()
                 .map(oldest -> oldest + leaseNanos);
     }

@@ -2,109 +2,118 @@ package org.mfsha.core.election;
 
 import java.util.Comparator;
 import java.util.Optional;
+import org.mfsha.core.MemberSet;
 import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
-import org.mfsha.core.Roster;
-import org.mfsha.core.election.Leadership.Stage;
+import org.mfsha.core.election.LeaderState.Stage;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.Message.Promise;
 
 /**
- * How the list of nodes changes while the cluster runs. The leader bids for a new number, as it does when a voter promised
- * another one, and has the new list accepted together with that number. Its bid needs promises of a majority of the old list
- * and acceptances of a majority of the new one. The lists differ by one node, so the two have a voter in common.
+ * Changes the membership of a running cluster. The leader campaigns for an epoch bump, and the voters accept the new
+ * membership together with the new epoch. The campaign needs promises from a quorum of the old membership and
+ * acceptances from a quorum of the new one. The two memberships differ by one node, so these quorums share a voter.
  *
- * <p>The first list that is brought is the one that everybody was configured with: a later one may come to nothing, and then all must
- * know what to go back to.
+ * <p>The first membership to be proposed must be the configured one. A later change may fail, and all nodes must then
+ * agree on the membership to fall back to.
  */
 final class MemberRules {
     private MemberRules() {}
 
-    static void onRequest(Context context, Event.MembersRequested request) {
-        Optional<String> obstacle = obstacle(context, request.roster());
-        if (obstacle.isEmpty() && !request.rehearsal()) {
-            Leadership wishing = context.state.leadership.orElseThrow().wishing(request.roster());
-            boolean bids = context.state.bid.isPresent(); // Then this bid brings it.
-            context.lead(bids ? wishing : wishing.needingNewNumber());
+    static void onRequest(Context context, Event.MembershipChangeRequested request) {
+        Optional<String> blocker = blocker(context, request.memberSet());
+        if (blocker.isEmpty() && !request.dryRun()) {
+            LeaderState updated = context.state.leadership.orElseThrow().withPendingMembership(request.memberSet());
+            boolean campaigning = context.state.campaign.isPresent(); // If so, that campaign carries the change.
+            context.updateLeadership(campaigning ? updated : updated.needingEpochBump());
         }
-        context.answer(obstacle.isEmpty(), obstacle.orElse("asking a majority"));
+        context.reply(blocker.isEmpty(), blocker.orElse("proposing the membership change to a quorum"));
     }
 
-    private static Optional<String> obstacle(Context context, Roster roster) {
-        Optional<Leadership> leadership = context.state.leadership;
+    private static Optional<String> blocker(Context context, MemberSet memberSet) {
+        Optional<LeaderState> leadership = context.state.leadership;
         if (leadership.isEmpty()) {
-            return Optional.of(LeaderRules.askElsewhere(
-                    context, "there is no leader, and only a leader can change the list of nodes"));
+            return Optional.of(LeaderRules.notLeaderMessage(
+                    context, "the cluster has no leader, and only a leader can change the membership"));
         }
-        if (leadership.get().pausing().isThere()) {
+        if (leadership.get().pauseState().isActive()) {
             return Optional.of(
-                    "the cluster is paused: its leader may serve without asking anybody, and a new node would not"
-                            + " know. Resume first");
+                    "the cluster is paused, and a new node would not know that the leader may serve without lease renewals: resume the cluster first");
         }
         if (leadership.get().suspended()
                 || !(leadership.get().stage() instanceof Stage.Serving)
                 || !leadership.get().holdsLease(context.now)) {
-            return Optional.of("this node leads but is not serving normally at the moment: try again shortly");
+            return Optional.of("this node is the leader but is not serving normally at the moment: try again shortly");
         }
         if (isChanging(context, leadership.get())) {
-            return Optional.of("the change before is not finished: try again in a moment");
+            return Optional.of("the previous membership change is still in progress: try again in a moment");
         }
-        return obstacle(context, leadership.get(), roster.seenFrom(context.members));
+        return blocker(context, leadership.get(), memberSet.toMembership(context.members));
     }
 
-    /** Only who was elected under the latest number it accepted may bring another list, and only one. */
-    private static boolean isChanging(Context context, Leadership leadership) {
-        return leadership.wish().isPresent() || context.state.voter.accepted().epoch() != leadership.epoch();
+    /**
+     * Returns whether a membership change is in progress. A leader may propose only one change at a time, and only if
+     * it was elected in the latest epoch that it has accepted.
+     */
+    private static boolean isChanging(Context context, LeaderState leadership) {
+        return leadership.pendingMembership().isPresent()
+                || context.state.voter.accepted().epoch() != leadership.epoch();
     }
 
-    private static Optional<String> obstacle(Context context, Leadership leadership, Membership next) {
+    private static Optional<String> blocker(Context context, LeaderState leadership, Membership next) {
         if (!next.isCandidate()) {
-            return Optional.of(next.self() + " leads: switch over to another node first");
+            return Optional.of(next.self() + " is the leader: switch over to another node first");
         }
-        if (context.state.voter.roster().equals(Roster.CONFIGURED) && !next.equals(context.members)) {
-            return Optional.of("the list as it is must be agreed on before it is changed");
+        if (context.state.voter.memberSet().equals(MemberSet.CONFIGURED) && !next.equals(context.members)) {
+            return Optional.of("a quorum must accept the current membership before it can be changed");
         }
-        if (!Roster.overlap(context.members, next)) {
-            return Optional.of("one node at a time: " + context.members.voters() + " and " + next.voters()
-                    + " could each elect a leader of their own");
+        if (!MemberSet.quorumsOverlap(context.members, next)) {
+            return Optional.of("add or remove one node at a time: the memberships " + context.members.voters() + " and "
+                    + next.voters() + " could each elect a different leader");
         }
-        long there = next.voters().stream()
+        long reachable = next.voters().stream()
                 .filter(node -> !context.members.contains(node)
                         || node.equals(next.self())
                         || leadership.lease().grants().isGrantedBy(node, context.now - context.timing.leaseNanos()))
                 .count();
-        return there >= next.majority()
+        return reachable >= next.quorum()
                 ? Optional.empty()
-                : Optional.of("only " + there + " of the " + next.voters().size() + " nodes would be there, and "
-                        + next.majority() + " are needed: bring back the others first");
+                : Optional.of("only " + reachable + " of the " + next.voters().size()
+                        + " nodes would be reachable, but a quorum needs " + next.quorum()
+                        + ": bring back the other nodes first");
     }
 
-    /** The list that a bidder has accepted with its epoch: the one it found, unless it leads already and shall change it. */
-    static Roster next(Context context, Bid bid) {
-        return context.state.leadership.flatMap(Leadership::wish).orElseGet(() -> latest(bid));
+    /**
+     * Returns the membership to propose with the campaign's epoch: the leader's pending change if there is one,
+     * otherwise the latest accepted membership.
+     */
+    static MemberSet next(Context context, Campaign campaign) {
+        return context.state.leadership.flatMap(LeaderState::pendingMembership).orElseGet(() -> latest(campaign));
     }
 
-    /** Who votes on a bid: the nodes of the latest epoch that any answer to it knows to be accepted. */
-    static Membership electors(Context context, Bid bid) {
-        return context.membersOf(latest(bid));
+    /** Returns the voters of a campaign: the members of the latest accepted epoch that any promise reports. */
+    static Membership electorate(Context context, Campaign campaign) {
+        return context.membersOf(latest(campaign));
     }
 
-    private static Roster latest(Bid bid) {
-        return bid.answers().stream()
+    private static MemberSet latest(Campaign campaign) {
+        return campaign.receivedPromises().stream()
                 .max(Comparator.comparingLong(promise -> promise.accepted().epoch()))
-                .map(Promise::roster)
-                .orElse(Roster.CONFIGURED);
+                .map(Promise::memberSet)
+                .orElse(MemberSet.CONFIGURED);
     }
 
-    /** How many of a bid's electors promised. */
-    static int promises(Context context, Bid bid) {
-        Membership electors = electors(context, bid);
-        return (int) bid.promises().keySet().stream().filter(electors::contains).count();
+    /** Returns the number of promises from members of the campaign's election-settings. */
+    static int promiseCount(Context context, Campaign campaign) {
+        Membership electorate = electorate(context, campaign);
+        return (int) campaign.promises().keySet().stream()
+                .filter(electorate::contains)
+                .count();
     }
 
-    /** Whether a node may vote and lead at all, as far as answers to its bid tell. */
-    static boolean isRemoved(Context context, Bid bid) {
+    /** Returns whether the promises show that this node is no longer a candidate of the cluster. */
+    static boolean isRemoved(Context context, Campaign campaign) {
         NodeId self = context.members.self();
-        return !electors(context, bid).candidates().contains(self);
+        return !electorate(context, campaign).candidates().contains(self);
     }
 }

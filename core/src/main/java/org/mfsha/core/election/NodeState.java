@@ -1,73 +1,82 @@
 package org.mfsha.core.election;
 
 import java.util.Optional;
-import org.mfsha.core.protocol.Action.Ballot;
-import org.mfsha.core.protocol.InSync;
-import org.mfsha.core.protocol.Report;
+import org.mfsha.core.protocol.Action.VoterState;
+import org.mfsha.core.protocol.InSyncSet;
+import org.mfsha.core.protocol.ReplicaStatus;
 
 /**
- * Everything one node knows. Each field is an immutable value that owns its transitions, so a copy is a snapshot. Not
- * thread-safe.
+ * The complete election state of one node. Each field holds an immutable value that defines its own transitions, so a
+ * shallow copy is independent of the original. Not thread-safe.
  */
 final class NodeState {
     Voter voter;
 
-    Following following;
+    FollowerState follower;
 
-    Candidacy candidacy;
+    CampaignBackoff backoff;
 
-    /** This node's own data. */
-    Report self = Report.EMPTY;
+    /** This node's replica status. */
+    ReplicaStatus localStatus = ReplicaStatus.EMPTY;
 
-    /** Highest epoch ever heard of. */
+    /** The highest epoch seen so far. */
     long highestSeen;
 
-    /** Which nodes have what the leader has: what it said last, or says when this node leads. On stable storage soon. */
-    InSync inSync;
+    /**
+     * The latest in-sync set that this node has received or, as the leader, sent. The runtime persists it
+     * asynchronously.
+     */
+    InSyncSet inSync;
 
-    /** The same as this node found it when it started. */
-    final InSync found;
+    /** The in-sync set that this node loaded at startup. */
+    final InSyncSet inSyncAtStart;
 
-    /** Whether this node was elected with everything that the clients of a lost leader were told of. */
-    boolean vouched;
+    /** Whether this node, when elected, had every entry that the previous leader had acknowledged to clients. */
+    boolean hasAllAcked;
 
-    /** The epochs that this node has promised since it last saw a leader with a lease; see {@link ElectionTimeout}. */
+    /**
+     * The number of epochs that this node has promised since it last saw a leader with a lease; see
+     * {@link ElectionTimeout}.
+     */
     int undecidedVotes;
 
-    Optional<Bid> bid = Optional.empty();
+    Optional<Campaign> campaign = Optional.empty();
 
-    Optional<Leadership> leadership = Optional.empty();
+    Optional<LeaderState> leadership = Optional.empty();
 
-    Optional<StepDownRules.Notice> stepDownNotice = Optional.empty();
+    Optional<ResignationRules.Notice> resignationNotice = Optional.empty();
 
-    /** A node that starts, or starts again. */
-    NodeState(Ballot ballot, InSync inSync, long now) {
-        this.voter = Voter.started(ballot, now);
-        this.following = Following.started(now);
-        this.candidacy = Candidacy.started(now);
+    /** Creates the state of a node that is starting or restarting. */
+    NodeState(VoterState voterState, InSyncSet inSync, long now) {
+        this.voter = Voter.started(voterState, now);
+        this.follower = FollowerState.started(now);
+        this.backoff = CampaignBackoff.started(now);
         this.inSync = inSync;
-        this.found = inSync;
-        this.highestSeen = Math.max(ballot.promised(), ballot.accepted().epoch());
+        this.inSyncAtStart = inSync;
+        this.highestSeen = Math.max(voterState.promised(), voterState.accepted().epoch());
     }
 
     private NodeState(NodeState other) {
         this.voter = other.voter;
-        this.following = other.following;
-        this.candidacy = other.candidacy;
-        this.self = other.self;
+        this.follower = other.follower;
+        this.backoff = other.backoff;
+        this.localStatus = other.localStatus;
         this.highestSeen = other.highestSeen;
         this.inSync = other.inSync;
-        this.found = other.found;
-        this.vouched = other.vouched;
+        this.inSyncAtStart = other.inSyncAtStart;
+        this.hasAllAcked = other.hasAllAcked;
         this.undecidedVotes = other.undecidedVotes;
-        this.bid = other.bid;
+        this.campaign = other.campaign;
         this.leadership = other.leadership;
-        this.stepDownNotice = other.stepDownNotice;
+        this.resignationNotice = other.resignationNotice;
     }
 
-    /** Whether a leader said something after this node had started: to a node that is here, not to one that was. */
-    boolean isOfThisLife(InSync word) {
-        return following.epoch() == word.epoch() && word.isNewerThan(found);
+    /**
+     * Returns whether the leader issued the in-sync set after this node started, so that the set refers to this
+     * incarnation of the node and not to an earlier one.
+     */
+    boolean isFromThisIncarnation(InSyncSet inSyncSet) {
+        return follower.epoch() == inSyncSet.epoch() && inSyncSet.isNewerThan(inSyncAtStart);
     }
 
     NodeState copy() {

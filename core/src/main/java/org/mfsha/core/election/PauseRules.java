@@ -2,208 +2,223 @@ package org.mfsha.core.election;
 
 import java.util.Optional;
 import org.mfsha.core.NodeId;
-import org.mfsha.core.election.Leadership.Stage;
+import org.mfsha.core.election.LeaderState.Stage;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.Message.PauseEnded;
 import org.mfsha.core.protocol.Pause;
 
 /**
- * How a leader gets leave to serve on without asking anybody, and gives it back. The order is what matters: it begins to
- * use its leave when a majority has written down to hold still for longer; it stops using it, the dead-man's switch too,
- * before anybody is told to let go.
+ * The leader's side of a pause: obtains and releases an extended lease, under which the leader serves without renewals.
+ * The order of steps is essential. The leader uses the extended lease only after a quorum has persisted that it will
+ * refuse to vote for even longer. Both the leader and its guard stop using the extended lease before any voter is
+ * released.
  */
 final class PauseRules {
     private PauseRules() {}
 
-    // ---------------------------------------------------------------- beginning
+    // ---------------------------------------------------------------- starting a pause
 
     static void onRequest(Context context, Event.PauseRequested request) {
-        Optional<String> obstacle = obstacle(context, request);
-        if (obstacle.isPresent()) {
-            context.answer(false, obstacle.get());
+        Optional<String> blocker = blocker(context, request);
+        if (blocker.isPresent()) {
+            context.reply(false, blocker.get());
             return;
         }
-        Leadership leadership = context.state.leadership.orElseThrow();
-        long deadline = context.now + context.timing.handoverNanos();
-        set(context, leadership.pausing().asking(context.now + request.nanos(), deadline, request.note()));
-        context.answer(true, "asking a majority to hold still for " + Durations.words(request.nanos()));
+        LeaderState leadership = context.state.leadership.orElseThrow();
+        long deadline = context.now + context.timing.switchoverNanos();
+        set(context, leadership.pauseState().requesting(context.now + request.nanos(), deadline, request.note()));
+        context.reply(true, "asking a quorum to confirm a pause of " + Durations.format(request.nanos()));
         LeaseRules.renew(context);
     }
 
-    private static Optional<String> obstacle(Context context, Event.PauseRequested request) {
-        if (request.nanos() <= 0 || request.nanos() > Pause.LONGEST_NANOS) {
-            return Optional.of("a pause lasts at least a moment and at most " + Durations.words(Pause.LONGEST_NANOS));
+    private static Optional<String> blocker(Context context, Event.PauseRequested request) {
+        if (request.nanos() <= 0 || request.nanos() > Pause.MAX_NANOS) {
+            return Optional.of("the pause duration must be positive and at most " + Durations.format(Pause.MAX_NANOS));
         }
-        Optional<Leadership> leadership = context.state.leadership;
+        Optional<LeaderState> leadership = context.state.leadership;
         if (leadership.isEmpty()) {
-            return Optional.of(LeaderRules.askElsewhere(
-                    context, "there is no leader: a pause keeps things as they are, and nothing is served now"));
+            return Optional.of(LeaderRules.notLeaderMessage(
+                    context, "the cluster has no leader, so a pause would only prolong the outage"));
         }
-        return obstacle(context, leadership.get(), context.now + request.nanos());
+        return blocker(context, leadership.get(), context.now + request.nanos());
     }
 
-    private static Optional<String> obstacle(Context context, Leadership leadership, long end) {
-        Pausing pausing = leadership.pausing();
-        if (leadership.stage() instanceof Stage.Down(String why)) {
-            return Optional.of("paused already, and mfsmaster is gone (" + why + "): resume lets a standby take over");
+    private static Optional<String> blocker(Context context, LeaderState leadership, long end) {
+        PauseState pauseState = leadership.pauseState();
+        if (leadership.stage() instanceof Stage.Down(String reason)) {
+            return Optional.of("the cluster is already paused, and mfsmaster is no longer running (" + reason
+                    + "): resume the cluster to let a standby take over");
         }
-        if (pausing.isAsking() || pausing.shortening()) {
-            return Optional.of("a pause is just being begun or ended: try again in a moment");
+        if (pauseState.isRequesting() || pauseState.shortening()) {
+            return Optional.of("a pause is currently being started or ended: try again in a moment");
         }
         if (leadership.suspended()
                 || !(leadership.stage() instanceof Stage.Serving)
                 || !leadership.holdsLease(context.now)) {
-            return Optional.of("this node leads but is not serving normally at the moment: try again shortly");
+            return Optional.of("this node is the leader but is not serving normally at the moment: try again shortly");
         }
-        if (pausing.isInForce(context.now) && end <= pausing.leaveUntil()) {
-            return Optional.of("paused already, for " + Durations.words(pausing.leaveUntil() - context.now)
-                    + " more: a pause can be made longer; resume ends it");
+        if (pauseState.isInForce(context.now) && end <= pauseState.extendedLeaseUntil()) {
+            return Optional.of("the cluster is already paused for another "
+                    + Durations.format(pauseState.extendedLeaseUntil() - context.now)
+                    + ": a pause can only be extended, or ended by resuming the cluster");
         }
-        boolean numberIsSure = context.state.bid.isEmpty()
-                && !leadership.needsNewNumber()
+        boolean isEpochStable = context.state.campaign.isEmpty()
+                && !leadership.needsEpochBump()
                 && context.state.voter.promised() == leadership.epoch();
-        if (!numberIsSure) {
-            return Optional.of("this leader is about to take a new number: try again in a moment");
+        if (!isEpochStable) {
+            return Optional.of("the leader is about to move to a new epoch: try again in a moment");
         }
         return Optional.empty();
     }
 
-    /** A voter has written down what this leader said last about a pause. */
+    /**
+     * Records that a voter has persisted the pause with the given serial, and activates the extended lease once a
+     * quorum has.
+     */
     static void onConfirmed(Context context, NodeId voter, long serial) {
-        Leadership leadership = context.state.leadership.orElseThrow();
-        Pausing pausing = leadership.pausing();
-        if (!pausing.isAsking() || pausing.serial() != serial || context.now >= pausing.askedUntil()) {
+        LeaderState leadership = context.state.leadership.orElseThrow();
+        PauseState pauseState = leadership.pauseState();
+        if (!pauseState.isRequesting() || pauseState.serial() != serial || context.now >= pauseState.requestedUntil()) {
             return;
         }
-        Pausing more = pausing.confirmedBy(voter);
-        boolean enough = more.confirmed().size() >= context.members.majority();
-        set(context, enough ? more.granted() : more);
-        if (enough) {
-            context.act(new Action.ExtendLease(more.askedUntil()));
-            context.note("paused for " + Durations.words(more.askedUntil() - context.now) + " (" + more.note() + ")");
+        PauseState updated = pauseState.confirmedBy(voter);
+        boolean hasQuorum = updated.confirmed().size() >= context.members.quorum();
+        set(context, hasQuorum ? updated.granted() : updated);
+        if (hasQuorum) {
+            context.emit(new Action.ExtendLease(updated.requestedUntil()));
+            context.log("cluster paused for " + Durations.format(updated.requestedUntil() - context.now) + " ("
+                    + updated.note() + ")");
         }
     }
 
-    // ---------------------------------------------------------------- ending
+    // ---------------------------------------------------------------- ending a pause
 
-    static void tick(Context context, Leadership leadership) {
-        Pausing pausing = leadership.pausing();
-        if (pausing.isThere() && context.now >= end(pausing)) {
-            end(context, "its time is over");
-        } else if (pausing.isAsking() && context.now >= pausing.deadline()) {
-            callOff(
+    static void tick(Context context, LeaderState leadership) {
+        PauseState pauseState = leadership.pauseState();
+        if (pauseState.isActive() && context.now >= endTime(pauseState)) {
+            end(context, "its duration has elapsed");
+        } else if (pauseState.isRequesting() && context.now >= pauseState.deadline()) {
+            cancelRequest(
                     context,
-                    "only " + pausing.confirmed().size() + " of "
+                    "only " + pauseState.confirmed().size() + " of "
                             + context.members.voters().size() + " nodes confirmed in time");
         }
     }
 
-    /** When this leader's clock must wake it for its pause. */
-    static Optional<Long> deadline(Pausing pausing) {
-        if (!pausing.isThere()) {
+    /** Returns the time of the next pause timeout, or empty if there is no pause. */
+    static Optional<Long> deadline(PauseState pauseState) {
+        if (!pauseState.isActive()) {
             return Optional.empty();
         }
-        return Optional.of(pausing.isAsking() ? Math.min(pausing.deadline(), end(pausing)) : end(pausing));
+        return Optional.of(
+                pauseState.isRequesting() ? Math.min(pauseState.deadline(), endTime(pauseState)) : endTime(pauseState));
     }
 
-    /** While a longer pause is being asked for, the present one may end. */
-    private static long end(Pausing pausing) {
-        return pausing.leaveUntil() > 0 ? pausing.leaveUntil() : pausing.askedUntil();
+    /** Returns the end of the pause. A granted pause may end while its extension is still being requested. */
+    private static long endTime(PauseState pauseState) {
+        return pauseState.extendedLeaseUntil() > 0 ? pauseState.extendedLeaseUntil() : pauseState.requestedUntil();
     }
 
-    /** A pause that is not confirmed is not wanted any more: nobody may hold still for it. */
-    static void callOff(Context context, String why) {
-        Leadership leadership = context.state.leadership.orElseThrow();
-        if (leadership.pausing().isAsking()) {
-            set(context, leadership.pausing().calledOff());
-            context.note("pause called off: " + why);
+    /** Cancels a pause request that a quorum has not confirmed yet, and releases the voters from it. */
+    static void cancelRequest(Context context, String reason) {
+        LeaderState leadership = context.state.leadership.orElseThrow();
+        if (leadership.pauseState().isRequesting()) {
+            set(context, leadership.pauseState().cancelled());
+            context.log("pause request cancelled: " + reason);
             LeaseRules.renew(context);
         }
     }
 
     static void onResume(Context context) {
-        Optional<Leadership> leadership = context.state.leadership;
+        Optional<LeaderState> leadership = context.state.leadership;
         if (leadership.isPresent()) {
             resume(context, leadership.get());
             return;
         }
-        Optional<Long> former = HoldRules.formerEpoch(context);
+        Optional<Long> former = VoterPauseRules.formerEpoch(context);
         if (former.isPresent()) {
-            endForFormer(context, former.get());
+            endAsFormerLeader(context, former.get());
             return;
         }
-        context.answer(false, whyNotHere(context));
+        context.reply(false, notLeaderMessage(context));
     }
 
-    private static void resume(Context context, Leadership leadership) {
-        Pausing pausing = leadership.pausing();
-        if (pausing.isAsking()) {
-            context.answer(true, "the pause that was being asked for is called off");
-            callOff(context, "an administrator does not want it any more");
-        } else if (pausing.shortening()) {
-            context.answer(true, "the pause is being ended");
-        } else if (!pausing.isInForce(context.now)) {
-            context.answer(false, "there is no pause");
+    private static void resume(Context context, LeaderState leadership) {
+        PauseState pauseState = leadership.pauseState();
+        if (pauseState.isRequesting()) {
+            context.reply(true, "the pending pause request was cancelled");
+            cancelRequest(context, "the operator resumed the cluster");
+        } else if (pauseState.shortening()) {
+            context.reply(true, "the pause is ending");
+        } else if (!pauseState.isInForce(context.now)) {
+            context.reply(false, "the cluster is not paused");
         } else if (leadership.stage() instanceof Stage.Down) {
-            context.answer(true, "the pause is over; mfsmaster is gone, so a standby takes over");
-            end(context, "an administrator ended it");
+            context.reply(true, "the pause has ended; mfsmaster is no longer running, so a standby will take over");
+            end(context, "the operator resumed the cluster");
         } else if (context.now >= leadership.lease().until()) {
-            context.answer(
+            context.reply(
                     false,
-                    "no majority of the nodes answers this leader: without the pause it would have to stop."
-                            + " Mend that first, or wait: the pause ends in "
-                            + Durations.words(pausing.leaveUntil() - context.now));
+                    "the leader cannot reach a quorum and would have to stop serving without the pause."
+                            + " Restore the quorum first, or wait until the pause ends in "
+                            + Durations.format(pauseState.extendedLeaseUntil() - context.now));
         } else {
-            set(context, pausing.asShortening());
-            context.act(new Action.ShortenLease(
-                    leadership.epoch(), pausing.serial(), leadership.lease().until()));
-            context.answer(true, "the pause is being ended");
+            set(context, pauseState.asShortening());
+            context.emit(new Action.ShortenLease(
+                    leadership.epoch(), pauseState.serial(), leadership.lease().until()));
+            context.reply(true, "the pause is ending");
         }
     }
 
-    /** From now on neither this node nor its dead-man's switch counts on anybody who holds still. */
+    /**
+     * Ends the pause after the guard has confirmed the shorter lease. From now on, neither this node nor its guard
+     * relies on paused voters.
+     */
     static void onShortened(Context context, Event.LeaseShortened event) {
         boolean awaited = context.state
                 .leadership
                 .filter(leadership -> leadership.epoch() == event.epoch())
-                .map(Leadership::pausing)
-                .filter(pausing -> pausing.shortening() && pausing.serial() == event.serial())
+                .map(LeaderState::pauseState)
+                .filter(pauseState -> pauseState.shortening() && pauseState.serial() == event.serial())
                 .isPresent();
         if (awaited) {
-            end(context, "an administrator ended it");
+            end(context, "the operator resumed the cluster");
         }
     }
 
-    private static void end(Context context, String why) {
-        Leadership leadership = context.state.leadership.orElseThrow();
-        Optional<String> neglected = leadership.pausing().neglected();
-        set(context, leadership.pausing().ended());
-        context.note("the pause is over: " + why);
+    private static void end(Context context, String reason) {
+        LeaderState leadership = context.state.leadership.orElseThrow();
+        Optional<String> ignoredHang = leadership.pauseState().ignoredHang();
+        set(context, leadership.pauseState().ended());
+        context.log("the pause has ended: " + reason);
         LeaseRules.renew(context);
-        MasterRules.catchUpOn(context, neglected);
+        MasterRules.runDeferredActions(context, ignoredHang);
     }
 
-    /** This node's agent was restarted, so its mfsmaster is gone, and nobody has to hold still for it. */
-    private static void endForFormer(Context context, long epoch) {
+    /**
+     * Ends the pause of an epoch in which this node was the leader before its agent restarted. Its mfsmaster is no
+     * longer running, so the voters can be released.
+     */
+    private static void endAsFormerLeader(Context context, long epoch) {
         NodeState state = context.state;
         long serial = state.voter.pause().serial() + 1;
-        HoldRules.letGo(context, new Pause(serial, 0, ""));
-        StepDownRules.say(context, new PauseEnded(epoch, serial));
-        context.answer(true, "the pause of epoch " + epoch + " is over");
+        VoterPauseRules.release(context, new Pause(serial, 0, ""));
+        ResignationRules.announce(context, new PauseEnded(epoch, serial));
+        context.reply(true, "the pause of epoch " + epoch + " has ended");
     }
 
-    private static String whyNotHere(Context context) {
+    private static String notLeaderMessage(Context context) {
         NodeState state = context.state;
-        if (!HoldRules.holds(context)) {
-            return "this node knows of no pause";
+        if (!VoterPauseRules.isPaused(context)) {
+            return "this node is not aware of any pause";
         }
-        return "this node holds still for "
-                + state.voter.accepted().last().orElseThrow().leader() + ", which alone may end the pause, for "
-                + Durations.words(state.voter.heldUntil() - context.now) + " more";
+        return "only "
+                + state.voter.accepted().last().orElseThrow().leader()
+                + ", which started the pause, can end it; this node remains paused for another "
+                + Durations.format(state.voter.pausedUntil() - context.now);
     }
 
-    private static void set(Context context, Pausing pausing) {
-        context.lead(context.state.leadership.orElseThrow().withPausing(pausing));
+    private static void set(Context context, PauseState pauseState) {
+        context.updateLeadership(context.state.leadership.orElseThrow().withPauseState(pauseState));
     }
 }

@@ -4,63 +4,63 @@ import java.util.Optional;
 import org.mfsha.core.NodeId;
 
 /**
- * What a node knows of a pause, for people.
+ * A node's view of a pause, for status reports.
  *
- * @param phase what this node has to do with it
- * @param leader whom it is about
- * @param untilNanos when it ends at the latest, as far as this node knows, on its own clock
- * @param note who wanted it and why
- * @param renewed of a leader: whether it could serve without the pause, because a majority answers it
- * @param trouble of a leader: what is wrong with its mfsmaster and is left alone
+ * @param phase this node's part in the pause
+ * @param leader the leader that requested the pause
+ * @param untilNanos the latest time at which the pause ends, as far as this node knows, on its own clock
+ * @param note who requested the pause, and why
+ * @param renewed on the leader, whether a quorum still renews the lease, so that it could serve without the pause
+ * @param problem on the leader, a problem with mfsmaster that is ignored because of the pause
  */
 public record PauseView(
-        Phase phase, NodeId leader, long untilNanos, String note, boolean renewed, Optional<String> trouble) {
-    /** What a node has to do with a pause. */
+        Phase phase, NodeId leader, long untilNanos, String note, boolean renewed, Optional<String> problem) {
+    /** A node's part in a pause. */
     public enum Phase {
-        /** It leads, and asks a majority to hold still. */
-        ASKING,
-        /** It leads, and serves without asking. */
+        /** The node is the leader and is waiting for a quorum to confirm the pause. */
+        REQUESTING,
+        /** The node is the leader and may serve without lease renewals. */
         PAUSED,
-        /** It leads, and ends the pause early. */
+        /** The node is the leader and is ending the pause early. */
         ENDING,
-        /** It votes, and holds still. */
-        HOLDING
+        /** The node is a voter that refuses to vote until the pause ends. */
+        VOTER_PAUSED
     }
 
     static Optional<PauseView> of(Context context) {
         NodeState state = context.state;
-        Optional<Leadership> paused =
-                state.leadership.filter(leadership -> leadership.pausing().isThere());
+        Optional<LeaderState> paused =
+                state.leadership.filter(leadership -> leadership.pauseState().isActive());
         if (paused.isPresent()) {
             return Optional.of(ofLeader(context, paused.get()));
         }
-        return HoldRules.holds(context)
+        return VoterPauseRules.isPaused(context)
                 ? state.voter
                         .accepted()
                         .last()
                         .map(last -> new PauseView(
-                                Phase.HOLDING,
+                                Phase.VOTER_PAUSED,
                                 last.leader(),
-                                state.voter.heldUntil(),
+                                state.voter.pausedUntil(),
                                 state.voter.pause().note(),
                                 false,
                                 Optional.empty()))
                 : Optional.empty();
     }
 
-    private static PauseView ofLeader(Context context, Leadership leadership) {
-        Pausing pausing = leadership.pausing();
-        boolean inForce = pausing.isInForce(context.now);
-        Phase phase = inForce ? Phase.PAUSED : pausing.shortening() ? Phase.ENDING : Phase.ASKING;
-        Optional<String> down = leadership.stage() instanceof Leadership.Stage.Down(String why)
-                ? Optional.of("mfsmaster is gone: " + why)
-                : pausing.neglected().map(why -> "mfsmaster hangs: " + why);
+    private static PauseView ofLeader(Context context, LeaderState leadership) {
+        PauseState pauseState = leadership.pauseState();
+        boolean inForce = pauseState.isInForce(context.now);
+        Phase phase = inForce ? Phase.PAUSED : pauseState.shortening() ? Phase.ENDING : Phase.REQUESTING;
+        Optional<String> masterProblem = leadership.stage() instanceof LeaderState.Stage.Down(String reason)
+                ? Optional.of("mfsmaster is no longer running: " + reason)
+                : pauseState.ignoredHang().map(reason -> "mfsmaster is not responding: " + reason);
         return new PauseView(
                 phase,
                 context.members.self(),
-                inForce ? pausing.leaveUntil() : pausing.askedUntil(),
-                pausing.note(),
+                inForce ? pauseState.extendedLeaseUntil() : pauseState.requestedUntil(),
+                pauseState.note(),
                 context.now < leadership.lease().until(),
-                down);
+                masterProblem);
     }
 }

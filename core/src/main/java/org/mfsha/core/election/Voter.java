@@ -1,107 +1,116 @@
 package org.mfsha.core.election;
 
 import java.util.Optional;
+import org.mfsha.core.MemberSet;
 import org.mfsha.core.NodeId;
-import org.mfsha.core.Roster;
 import org.mfsha.core.history.Lineage;
-import org.mfsha.core.protocol.Action.Ballot;
+import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.Message.LastGrant;
 import org.mfsha.core.protocol.Pause;
 
 /**
- * What a node has promised, accepted and granted, and for whom it holds still. Immutable. A promise never falls: whoever tries that
- * gets an {@link IllegalStateException}.
+ * A node's state as a voter: its promise, its accepted lineage, its latest grant and its pause. Immutable. The promised
+ * epoch never decreases; an attempt to lower it throws {@link IllegalStateException}.
  *
- * @param ballot on stable storage before anybody is told
- * @param promisedTo whose bid the promise was given to, if that is still known
- * @param grantedEpoch for which epoch the youngest grant was; after a start it may have been any
- * @param grantedAt when that was; after a start it may have been just now
- * @param heldUntil until when this voter holds still for a paused leader, if its ballot says that there is one; else when that was
- *     over
+ * @param voterState the persistent state, which is written to disk before any reply is sent
+ * @param promisedTo the node to which the promise was given, if still known
+ * @param grantedEpoch the epoch of the latest grant; unknown after a restart, when it may have been any epoch
+ * @param grantedAt the time of the latest grant; after a restart, assumed to be the start time
+ * @param pausedUntil the time until which this voter refuses to vote if the persistent state contains a pause; otherwise
+ *     the time at which the last pause ended
  */
-record Voter(Ballot ballot, Optional<NodeId> promisedTo, long grantedEpoch, long grantedAt, long heldUntil) {
-    /** A voter that starts, or starts again. */
-    static Voter started(Ballot ballot, long now) {
+record Voter(VoterState voterState, Optional<NodeId> promisedTo, long grantedEpoch, long grantedAt, long pausedUntil) {
+    /** Returns the state of a voter that is starting or restarting. */
+    static Voter started(VoterState voterState, long now) {
         return new Voter(
-                ballot,
+                voterState,
                 Optional.empty(),
                 LastGrant.UNKNOWN,
                 now,
-                now + ballot.pause().holdNanos());
+                now + voterState.pause().durationNanos());
     }
 
     long promised() {
-        return ballot.promised();
+        return voterState.promised();
     }
 
     Lineage accepted() {
-        return ballot.accepted();
+        return voterState.accepted();
     }
 
-    Roster roster() {
-        return ballot.roster();
+    MemberSet memberSet() {
+        return voterState.memberSet();
     }
 
     Pause pause() {
-        return ballot.pause();
+        return voterState.pause();
     }
 
-    /** Whether this node accepted another as the leader of its latest epoch. */
+    /** Returns whether the given node is the leader of the latest epoch that this voter has accepted. */
     boolean hasAccepted(NodeId leader) {
         return accepted().last().filter(last -> last.leader().equals(leader)).isPresent();
     }
 
     Voter promising(long epoch, long now) {
-        return accepting(epoch, accepted(), roster(), now);
+        return accepting(epoch, accepted(), memberSet(), now);
     }
 
-    Voter promisingTo(NodeId bidder) {
-        return new Voter(ballot, Optional.of(bidder), grantedEpoch, grantedAt, heldUntil);
-    }
-
-    /** What was said about a pause, and who was promised anything, belongs to the epoch promised before. */
-    Voter accepting(long epoch, Lineage lineage, Roster roster, long now) {
-        if (epoch < promised()) {
-            throw new IllegalStateException("promise would fall from " + promised() + " to " + epoch);
-        }
-        return epoch == promised()
-                ? new Voter(new Ballot(epoch, lineage, roster, pause()), promisedTo, grantedEpoch, grantedAt, heldUntil)
-                : new Voter(
-                        new Ballot(epoch, lineage, roster, Pause.NONE),
-                        Optional.empty(),
-                        grantedEpoch,
-                        grantedAt,
-                        Math.min(heldUntil, now));
-    }
-
-    /** A lease for an epoch may rest on this moment. */
-    Voter granting(long epoch, long now) {
-        return new Voter(ballot, promisedTo, epoch, now, heldUntil);
+    Voter promisingTo(NodeId candidate) {
+        return new Voter(voterState, Optional.of(candidate), grantedEpoch, grantedAt, pausedUntil);
     }
 
     /**
-     * The leader that this voter accepted speaks of a pause. Each of its words is true from its sending on, so of two with one serial
-     * the one that ends earlier is enough. It is written down again only when it is much shorter: for the next restart.
+     * Promises the epoch and accepts the lineage and membership. A higher epoch clears the pause and the recipient of
+     * the promise, which belong to the previously promised epoch.
      */
-    Voter hearing(Pause word, long now) {
-        long until = now + word.holdNanos();
-        if (word.serial() > pause().serial()) {
-            return with(word, until);
+    Voter accepting(long epoch, Lineage lineage, MemberSet memberSet, long now) {
+        if (epoch < promised()) {
+            throw new IllegalStateException("the promised epoch must not decrease from " + promised() + " to " + epoch);
         }
-        if (word.serial() < pause().serial()) {
-            return this;
-        }
-        boolean muchShorter = pause().holdNanos() > 0 && 2 * word.holdNanos() <= pause().holdNanos();
-        return with(muchShorter ? word : pause(), Math.min(heldUntil, until));
+        return epoch == promised()
+                ? new Voter(
+                        new VoterState(epoch, lineage, memberSet, pause()),
+                        promisedTo,
+                        grantedEpoch,
+                        grantedAt,
+                        pausedUntil)
+                : new Voter(
+                        new VoterState(epoch, lineage, memberSet, Pause.NONE),
+                        Optional.empty(),
+                        grantedEpoch,
+                        grantedAt,
+                        Math.min(pausedUntil, now));
     }
 
-    /** A pause is over. */
-    Voter lettingGo(Pause over, long now) {
-        return with(over, Math.min(heldUntil, now));
+    /** Records a grant, on which a lease for the epoch may be based from now on. */
+    Voter granting(long epoch, long now) {
+        return new Voter(voterState, promisedTo, epoch, now, pausedUntil);
+    }
+
+    /**
+     * Applies a pause update from the accepted leader. A pause duration counts from the time the leader sent it, so of
+     * two updates with the same serial the voter keeps the earlier expiry. It persists the duration again only when
+     * that has at least halved, to shorten the pause after a restart.
+     */
+    Voter withPauseUpdate(Pause update, long now) {
+        long until = now + update.durationNanos();
+        if (update.serial() > pause().serial()) {
+            return with(update, until);
+        }
+        if (update.serial() < pause().serial()) {
+            return this;
+        }
+        boolean muchShorter = pause().durationNanos() > 0 && 2 * update.durationNanos() <= pause().durationNanos();
+        return with(muchShorter ? update : pause(), Math.min(pausedUntil, until));
+    }
+
+    /** Ends the pause. */
+    Voter released(Pause ended, long now) {
+        return with(ended, Math.min(pausedUntil, now));
     }
 
     private Voter with(Pause pause, long until) {
         return new Voter(
-                new Ballot(promised(), accepted(), roster(), pause), promisedTo, grantedEpoch, grantedAt, until);
+                new VoterState(promised(), accepted(), memberSet(), pause), promisedTo, grantedEpoch, grantedAt, until);
     }
 }

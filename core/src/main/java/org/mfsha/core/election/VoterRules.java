@@ -6,44 +6,44 @@ import org.mfsha.core.protocol.Message;
 import org.mfsha.core.protocol.Message.Accept;
 import org.mfsha.core.protocol.Message.Grant;
 import org.mfsha.core.protocol.Message.LastGrant;
+import org.mfsha.core.protocol.Message.LeaseDenied;
 import org.mfsha.core.protocol.Message.Promise;
 import org.mfsha.core.protocol.Message.Propose;
-import org.mfsha.core.protocol.Message.Refusal;
-import org.mfsha.core.protocol.Message.Rejection;
 import org.mfsha.core.protocol.Message.Renew;
+import org.mfsha.core.protocol.Message.VoteDenied;
 
-/** How a node votes. Every node is a voter, whatever else it is. */
+/** Handles lease, vote and accept requests as a voter. Every node is a voter, in addition to any other role. */
 final class VoterRules {
     private VoterRules() {}
 
     static void onRenew(Context context, NodeId from, Renew renew) {
         NodeState state = context.state;
-        context.seen(renew.epoch());
-        if (state.following.isHandedBack(renew.epoch())) {
-            return; // Sent before the leader handed back: it means nothing any more.
+        context.observeEpoch(renew.epoch());
+        if (state.follower.hasResigned(renew.epoch())) {
+            return; // The request was sent before the leader resigned and is obsolete.
         }
         if (state.voter.promised() != renew.epoch()) {
-            context.send(from, new Refusal(renew.epoch(), state.voter.promised()));
+            context.send(from, new LeaseDenied(renew.epoch(), state.voter.promised()));
             return;
         }
         long accepted = state.voter.accepted().epoch();
         if (accepted == renew.epoch() && !state.voter.hasAccepted(from)) {
-            return; // Two leaders of one epoch cannot be: somebody is confused, and gets nothing.
+            return; // An epoch has only one leader, so a request from any other node is invalid.
         }
         grant(context, renew.epoch());
         if (renew.leased()) {
-            ElectionTimeout.decided(context);
+            ElectionTimeout.onDecided(context);
         }
         if (renew.inSync().isNewerThan(state.inSync)) {
             state.inSync = renew.inSync();
         }
-        if (accepted == renew.epoch()) { // Who does not know the leader for sure holds still for nobody.
-            HoldRules.hear(context, renew.pause());
+        if (accepted == renew.epoch()) { // Only a voter that has accepted this epoch's leader may be paused.
+            VoterPauseRules.onPauseUpdate(context, renew.pause());
         }
-        state.bid = state.bid.filter(bid -> bid.epoch() > renew.epoch());
+        state.campaign = state.campaign.filter(campaign -> campaign.epoch() > renew.epoch());
         LeaderRules.deposeBy(context, renew.epoch(), from);
-        if (!FollowerRules.asksInVain(context, renew)) {
-            FollowerRules.hear(context, from, renew.epoch());
+        if (!FollowerRules.trackFailingRenewals(context, renew)) {
+            FollowerRules.onLeaderContact(context, from, renew.epoch());
         }
         context.send(
                 from,
@@ -51,39 +51,39 @@ final class VoterRules {
                         renew.epoch(),
                         renew.round(),
                         accepted,
-                        state.self,
+                        state.localStatus,
                         state.voter.pause().serial()));
     }
 
     static void onAccept(Context context, NodeId from, Accept accept) {
         NodeState state = context.state;
-        context.seen(accept.epoch());
-        boolean honest = accept.lineage()
+        context.observeEpoch(accept.epoch());
+        boolean consistent = accept.lineage()
                 .last()
                 .filter(record ->
                         record.epoch() == accept.epoch() && record.leader().equals(from))
                 .isPresent();
-        if (!honest || state.following.isHandedBack(accept.epoch())) {
+        if (!consistent || state.follower.hasResigned(accept.epoch())) {
             return;
         }
         if (state.voter.promised() > accept.epoch()) {
-            context.send(from, new Refusal(accept.epoch(), state.voter.promised()));
+            context.send(from, new LeaseDenied(accept.epoch(), state.voter.promised()));
             return;
         }
         if (state.voter.accepted().epoch() == accept.epoch() && !state.voter.hasAccepted(from)) {
             return;
         }
-        boolean news = state.voter.accepted().epoch() != accept.epoch();
-        context.vote(state.voter
-                .accepting(accept.epoch(), accept.lineage(), accept.roster(), context.now)
+        boolean isNewEpoch = state.voter.accepted().epoch() != accept.epoch();
+        context.updateVoter(state.voter
+                .accepting(accept.epoch(), accept.lineage(), accept.memberSet(), context.now)
                 .granting(accept.epoch(), context.now));
         LeaderRules.deposeBy(context, accept.epoch(), from);
-        state.bid = Optional.empty();
-        if (news) {
+        state.campaign = Optional.empty();
+        if (isNewEpoch) {
             FollowerRules.accept(context, from, accept.lineage());
-            ElectionTimeout.accepted(context);
+            ElectionTimeout.onAccepted(context);
         } else {
-            FollowerRules.hear(context, from, accept.epoch());
+            FollowerRules.onLeaderContact(context, from, accept.epoch());
         }
         context.send(
                 from,
@@ -91,71 +91,71 @@ final class VoterRules {
                         accept.epoch(),
                         accept.round(),
                         accept.epoch(),
-                        state.self,
+                        state.localStatus,
                         state.voter.pause().serial()));
     }
 
     static void onPropose(Context context, NodeId from, Propose propose) {
-        context.seen(propose.epoch());
-        context.send(from, answer(context, from, propose));
+        context.observeEpoch(propose.epoch());
+        context.send(from, replyTo(context, from, propose));
     }
 
-    private static Message answer(Context context, NodeId from, Propose propose) {
+    private static Message replyTo(Context context, NodeId from, Propose propose) {
         NodeState state = context.state;
         long promised = state.voter.promised();
-        if (HoldRules.holds(context)) {
-            return HoldRules.refusal(context, propose.epoch());
+        if (VoterPauseRules.isPaused(context)) {
+            return VoterPauseRules.denial(context, propose.epoch());
         }
-        if (FollowerRules.hearsLiveLeader(context) && !state.following.leader().equals(Optional.of(from))) {
-            long wait = Math.max(0, FollowerRules.silenceEnd(context) - context.now);
-            return new Rejection(propose.epoch(), promised, true, wait);
+        if (FollowerRules.hasLiveLeader(context) && !state.follower.leader().equals(Optional.of(from))) {
+            long wait = Math.max(0, FollowerRules.detectionDeadline(context) - context.now);
+            return new VoteDenied(propose.epoch(), promised, true, wait);
         }
         if (propose.epoch() == promised && state.voter.promisedTo().equals(Optional.of(from))) {
-            return promise(context, promised, propose.rehearsal()); // Asked twice, or the answer was lost.
+            return promise(context, promised, propose.preVote()); // Duplicate request, or the reply was lost.
         }
         if (propose.epoch() <= promised) {
-            return new Rejection(propose.epoch(), promised, false, 0);
+            return new VoteDenied(propose.epoch(), promised, false, 0);
         }
-        if (propose.rehearsal()) {
+        if (propose.preVote()) {
             return promise(context, propose.epoch(), true);
         }
         Promise promise = promise(context, propose.epoch(), false);
         yieldTo(context, propose.epoch());
-        context.vote(state.voter.promisingTo(from));
+        context.updateVoter(state.voter.promisingTo(from));
         return promise;
     }
 
-    /** Somebody else bids higher: let that bid have its chance. */
+    /** Drops this node's campaign and backs off, so that another node's campaign for a higher epoch can finish. */
     private static void yieldTo(Context context, long epoch) {
         NodeState state = context.state;
-        state.bid = state.bid.filter(bid -> bid.epoch() > epoch);
-        state.candidacy = state.candidacy.quietUntil(context.now + ElectionTimeout.nanos(context));
+        state.campaign = state.campaign.filter(campaign -> campaign.epoch() > epoch);
+        state.backoff = state.backoff.backoffUntil(context.now + ElectionTimeout.nanos(context));
     }
 
-    /** Promise an epoch, or say how a promise would look. */
-    static Promise promise(Context context, long epoch, boolean rehearsal) {
+    /** Promises the epoch and returns the reply. For a pre-vote, returns the same reply without changing any state. */
+    static Promise promise(Context context, long epoch, boolean preVote) {
         NodeState state = context.state;
-        if (HoldRules.holds(context)) {
-            throw new IllegalStateException(
-                    "promise of epoch " + epoch + " while holding still for the leader of " + state.voter.promised());
+        if (VoterPauseRules.isPaused(context)) {
+            throw new IllegalStateException("cannot promise epoch " + epoch + " while paused for the leader of epoch "
+                    + state.voter.promised());
         }
-        if (!rehearsal) {
-            context.vote(state.voter.promising(epoch, context.now));
+        if (!preVote) {
+            context.updateVoter(state.voter.promising(epoch, context.now));
         }
         var lastGrant = new LastGrant(state.voter.grantedEpoch(), context.now - state.voter.grantedAt());
         return new Promise(
                 epoch,
-                rehearsal,
+                preVote,
                 lastGrant,
                 state.voter.accepted(),
-                state.following.handback(),
-                state.self,
+                state.follower.resignation(),
+                state.localStatus,
                 state.inSync,
-                state.voter.roster());
+                state.voter.memberSet());
     }
 
-    /** A lease for an epoch may rest on this moment. */
+    /** Records a grant, on which a lease for the epoch may be based from now on. */
     static void grant(Context context, long epoch) {
-        context.vote(context.state.voter.granting(epoch, context.now));
+        context.updateVoter(context.state.voter.granting(epoch, context.now));
     }
 }

@@ -1,60 +1,66 @@
 /**
- * The election, the lease and the takeover, as rules.
+ * The internal election: leader election, leases and takeover.
  *
- * <p><b>What a node knows</b> ({@code NodeState}) is a few immutable values: as a voter ({@code Voter}), of the leader it follows
- * ({@code Following}), of its bids ({@code Candidacy}, {@code Bid}) and as a leader ({@code Leadership}). Each value has its own
- * transitions and refuses those that there are not; the rules say when.
+ * <p><b>Node state</b> ({@code NodeState}) consists of a few immutable values: the node's state as a voter
+ * ({@code Voter}), as a follower ({@code FollowerState}), as a campaigning node ({@code CampaignBackoff}, {@code Campaign}) and as the
+ * leader ({@code LeaderState}). Each value defines its own transitions and rejects invalid ones. The rule classes decide
+ * when a transition happens.
  *
- * <p><b>The register.</b> Every node is a voter and never forgets two things: the highest epoch it promised and the
- * latest epoch it accepted. There is one question, "who leads which epoch", answered as in Paxos: promises first,
- * then acceptances, each by a majority.
+ * <p><b>Consensus.</b> Every node is a voter and persists two values: the highest epoch that it has promised and the
+ * latest epoch that it has accepted. The nodes agree on the leader of each epoch as in Paxos: first a quorum promises,
+ * then a quorum accepts.
  *
- * <p><b>The lease</b> ({@code LeaseRules}). A leader asks for its lease again and again ({@code Renew}). A voter
- * grants only for the epoch it promised last. With grants of a majority the leader may serve until lease length after
- * it <em>sent</em> the oldest of those requests. When the lease runs out it suspends: the process is stopped, the
- * address taken away, both kept. If a majority grants the same epoch again, nobody else can have served, and it goes
- * on.
+ * <p><b>Lease</b> ({@code LeaseRules}). The leader periodically requests a renewal of its lease ({@code Renew}). A
+ * voter grants it only for the epoch that it promised last. With grants from a quorum, the leader may serve for the
+ * lease duration, counted from the time it <em>sent</em> the oldest of those requests. When the lease expires, the
+ * leader suspends: mfsmaster is stopped but not killed, and the virtual IP is removed. If a quorum grants the same
+ * epoch again, no other node can have served in the meantime, and the leader resumes.
  *
- * <p><b>A takeover, in order</b> ({@code Bid.Stage}; {@code BidTiming} says when it begins, {@code BidRules} leads
- * from stage to stage and gives up):
+ * <p><b>Takeover</b> ({@code Campaign.Stage}). {@code CampaignTiming} determines when a campaign starts, and {@code CampaignRules}
+ * advances or aborts it. The steps are:
  *
  * <ol>
- *   <li><em>Rehearsing</em> ({@code AskingRules}): a hot standby that hears no leader asks the voters whether they
- *       would promise the next epoch. Nobody keeps anything, so a node that only it cannot hear the leader does no
- *       harm, nor does one whose data is not fit to lead: it goes no further.
- *   <li><em>Asking</em>: a majority would, so it promises itself and asks in earnest. A promising voter grants
- *       nothing to older epochs from then on, and says how old its youngest grant is, which epoch it accepted last,
- *       and how far its data reaches.
- *   <li><em>Preparing</em> ({@code PreparingRules}): it waits until every lease those grants may have supported is
- *       over ({@code LeaseFence}), unless the leader has handed back; meanwhile it fetches the changes it lacks from
- *       whoever has them ({@code DataCheck}, {@code CatchUp}).
- *   <li><em>Committing</em> ({@code CommittingRules}): a majority accepts the epoch, its leader and its first
- *       version. An acceptance is a grant.
- *   <li><em>Leading</em> ({@code LeaderRules}, {@code MasterRules}): the shell adds the address, opens the gate,
- *       waits for mfsmaster to listen and announces the address.
+ *   <li><em>Pre-vote</em> ({@code VoteRequestRules}): a hot standby that has lost contact with the leader asks the voters
+ *       whether they would promise the next epoch. The voters reply without changing their state. A node that alone has
+ *       lost contact with the leader, or whose log makes it ineligible, stops here and cannot disrupt the cluster.
+ *   <li><em>Vote</em>: if a quorum would promise, the node persists its own promise and requests the real votes. A
+ *       voter that promises no longer grants leases for older epochs. It reports the age of its latest grant, the
+ *       latest epoch that it has accepted, and its log position.
+ *   <li><em>Catch-up</em> ({@code CatchUpRules}): the node waits until every lease that those grants may have
+ *       supported has expired ({@code LeaseFence}), unless the leader has resigned. Meanwhile it fetches missing
+ *       changelog entries from any node that has them ({@code DataCheck}, {@code LogComparison}).
+ *   <li><em>Accept</em> ({@code AcceptRules}): a quorum accepts the epoch, its leader and its first version. An
+ *       acceptance is also a lease grant.
+ *   <li><em>Serve</em> ({@code LeaderRules}, {@code MasterRules}): the runtime adds the virtual IP, opens the gate,
+ *       waits for mfsmaster to listen, and announces the virtual IP.
  * </ol>
  *
- * <p><b>Why there are never two.</b> Every majority of promises for an epoch shares a voter with every majority of
- * grants for an older one. That voter grants nothing to the older epoch after its promise and told how long ago it
- * last did. The bidder waits until a lease from that grant, and the margin for clocks that drift, are over.
+ * <p><b>Why two nodes never serve at the same time.</b> Every quorum of promises for an epoch shares a voter with every
+ * quorum of grants for an older epoch. After its promise, that voter grants nothing to the older epoch, and it has
+ * reported the age of its last grant. The campaigning node waits until a lease based on that grant has expired, plus a
+ * margin for clock drift.
  *
- * <p><b>Handback</b> ({@code HandoverRules}, {@code StepDownRules}). A leader whose mfsmaster died, or that hands
- * over, stops first and says so with the position where its data ends; then nobody waits.
+ * <p><b>Resignation</b> ({@code SwitchoverRules}, {@code ResignationRules}). A leader that has lost its mfsmaster or is
+ * switching over first stops serving and then announces its final log position. The other nodes then do not wait for
+ * its lease to expire.
  *
- * <p><b>In sync</b> ({@code InSyncRules}). With each request for its lease a leader says which standbys have what it
- * has. Voters write that down, witnesses too: nobody else replaces it, unless with a copy of what one of these has.
- * What a former leader handed back but cannot deliver is waited for while its agent does not answer to three requests,
- * or answers and may still be reading its disk, for {@code Timing.settledNanos}; then the bidder goes on without it.
- * What a reachable node says it has <em>now</em> is never given up.
+ * <p><b>In-sync set</b> ({@code InSyncRules}). With each lease request, the leader lists the standbys that are in sync
+ * with it. All voters, including witnesses, persist the list. A node outside the set may replace the leader only after
+ * catching up with a node in the set. If a former leader cannot deliver the entries announced in its resignation, the
+ * campaigning node continues without them after three failed requests. If the former leader's agent responds and may
+ * still be reading its disk, the node also waits for {@code Timing.graceNanos}. Entries that a reachable node reports
+ * <em>now</em> are never abandoned.
  *
- * <p><b>Pause</b> ({@code PauseRules}, {@code HoldRules}). An administrator wants nothing to happen for a time. The leader
- * asks the voters to hold still, and when a majority has that on disk it may serve without renewals for a little less than
- * that, counted from its sending. It gives this leave up, the dead-man's switch too, before it tells anybody to let go.
+ * <p><b>Pause</b> ({@code PauseRules}, {@code VoterPauseRules}). The operator can disable automatic failover for a limited
+ * time. The leader asks the voters to refuse to vote for that time. Once a quorum has persisted the request, the leader
+ * may serve without renewals for slightly less than that time, counted from when it sent the request. The leader and
+ * its guard drop this extended lease before any voter is released.
  *
- * <p><b>Members</b> ({@code MemberRules}). Each epoch has its list of nodes, accepted together with it. A leader brings another one
- * with a new number; bidders count by the list of the latest epoch that any answer names.
+ * <p><b>Membership</b> ({@code MemberRules}). Each epoch has a membership, which is accepted together with it. The
+ * leader changes the membership with an epoch bump. A campaign counts votes by the membership of the latest epoch that
+ * any promise reports.
  *
- * <p><b>Renumbering.</b> A voter that promised a bid which came to nothing can grant nothing to the leader it still
- * hears. The leader bids for a higher number itself and goes on with the same log.
+ * <p><b>Epoch bump.</b> A voter that has promised an epoch to a failed campaign can no longer grant leases to the
+ * current leader. The leader then campaigns for a higher epoch itself and continues the same log.
  */
 package org.mfsha.core.election;

@@ -6,15 +6,21 @@ import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.Timing;
 import org.mfsha.core.protocol.Action;
-import org.mfsha.core.protocol.Action.Ballot;
+import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.Actions;
 
-/** The handling of one event where an external elector decides: the state it works on, and the time it happens at. */
+/**
+ * The context for handling one event under external election: the node's state, the current time and the actions
+ * produced so far.
+ */
 final class ExternalContext extends Actions {
     final Membership members;
     final Timing timing;
 
-    /** How long silent nodes are waited for, and the elector, until it has settled who has the address. */
+    /**
+     * The settle time: how long to wait for unresponsive nodes, and for the failover manager to decide which node has
+     * the virtual IP.
+     */
     final long settleNanos;
 
     final ExternalState state;
@@ -29,40 +35,43 @@ final class ExternalContext extends Actions {
     }
 
     void send(NodeId to, ExternalMessage message) {
-        send(to, message.asSent());
+        send(to, message.toWireMessage());
     }
 
     void broadcast(ExternalMessage message) {
-        send(members.peers(), message.asSent());
+        send(members.peers(), message.toWireMessage());
     }
 
-    /** Write a new ballot, unless nothing changed. */
-    void persist(Ballot ballot) {
-        if (!ballot.equals(state.ballot)) {
-            state.ballot = ballot;
-            act(new Action.Persist(ballot));
+    /** Persists the voter state if it has changed. */
+    void persist(VoterState voterState) {
+        if (!voterState.equals(state.voterState)) {
+            state.voterState = voterState;
+            emit(new Action.Persist(voterState));
         }
     }
 
-    /** An epoch was heard of. */
-    void seen(long epoch) {
+    /** Records that an epoch exists, so that this node's next epoch is higher. */
+    void observeEpoch(long epoch) {
         state.highestSeen = Math.max(state.highestSeen, epoch);
     }
 
-    /** All nodes in an order that they agree on, whatever the order of their configurations. */
-    List<NodeId> places() {
+    /** Returns all nodes sorted by name, an order that is the same on every node regardless of its configuration. */
+    List<NodeId> sortedNodes() {
         return members.voters().stream()
                 .sorted(Comparator.comparing(NodeId::name))
                 .toList();
     }
 
-    int place() {
-        return places().indexOf(members.self());
+    int nodeIndex() {
+        return sortedNodes().indexOf(members.self());
     }
 
-    /** Numbers of two nodes never coincide: a node takes those that its place leaves over. */
+    /**
+     * Returns this node's next epoch. Two nodes never use the same epoch, because each uses only those that equal its
+     * index modulo the number of nodes.
+     */
     long nextEpoch() {
         long next = state.highestSeen + 1;
-        return next + Math.floorMod(place() - next, (long) members.voters().size());
+        return next + Math.floorMod(nodeIndex() - next, (long) members.voters().size());
     }
 }

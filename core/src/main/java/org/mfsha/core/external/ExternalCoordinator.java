@@ -9,40 +9,40 @@ import org.mfsha.core.NodeId;
 import org.mfsha.core.Timing;
 import org.mfsha.core.election.Coordinator.LeaderStage;
 import org.mfsha.core.election.Coordinator.View;
-import org.mfsha.core.election.Decider;
+import org.mfsha.core.election.ElectionStateMachine;
 import org.mfsha.core.external.Stage.Idle;
 import org.mfsha.core.external.Stage.Leading;
 import org.mfsha.core.external.Stage.Settling;
 import org.mfsha.core.protocol.Action;
-import org.mfsha.core.protocol.Action.Ballot;
+import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.Event;
-import org.mfsha.core.protocol.InSync;
+import org.mfsha.core.protocol.InSyncSet;
 import org.mfsha.core.protocol.Message;
 
 /**
- * One node's decisions where an external elector says who leads. Pure, as {@link org.mfsha.core.election.Coordinator} is;
- * the package tells the rules.
+ * The state machine of one node when an external failover manager chooses the leader. Like
+ * {@link org.mfsha.core.election.Coordinator}, it is pure. The package description explains the rules.
  */
-public final class ExternalCoordinator implements Decider {
+public final class ExternalCoordinator implements ElectionStateMachine {
     private final Membership members;
     private final Timing timing;
     private final long settleNanos;
     private final ExternalState state;
 
     /**
-     * A node that starts, or starts again.
+     * Creates the state machine of a node that is starting or restarting.
      *
-     * @param ballot what it wrote last
-     * @param settleNanos how long a promotion waits until the machines have settled who holds the address
-     * @param now current time
+     * @param voterState the last persisted voter state
+     * @param settleNanos how long a promotion waits for the failover manager to decide which node has the virtual IP
+     * @param now the current time
      */
-    public ExternalCoordinator(Membership members, Timing timing, long settleNanos, Ballot ballot, long now) {
-        // A node whose agent has died may serve to the end of its lease.
+    public ExternalCoordinator(Membership members, Timing timing, long settleNanos, VoterState voterState, long now) {
+        // An mfsmaster whose agent has died may serve until its lease expires.
         this(
                 members,
                 timing,
                 Math.max(settleNanos, timing.leaseNanos() + timing.marginNanos()),
-                new ExternalState(ballot, now));
+                new ExternalState(voterState, now));
     }
 
     private ExternalCoordinator(Membership members, Timing timing, long settleNanos, ExternalState state) {
@@ -52,7 +52,7 @@ public final class ExternalCoordinator implements Decider {
         this.state = state;
     }
 
-    /** A node in the same state that goes its own way from here: for tests that look ahead. */
+    /** Returns an independent copy of this state machine, for tests that explore possible continuations. */
     public ExternalCoordinator fork() {
         return new ExternalCoordinator(members, timing, settleNanos, state.copy());
     }
@@ -60,10 +60,10 @@ public final class ExternalCoordinator implements Decider {
     @Override
     public List<Action> handle(Event event, long now) {
         var context = new ExternalContext(members, timing, settleNanos, state, now);
-        tick(context); // Time first: a lease that has run out must not be revived by what happens to arrive now.
+        tick(context); // Process timeouts first, so that the event cannot revive an expired lease.
         dispatch(context, event);
         tick(context);
-        state.lookedAt = now;
+        state.lastTickAt = now;
         return context.actions();
     }
 
@@ -74,36 +74,35 @@ public final class ExternalCoordinator implements Decider {
             case Settling settling -> PromotionRules.tick(context, settling);
             case Leading leading -> ServingRules.tick(context, leading);
         }
-        InquiryRules.tick(context);
+        PeerPollRules.tick(context);
     }
 
     private static void dispatch(ExternalContext context, Event event) {
         switch (event) {
-            case Event.Tick _, Event.MasterAnswers _, Event.LeaseShortened _, Event.Confirming _ -> {}
+            case Event.Tick _, Event.MasterResponsive _, Event.LeaseShortened _, Event.SyncStandbysChanged _ -> {}
             case Event.Received(NodeId from, Message message) ->
                 ExternalMessage.of(message)
                         .filter(_ -> context.members.isPeer(from))
-                        .ifPresent(said -> receive(context, from, said));
-            case Event.SelfReported(var report) -> ServingRules.onReport(context, report);
-            case Event.TailFetched(var report) -> {
-                ServingRules.onReport(context, report);
+                        .ifPresent(external -> receive(context, from, external));
+            case Event.LocalStatusChanged(var status) -> ServingRules.onLocalStatus(context, status);
+            case Event.TailFetched(var status) -> {
+                ServingRules.onLocalStatus(context, status);
                 PromotionRules.onFetched(context);
             }
-            case Event.TailFailed(NodeId from, String why) -> PromotionRules.onFetchFailed(context, from, why);
-            case Event.AddressSeen(boolean here) -> {
-                if (context.state.addressHere && !here) {
-                    context.state.addressGoneAt = context.now;
+            case Event.TailFailed(NodeId from, String reason) -> PromotionRules.onFetchFailed(context, from, reason);
+            case Event.VirtualIpObserved(boolean present) -> {
+                if (context.state.hasVirtualIp && !present) {
+                    context.state.virtualIpLostAt = context.now;
                 }
-                context.state.addressHere = here;
+                context.state.hasVirtualIp = present;
             }
-            case Event.PromoteRequested(boolean relieves) -> ElectorRules.onPromote(context, relieves);
-            case Event.DemoteRequested(String why) -> ElectorRules.onDemote(context, why);
-            case Event.CheckRequested _ -> ElectorRules.onCheck(context);
+            case Event.PromoteRequested(boolean adopts) -> FailoverManagerRules.onPromote(context, adopts);
+            case Event.DemoteRequested(String reason) -> FailoverManagerRules.onDemote(context, reason);
+            case Event.CheckRequested _ -> FailoverManagerRules.onCheck(context);
             case Event.Command _ ->
-                context.answer(
+                context.reply(
                         false,
-                        "an external program elects the leader here (ELECTION = external): tell it to move the address,"
-                                + " or to leave it where it is");
+                        "an external failover manager chooses the leader (ELECTION = external): use it to move the virtual IP or to keep it in place");
             case Event.MasterListening listening -> ServingRules.onListening(context, listening);
             case Event.MasterFailed failed -> DemotionRules.onFailed(context, failed);
             case Event.MasterHangs hangs -> DemotionRules.onHangs(context, hangs);
@@ -116,18 +115,18 @@ public final class ExternalCoordinator implements Decider {
 
     private static void receive(ExternalContext context, NodeId from, ExternalMessage message) {
         switch (message) {
-            case ExternalMessage.Question question -> InquiryRules.onQuestion(context, from, question);
-            case ExternalMessage.Answer answer -> InquiryRules.onAnswer(context, from, answer);
-            case ExternalMessage.ServesAlready(long _, long epoch) -> {
-                context.seen(epoch);
-                InquiryRules.serves(context, from);
+            case ExternalMessage.StatusRequest request -> PeerPollRules.onRequest(context, from, request);
+            case ExternalMessage.StatusResponse response -> PeerPollRules.onResponse(context, from, response);
+            case ExternalMessage.AlreadyServing(long _, long epoch) -> {
+                context.observeEpoch(epoch);
+                PeerPollRules.markServing(context, from);
             }
             case ExternalMessage.Announcement announcement -> PeerRules.onAnnouncement(context, from, announcement);
             case ExternalMessage.Outdated(long _, long latest) -> {
-                context.seen(latest);
-                ServingRules.onOutnumbered(context, latest);
+                context.observeEpoch(latest);
+                ServingRules.onOutdated(context, latest);
             }
-            case ExternalMessage.Release(var handback) -> PeerRules.onRelease(context, handback);
+            case ExternalMessage.Resign(var resignation) -> PeerRules.onResignation(context, resignation);
         }
     }
 
@@ -139,22 +138,22 @@ public final class ExternalCoordinator implements Decider {
             case Idle _ -> {}
             case Settling settling ->
                 LongStream.of(settling.settledAt(), settling.deadline(), settling.fetchAt())
-                        .filter(time -> time > state.lookedAt)
+                        .filter(time -> time > state.lastTickAt)
                         .forEach(times::add);
             case Leading leading -> {
                 times.add(leading.phaseEnd());
                 if (leading.phase() != LeaderStage.SUSPENDED) {
                     times.add(leading.renewAt());
                 }
-                if (ServingRules.needsAddress(leading) && !state.addressHere) {
-                    times.add(state.addressGoneAt + settleNanos);
+                if (ServingRules.needsVirtualIp(leading) && !state.hasVirtualIp) {
+                    times.add(state.virtualIpLostAt + settleNanos);
                 }
             }
         }
-        if (InquiryRules.isNeeded(context)) {
-            times.add(state.askAt);
+        if (PeerPollRules.isNeeded(context)) {
+            times.add(state.nextPollAt);
         }
-        state.master.ifPresent(master -> times.add(PeerRules.silenceEnd(context, master)));
+        state.master.ifPresent(master -> times.add(PeerRules.detectionDeadline(context, master)));
         return times.build().map(time -> Math.max(time, now)).min();
     }
 
@@ -162,20 +161,21 @@ public final class ExternalCoordinator implements Decider {
     public View view(long now) {
         Optional<Leading> leading = state.stage instanceof Leading it ? Optional.of(it) : Optional.empty();
         return new View(
-                state.ballot,
+                state.voterState,
                 leading.map(_ -> members.self()).or(() -> state.master.map(ExternalState.Master::node)),
                 leading.map(Leading::epoch)
-                        .or(() -> state.master.map(master -> master.word().epoch()))
+                        .or(() ->
+                                state.master.map(master -> master.announcement().epoch()))
                         .orElse(0L),
                 leading.filter(it -> it.phase() != LeaderStage.SUSPENDED)
                         .map(Leading::leaseUntil)
                         .filter(until -> until > now),
                 leading.map(Leading::phase),
                 state.stage instanceof Settling ? Optional.of("Settling") : Optional.empty(),
-                state.self,
+                state.localStatus,
                 state.highestSeen,
                 Optional.empty(),
-                InSync.UNKNOWN,
+                InSyncSet.UNKNOWN,
                 Optional.empty());
     }
 }

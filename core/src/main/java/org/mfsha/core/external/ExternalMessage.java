@@ -4,108 +4,113 @@ import java.util.Optional;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
-import org.mfsha.core.protocol.Handback;
-import org.mfsha.core.protocol.InSync;
+import org.mfsha.core.protocol.InSyncSet;
 import org.mfsha.core.protocol.Message;
 import org.mfsha.core.protocol.Message.LastGrant;
 import org.mfsha.core.protocol.Message.Promise;
-import org.mfsha.core.protocol.Report;
+import org.mfsha.core.protocol.ReplicaStatus;
+import org.mfsha.core.protocol.Resignation;
 
 /**
- * What nodes tell each other where an external elector decides. It travels as messages of the internal election, whose fields mean
- * something else then: only this class knows what. A node hears only nodes that elect as it does, so nobody takes one for the other.
+ * The messages that nodes exchange under external election. They are encoded as messages of the internal election with
+ * different field meanings, and only this interface knows the mapping. A node accepts messages only from nodes with the
+ * same election mode, so the two meanings cannot be confused.
  */
 sealed interface ExternalMessage {
-    /** The message that it travels as. */
-    Message asSent();
+    /** Encodes this message as a message of the internal election. */
+    Message toWireMessage();
 
-    /** What a message means here; empty if it means nothing. */
+    /** Decodes a received message, or returns empty if it has no meaning under external election. */
     static Optional<ExternalMessage> of(Message message) {
         return switch (message) {
-            case Message.Propose(long asked, boolean rehearsal, Report report) ->
-                Optional.of(new Question(asked, !rehearsal, report));
+            case Message.Propose(long requestId, boolean preVote, ReplicaStatus status) ->
+                Optional.of(new StatusRequest(requestId, !preVote, status));
             case Promise promise ->
-                Optional.of(new Answer(promise.epoch(), promise.accepted(), promise.handback(), promise.report()));
-            case Message.Rejection(long about, long epoch, boolean serves, long _) ->
-                Optional.of(serves ? new ServesAlready(about, epoch) : new Outdated(about, epoch));
-            case Message.Accept accept -> Optional.of(new Announcement(accept.lineage(), accept.report()));
-            case Message.Release(Handback handback) -> Optional.of(new Release(handback));
-            case Message.Renew _, Message.Grant _, Message.Refusal _, Message.Paused _, Message.PauseEnded _ ->
+                Optional.of(new StatusResponse(
+                        promise.epoch(), promise.accepted(), promise.resignation(), promise.status()));
+            case Message.VoteDenied(long messageEpoch, long epoch, boolean serves, long _) ->
+                Optional.of(serves ? new AlreadyServing(messageEpoch, epoch) : new Outdated(messageEpoch, epoch));
+            case Message.Accept accept -> Optional.of(new Announcement(accept.lineage(), accept.status()));
+            case Message.Resign(Resignation resignation) -> Optional.of(new Resign(resignation));
+            case Message.Renew _, Message.Grant _, Message.LeaseDenied _, Message.Paused _, Message.PauseEnded _ ->
                 Optional.empty();
         };
     }
 
     /**
-     * What do you have?
+     * Requests a peer's lineage and replica status.
      *
-     * @param asked names the question: when it was asked, on the clock of the node that asks
-     * @param ready whether that node is ready to serve, and would if nobody else did
+     * @param requestId identifies the request; it is the send time on the sender's clock
+     * @param ready whether the sender is ready to serve and will do so unless another node does
      */
-    record Question(long asked, boolean ready, Report report) implements ExternalMessage {
+    record StatusRequest(long requestId, boolean ready, ReplicaStatus status) implements ExternalMessage {
         @Override
-        public Message asSent() {
-            return new Message.Propose(asked, !ready, report);
+        public Message toWireMessage() {
+            return new Message.Propose(requestId, !ready, status);
         }
     }
 
     /**
-     * An answer of a node that does not serve.
+     * The reply of a node that is not serving.
      *
-     * @param question {@link Question#asked}
-     * @param accepted the latest epoch it knows, with its lineage
-     * @param handback the latest it heard of
+     * @param requestId the {@link StatusRequest#requestId} of the request
+     * @param accepted the lineage of the latest epoch that the node knows
+     * @param resignation the latest resignation that the node knows
      */
-    record Answer(long question, Lineage accepted, Optional<Handback> handback, Report report)
+    record StatusResponse(long requestId, Lineage accepted, Optional<Resignation> resignation, ReplicaStatus status)
             implements ExternalMessage {
         @Override
-        public Promise asSent() {
-            return new Promise(question, true, new LastGrant(0, 0), accepted, handback, report, InSync.UNKNOWN);
+        public Promise toWireMessage() {
+            return new Promise(requestId, true, new LastGrant(0, 0), accepted, resignation, status, InSyncSet.UNKNOWN);
         }
     }
 
-    /** An answer of a node that serves, or is about to, or may still be doing so. */
-    record ServesAlready(long question, long epoch) implements ExternalMessage {
+    /** The reply of a node that is serving, is about to serve, or may still be serving. */
+    record AlreadyServing(long requestId, long epoch) implements ExternalMessage {
         @Override
-        public Message asSent() {
-            return new Message.Rejection(question, epoch, true, 0);
+        public Message toWireMessage() {
+            return new Message.VoteDenied(requestId, epoch, true, 0);
         }
     }
 
-    /** The leader of an epoch serves; said again and again, and passed on. */
-    record Announcement(Lineage lineage, Report report) implements ExternalMessage {
+    /**
+     * Announces that the leader of an epoch is serving. The leader sends it periodically, and other nodes may forward
+     * it.
+     */
+    record Announcement(Lineage lineage, ReplicaStatus status) implements ExternalMessage {
         long epoch() {
             return lineage.epoch();
         }
 
-        /** Who serves, whoever passes this on. */
+        /** Returns the serving leader, which is not the sender if the message was forwarded. */
         NodeId leader() {
             return lineage.last().map(EpochRecord::leader).orElseThrow();
         }
 
         @Override
-        public Message asSent() {
-            return new Message.Accept(epoch(), 0, lineage, report);
+        public Message toWireMessage() {
+            return new Message.Accept(epoch(), 0, lineage, status);
         }
     }
 
     /**
-     * To a master: a later epoch than yours is known, and nobody serves it.
+     * Notifies a leader that a later epoch exists and that no node is serving in it.
      *
-     * @param epoch the master's
-     * @param latest the later one
+     * @param epoch the leader's epoch
+     * @param latest the later epoch
      */
     record Outdated(long epoch, long latest) implements ExternalMessage {
         @Override
-        public Message asSent() {
-            return new Message.Rejection(epoch, latest, false, 0);
+        public Message toWireMessage() {
+            return new Message.VoteDenied(epoch, latest, false, 0);
         }
     }
 
-    /** A master has stopped for good. */
-    record Release(Handback handback) implements ExternalMessage {
+    /** Announces that a leader has stopped serving permanently. */
+    record Resign(Resignation resignation) implements ExternalMessage {
         @Override
-        public Message asSent() {
-            return new Message.Release(handback);
+        public Message toWireMessage() {
+            return new Message.Resign(resignation);
         }
     }
 }

@@ -4,95 +4,103 @@ import java.util.Optional;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.external.ExternalMessage.Announcement;
 import org.mfsha.core.external.Stage.Leading;
-import org.mfsha.core.protocol.Action.Ballot;
-import org.mfsha.core.protocol.Handback;
-import org.mfsha.core.protocol.Report;
+import org.mfsha.core.protocol.Action.VoterState;
+import org.mfsha.core.protocol.ReplicaStatus;
+import org.mfsha.core.protocol.Resignation;
 
 /**
- * Everything one node knows where an external elector decides. Each field is an immutable value, so a copy is a snapshot. Not
- * thread-safe.
+ * The complete state of one node under external election. Each field holds an immutable value, so a shallow copy is
+ * independent of the original. Not thread-safe.
  */
 final class ExternalState {
-    /** On stable storage. */
-    Ballot ballot;
+    /** The persistent voter state. */
+    VoterState voterState;
 
     Stage stage = new Stage.Idle();
 
-    /** This node's own data. */
-    Report self = Report.EMPTY;
+    /** This node's replica status. */
+    ReplicaStatus localStatus = ReplicaStatus.EMPTY;
 
-    /** Highest epoch ever heard of. */
+    /** The highest epoch seen so far. */
     long highestSeen;
 
-    /** The master that this node hears. */
+    /** The remote leader that this node is in contact with, if any. */
     Optional<Master> master = Optional.empty();
 
-    /** Latest handback heard of. */
-    Optional<Handback> handback = Optional.empty();
+    /** The latest known resignation. */
+    Optional<Resignation> resignation = Optional.empty();
 
-    /** What the others say, while this node asks. */
-    Optional<Inquiry> inquiry = Optional.empty();
+    /** The replies of the other nodes, while this node is polling them. */
+    Optional<PeerPoll> poll = Optional.empty();
 
-    /** When the next question is due. */
-    long askAt;
+    /** The time of the next status request. */
+    long nextPollAt;
 
-    /** When this node last looked whether anything is due. */
-    long lookedAt;
+    /** The time at which this node last processed its timeouts. */
+    long lastTickAt;
 
-    /** Whether the latest promotion relieves a master that served without mfsha: its metadata is what counts. */
-    boolean relieves;
+    /** Whether the latest promotion adopts an unmanaged mfsmaster, whose metadata is then authoritative. */
+    boolean adopts;
 
-    /** Whether the shared address is on this machine, and when it went away. */
-    boolean addressHere;
+    /** Whether the virtual IP is on this host. The next field is the time at which it was removed. */
+    boolean hasVirtualIp;
 
-    long addressGoneAt;
-
-    /** Why the elector shall take another machine, and until when. */
-    String objection = "";
-
-    long objectionUntil;
+    long virtualIpLostAt;
 
     /**
-     * A master of another node.
-     *
-     * @param word the latest it said
-     * @param heardAt when that was
-     * @param followed whether this node's shell was told to follow it
+     * The reason why the health check fails, so that the failover manager chooses another node. The next field is the
+     * time until which it fails.
      */
-    record Master(Announcement word, long heardAt, boolean followed) {
+    String vetoReason = "";
+
+    long vetoUntil;
+
+    /**
+     * A leader on another node.
+     *
+     * @param announcement the leader's latest announcement
+     * @param lastContactAt the time at which that announcement arrived
+     * @param followed whether the runtime has been instructed to follow this leader
+     */
+    record Master(Announcement announcement, long lastContactAt, boolean followed) {
         NodeId node() {
-            return word.leader();
+            return announcement.leader();
         }
     }
 
-    ExternalState(Ballot ballot, long now) {
-        this.ballot = ballot;
-        this.highestSeen = Math.max(ballot.promised(), ballot.accepted().epoch());
-        this.askAt = now;
-        this.lookedAt = now;
-        this.addressGoneAt = now;
-        this.objectionUntil = now;
+    ExternalState(VoterState voterState, long now) {
+        this.voterState = voterState;
+        this.highestSeen = Math.max(voterState.promised(), voterState.accepted().epoch());
+        this.nextPollAt = now;
+        this.lastTickAt = now;
+        this.virtualIpLostAt = now;
+        this.vetoUntil = now;
     }
 
-    /** The leadership that an event about mfsmaster belongs to. */
+    /**
+     * Returns the current leadership if the given epoch belongs to it. Events about mfsmaster may carry an epoch from
+     * before an epoch bump.
+     */
     Optional<Leading> leading(long epoch) {
-        return stage instanceof Leading leading && leading.isKnownAs(epoch) ? Optional.of(leading) : Optional.empty();
+        return stage instanceof Leading leading && leading.includesEpoch(epoch)
+                ? Optional.of(leading)
+                : Optional.empty();
     }
 
     ExternalState copy() {
-        ExternalState copy = new ExternalState(ballot, addressGoneAt);
+        ExternalState copy = new ExternalState(voterState, virtualIpLostAt);
         copy.stage = stage;
-        copy.self = self;
+        copy.localStatus = localStatus;
         copy.highestSeen = highestSeen;
         copy.master = master;
-        copy.handback = handback;
-        copy.inquiry = inquiry;
-        copy.askAt = askAt;
-        copy.lookedAt = lookedAt;
-        copy.relieves = relieves;
-        copy.addressHere = addressHere;
-        copy.objection = objection;
-        copy.objectionUntil = objectionUntil;
+        copy.resignation = resignation;
+        copy.poll = poll;
+        copy.nextPollAt = nextPollAt;
+        copy.lastTickAt = lastTickAt;
+        copy.adopts = adopts;
+        copy.hasVirtualIp = hasVirtualIp;
+        copy.vetoReason = vetoReason;
+        copy.vetoUntil = vetoUntil;
         return copy;
     }
 }

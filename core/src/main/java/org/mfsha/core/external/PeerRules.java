@@ -7,106 +7,114 @@ import org.mfsha.core.external.ExternalState.Master;
 import org.mfsha.core.external.Stage.Leading;
 import org.mfsha.core.external.Stage.Settling;
 import org.mfsha.core.protocol.Action;
-import org.mfsha.core.protocol.Action.Ballot;
-import org.mfsha.core.protocol.Handback;
+import org.mfsha.core.protocol.Action.VoterState;
+import org.mfsha.core.protocol.Resignation;
 
-/** Which master this node hears, and what it does about it. */
+/**
+ * Tracks the leader on another node under external election: handles its announcements, its resignation and its
+ * silence.
+ */
 final class PeerRules {
     private PeerRules() {}
 
-    /** A master says that it is one, or somebody passes its word on. */
-    static void onAnnouncement(ExternalContext context, NodeId from, Announcement said) {
+    /** Handles an announcement that a leader sent or another node forwarded. */
+    static void onAnnouncement(ExternalContext context, NodeId from, Announcement announcement) {
         ExternalState state = context.state;
-        context.seen(said.epoch());
-        if (isOver(state, said) || said.leader().equals(context.members.self())) {
+        context.observeEpoch(announcement.epoch());
+        if (isObsolete(state, announcement) || announcement.leader().equals(context.members.self())) {
             return;
         }
         if (state.stage instanceof Leading leading) {
-            ServingRules.meet(context, leading, said);
+            ServingRules.resolveConflict(context, leading, announcement);
         } else {
-            InquiryRules.serves(context, said.leader());
+            PeerPollRules.markServing(context, announcement.leader());
         }
         if (!(state.stage instanceof Leading)) {
-            if (said.epoch() < state.ballot.accepted().epoch()) {
-                contradict(context, from, said);
+            if (announcement.epoch() < state.voterState.accepted().epoch()) {
+                notifyOutdated(context, from, announcement);
             } else {
-                follow(context, said);
+                follow(context, announcement);
             }
         }
     }
 
-    /** Sent before the master handed back. */
-    private static boolean isOver(ExternalState state, Announcement said) {
-        return state.handback
-                .filter(word -> word.epoch() >= said.epoch() && word.holder().equals(said.leader()))
+    /** Returns whether the announcement was sent before its leader resigned. */
+    private static boolean isObsolete(ExternalState state, Announcement announcement) {
+        return state.resignation
+                .filter(resignation -> resignation.epoch() >= announcement.epoch()
+                        && resignation.holder().equals(announcement.leader()))
                 .isPresent();
     }
 
-    /** The older one of two masters shall hear of the later one; or that it needs a higher number, if there is none. */
-    private static void contradict(ExternalContext context, NodeId from, Announcement said) {
-        long known = context.state.ballot.accepted().epoch();
+    /**
+     * Replies to an outdated leader with the announcement of the later leader. If there is no such leader, notifies it
+     * that it needs a higher epoch.
+     */
+    private static void notifyOutdated(ExternalContext context, NodeId from, Announcement announcement) {
+        long known = context.state.voterState.accepted().epoch();
         context.send(
                 from,
                 context.state
                         .master
-                        .filter(master -> master.word().epoch() > said.epoch())
-                        .<ExternalMessage>map(Master::word)
-                        .orElseGet(() -> new ExternalMessage.Outdated(said.epoch(), known)));
+                        .filter(master -> master.announcement().epoch() > announcement.epoch())
+                        .<ExternalMessage>map(Master::announcement)
+                        .orElseGet(() -> new ExternalMessage.Outdated(announcement.epoch(), known)));
     }
 
-    private static void follow(ExternalContext context, Announcement said) {
+    private static void follow(ExternalContext context, Announcement announcement) {
         ExternalState state = context.state;
         boolean known = state.master
-                .filter(master -> master.followed() && master.word().epoch() == said.epoch())
+                .filter(master -> master.followed() && master.announcement().epoch() == announcement.epoch())
                 .isPresent();
         boolean follows = known || !(state.stage instanceof Settling);
-        state.master = Optional.of(new Master(said, context.now, follows));
-        context.persist(new Ballot(Math.max(state.ballot.promised(), said.epoch()), said.lineage()));
+        state.master = Optional.of(new Master(announcement, context.now, follows));
+        context.persist(
+                new VoterState(Math.max(state.voterState.promised(), announcement.epoch()), announcement.lineage()));
         if (follows && !known) {
-            context.act(new Action.Follow(said.leader(), said.lineage()));
+            context.emit(new Action.Follow(announcement.leader(), announcement.lineage()));
         }
     }
 
-    /** A master has stopped for good. */
-    static void onRelease(ExternalContext context, Handback word) {
-        context.seen(word.epoch());
-        remember(context, word);
+    /** Handles a leader's resignation. */
+    static void onResignation(ExternalContext context, Resignation resignation) {
+        context.observeEpoch(resignation.epoch());
+        recordResignation(context, resignation);
         if (context.state
                 .master
-                .filter(master ->
-                        master.node().equals(word.holder()) && master.word().epoch() <= word.epoch())
+                .filter(master -> master.node().equals(resignation.holder())
+                        && master.announcement().epoch() <= resignation.epoch())
                 .isPresent()) {
             loseMaster(context);
         }
-        if (InquiryRules.isNeeded(context)) {
-            InquiryRules.ask(context); // Who waited for this need not wait longer.
+        if (PeerPollRules.isNeeded(context)) {
+            PeerPollRules.sendRequest(context); // Poll now, so that a waiting promotion can proceed.
         }
     }
 
-    static void remember(ExternalContext context, Handback word) {
+    static void recordResignation(ExternalContext context, Resignation resignation) {
         if (context.state
-                .handback
-                .filter(known -> known.epoch() >= word.epoch())
+                .resignation
+                .filter(known -> known.epoch() >= resignation.epoch())
                 .isEmpty()) {
-            context.state.handback = Optional.of(word);
+            context.state.resignation = Optional.of(resignation);
         }
     }
 
     private static void loseMaster(ExternalContext context) {
         context.state.master = Optional.empty();
-        context.act(new Action.LoseLeader());
+        context.emit(new Action.LoseLeader());
     }
 
     static void tick(ExternalContext context) {
         if (context.state
                 .master
-                .filter(master -> context.now >= silenceEnd(context, master))
+                .filter(master -> context.now >= detectionDeadline(context, master))
                 .isPresent()) {
             loseMaster(context);
         }
     }
 
-    static long silenceEnd(ExternalContext context, Master master) {
-        return master.heardAt() + context.timing.detectionNanos();
+    static long detectionDeadline(ExternalContext context, Master master) {
+        return master.lastContactAt() + context.timing.detectionNanos();
     }
 }

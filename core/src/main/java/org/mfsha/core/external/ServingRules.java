@@ -7,41 +7,47 @@ import org.mfsha.core.external.Stage.Idle;
 import org.mfsha.core.external.Stage.Leading;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.protocol.Action;
-import org.mfsha.core.protocol.Action.Ballot;
+import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.Event;
-import org.mfsha.core.protocol.Report;
+import org.mfsha.core.protocol.ReplicaStatus;
 
-/** What a master does while time passes, and when it meets another. */
+/**
+ * Runs the leader under external election: renews its lease, handles suspension, and resolves conflicts with another
+ * leader.
+ */
 final class ServingRules {
-    /** Of two masters that meet the later one gives way if it has so many changes less. */
-    private static final long FAR_MORE = 1_000;
+    /**
+     * In a conflict between two leaders, the one with the later epoch yields if it is behind by more than this many
+     * entries.
+     */
+    private static final long FAR_AHEAD_ENTRIES = 1_000;
 
     private ServingRules() {}
 
     static void tick(ExternalContext context, Leading leading) {
         switch (leading.phase()) {
-            case SUSPENDED -> comeBack(context, leading);
-            case HANDING_OVER, SALVAGING -> DemotionRules.tick(context, leading);
+            case SUSPENDED -> tryResume(context, leading);
+            case SWITCHING_OVER, SALVAGING -> DemotionRules.tick(context, leading);
             default -> serve(context, leading);
         }
     }
 
-    static void onReport(ExternalContext context, Report report) {
-        context.state.self =
-                context.state.stage instanceof Leading leading ? report.servingIn(leading.epoch()) : report;
+    static void onLocalStatus(ExternalContext context, ReplicaStatus status) {
+        context.state.localStatus =
+                context.state.stage instanceof Leading leading ? status.servingIn(leading.epoch()) : status;
     }
 
     static void onListening(ExternalContext context, Event.MasterListening event) {
         context.state.leading(event.epoch()).ifPresent(leading -> {
             Leading listening = leading.listening();
             context.state.stage = leading.phase() == LeaderStage.STARTING
-                    ? listening.in(LeaderStage.SERVING, Long.MAX_VALUE).leased(leading.leaseUntil(), context.now)
+                    ? listening.withPhase(LeaderStage.SERVING, Long.MAX_VALUE).leased(leading.leaseUntil(), context.now)
                     : listening;
         });
     }
 
-    /** Whether it ends when the address is gone for too long. */
-    static boolean needsAddress(Leading leading) {
+    /** Returns whether the leader must stop if the virtual IP is missing for longer than the settle time. */
+    static boolean needsVirtualIp(Leading leading) {
         return leading.phase() == LeaderStage.STARTING || leading.phase() == LeaderStage.SERVING;
     }
 
@@ -51,8 +57,8 @@ final class ServingRules {
             return;
         }
         renew(context, leading);
-        if (!context.state.addressHere && context.now >= context.state.addressGoneAt + context.settleNanos) {
-            DemotionRules.stop(context, (Leading) context.state.stage, "the shared address went away");
+        if (!context.state.hasVirtualIp && context.now >= context.state.virtualIpLostAt + context.settleNanos) {
+            DemotionRules.stop(context, (Leading) context.state.stage, "the virtual IP was removed from this node");
         }
     }
 
@@ -60,96 +66,106 @@ final class ServingRules {
         if (context.now >= leading.renewAt()) {
             long leaseUntil = context.now + context.timing.leaseNanos();
             context.state.stage = leading.leased(leaseUntil, context.now + context.timing.renewNanos());
-            context.act(new Action.ExtendLease(leaseUntil));
-            // An epoch is nobody's business before it serves: if this machine were lost now, the others would miss it.
-            if (leading.listens()) {
-                context.broadcast(word(context, leading));
+            context.emit(new Action.ExtendLease(leaseUntil));
+            // Announce the epoch only once it serves. If this host failed before that, the other nodes would consider
+            // the epoch's entries missing.
+            if (leading.hasListened()) {
+                context.broadcast(announcement(context, leading));
             }
         }
     }
 
-    private static Announcement word(ExternalContext context, Leading leading) {
-        return new Announcement(leading.lineage(), context.state.self);
+    private static Announcement announcement(ExternalContext context, Leading leading) {
+        return new Announcement(leading.lineage(), context.state.localStatus);
     }
 
-    // ---------------------------------------------------------------- after a pause of the agent
-
-    /** This process was stopped longer than the dead-man's switch waits; somebody else may lead by now. */
-    private static void suspend(ExternalContext context, Leading leading) {
-        context.note("the agent was stopped too long: suspended");
-        context.act(new Action.Suspend());
-        context.state.stage = leading.in(LeaderStage.SUSPENDED, context.now + context.settleNanos);
-        // Nothing that was known before counts any more.
-        context.state.addressHere = false;
-        context.state.addressGoneAt = context.now;
-        context.state.inquiry = Optional.empty();
-        InquiryRules.ask(context);
-    }
-
-    private static void comeBack(ExternalContext context, Leading leading) {
-        ExternalState state = context.state;
-        boolean late = context.now >= leading.phaseEnd();
-        if (state.inquiry.stream().anyMatch(inquiry -> wentOn(inquiry, leading))) {
-            DemotionRules.stop(context, leading, "somebody else has served meanwhile");
-        } else if (state.addressHere
-                && PromotionRules.serving(state).isEmpty()
-                && (late || PromotionRules.everybodySpoke(context, 0))) {
-            long leaseUntil = context.now + context.timing.leaseNanos();
-            context.note("nobody else serves and the address is here: going on");
-            state.stage = leading.in(leading.listens() ? LeaderStage.SERVING : LeaderStage.STARTING, Long.MAX_VALUE)
-                    .leased(leaseUntil, context.now);
-            context.act(new Action.Resume(leaseUntil));
-        } else if (late) {
-            DemotionRules.stop(context, leading, "another machine has the address or serves");
-        }
-    }
-
-    private static boolean wentOn(Inquiry inquiry, Leading leading) {
-        return inquiry.answers().values().stream()
-                .anyMatch(heard -> heard.answer().accepted().epoch() > leading.epoch());
-    }
-
-    // ---------------------------------------------------------------- two masters
+    // ---------------------------------------------------------------- after the agent has stalled
 
     /**
-     * Another master says so. Of two the later one stays, and the older one becomes its standby; unless the later one has far
-     * less: then it was promoted on a machine that had been off for long and reached nobody.
+     * Suspends the leader after the agent has stalled beyond the guard's deadline. Another node may be the leader by
+     * now.
      */
-    static void meet(ExternalContext context, Leading leading, Announcement other) {
-        long more = context.state.self.position().version()
-                - other.report().position().version();
+    private static void suspend(ExternalContext context, Leading leading) {
+        context.log("the lease expired because the agent stalled; suspending mfsmaster");
+        context.emit(new Action.Suspend());
+        context.state.stage = leading.withPhase(LeaderStage.SUSPENDED, context.now + context.settleNanos);
+        // All information from before the stall is stale.
+        context.state.hasVirtualIp = false;
+        context.state.virtualIpLostAt = context.now;
+        context.state.poll = Optional.empty();
+        PeerPollRules.sendRequest(context);
+    }
+
+    private static void tryResume(ExternalContext context, Leading leading) {
+        ExternalState state = context.state;
+        boolean timedOut = context.now >= leading.phaseEnd();
+        if (state.poll.stream().anyMatch(poll -> hasLaterEpoch(poll, leading))) {
+            DemotionRules.stop(context, leading, "another node has served while this node was suspended");
+        } else if (state.hasVirtualIp
+                && PromotionRules.serving(state).isEmpty()
+                && (timedOut || PromotionRules.isPollComplete(context, 0))) {
+            long leaseUntil = context.now + context.timing.leaseNanos();
+            context.log("this node has the virtual IP and no other node is serving; resuming mfsmaster");
+            state.stage = leading.withPhase(
+                            leading.hasListened() ? LeaderStage.SERVING : LeaderStage.STARTING, Long.MAX_VALUE)
+                    .leased(leaseUntil, context.now);
+            context.emit(new Action.Resume(leaseUntil));
+        } else if (timedOut) {
+            DemotionRules.stop(context, leading, "another node has the virtual IP or is serving");
+        }
+    }
+
+    private static boolean hasLaterEpoch(PeerPoll poll, Leading leading) {
+        return poll.responses().values().stream()
+                .anyMatch(timed -> timed.response().accepted().epoch() > leading.epoch());
+    }
+
+    // ---------------------------------------------------------------- two leaders
+
+    /**
+     * Resolves a conflict with another leader. The leader with the later epoch stays, and the other becomes its
+     * standby. The exception is a later leader that is far behind: it was promoted on a host that had been down for a
+     * long time and could not reach any other node.
+     */
+    static void resolveConflict(ExternalContext context, Leading leading, Announcement other) {
+        long entriesAhead = context.state.localStatus.position().version()
+                - other.status().position().version();
         if (other.epoch() < leading.epoch()) {
-            if (leading.listens()) {
-                context.send(other.leader(), word(context, leading));
+            if (leading.hasListened()) {
+                context.send(other.leader(), announcement(context, leading));
             }
-        } else if (more > FAR_MORE && leading.phase() == LeaderStage.SERVING) {
-            renumber(context, leading);
+        } else if (entriesAhead > FAR_AHEAD_ENTRIES && leading.phase() == LeaderStage.SERVING) {
+            bumpEpoch(context, leading);
         } else {
-            String why = other.leader() + " leads the later epoch " + other.epoch();
-            context.note("two masters: " + why + "; this one stops");
-            context.act(new Action.StopServing(leading.epoch(), why));
+            String reason = other.leader() + " is the leader of the later epoch " + other.epoch();
+            context.log("two masters are serving: " + reason + "; stopping mfsmaster on this node");
+            context.emit(new Action.StopServing(leading.epoch(), reason));
             context.state.stage = new Idle();
         }
     }
 
-    /** A node knows of a later epoch, and nobody serves it: go on above it, so that the node can follow. */
-    static void onOutnumbered(ExternalContext context, long epoch) {
+    /**
+     * Bumps the epoch after a node has reported a later epoch in which no node is serving, so that the reporting node
+     * can follow this leader.
+     */
+    static void onOutdated(ExternalContext context, long epoch) {
         if (context.state.stage instanceof Leading leading
                 && leading.phase() == LeaderStage.SERVING
                 && leading.epoch() < epoch) {
-            renumber(context, leading);
+            bumpEpoch(context, leading);
         }
     }
 
-    private static void renumber(ExternalContext context, Leading leading) {
+    private static void bumpEpoch(ExternalContext context, Leading leading) {
         long epoch = context.nextEpoch();
         var lineage = leading.lineage()
                 .followedBy(new EpochRecord(
-                        epoch, context.members.self(), EpochRecord.SAME_LOG, EpochRecord.Reason.RENUMBERED));
-        context.note("a later epoch than " + leading.epoch() + " is known and has less: going on as epoch " + epoch);
-        context.persist(new Ballot(epoch, lineage));
-        context.seen(epoch);
-        context.state.stage = leading.renumbered(lineage, context.now);
-        context.act(new Action.Renumber(lineage));
+                        epoch, context.members.self(), EpochRecord.SAME_LOG, EpochRecord.Reason.EPOCH_BUMP));
+        context.log("another node reported an epoch later than " + leading.epoch()
+                + ", but that epoch has no leader or is far behind; continuing to serve in epoch " + epoch);
+        context.persist(new VoterState(epoch, lineage));
+        context.observeEpoch(epoch);
+        context.state.stage = leading.withEpochBump(lineage, context.now);
+        context.emit(new Action.BumpEpoch(lineage));
     }
 }

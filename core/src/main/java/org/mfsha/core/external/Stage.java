@@ -6,61 +6,63 @@ import org.mfsha.core.election.Coordinator.LeaderStage;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 
-/** What a node is doing. Times on the node's own clock. */
+/** The stage of a node under external election. Times are on the node's clock. */
 sealed interface Stage {
-    /** Nothing: it follows whoever leads. */
+    /** The node follows the current leader, if there is one. */
     record Idle() implements Stage {}
 
     /**
-     * Told to promote. Way out: nothing is in the way, or the deadline.
+     * The node has received a promote command. Ends when nothing blocks the promotion, or at the deadline.
      *
-     * @param bidSince the first question that told the others that this node is ready to serve; {@link #NO_BID} if it is not
-     * @param settledAt the elector has decided by then who has the address
-     * @param fetching from whom changes are being fetched
-     * @param fetchAt no fetch before this
+     * @param readySince the ID of the first request that announced that this node is ready to serve; {@link #NOT_READY} if
+     *     it is not ready
+     * @param settledAt the time by which the failover manager has decided which node has the virtual IP
+     * @param fetching the node from which entries are being fetched
+     * @param fetchAt the earliest time for the next fetch
      */
-    record Settling(long bidSince, long settledAt, long deadline, Optional<NodeId> fetching, long fetchAt)
+    record Settling(long readySince, long settledAt, long deadline, Optional<NodeId> fetching, long fetchAt)
             implements Stage {
-        static final long NO_BID = Long.MAX_VALUE;
+        static final long NOT_READY = Long.MAX_VALUE;
 
-        boolean bids() {
-            return bidSince != NO_BID;
+        boolean hasAnnouncedReady() {
+            return readySince != NOT_READY;
         }
 
-        Settling asked(long question, boolean bid) {
-            return new Settling(bid ? Math.min(bidSince, question) : NO_BID, settledAt, deadline, fetching, fetchAt);
+        Settling withRequest(long requestId, boolean ready) {
+            return new Settling(
+                    ready ? Math.min(readySince, requestId) : NOT_READY, settledAt, deadline, fetching, fetchAt);
         }
 
         Settling fetchingFrom(NodeId node) {
-            return new Settling(bidSince, settledAt, deadline, Optional.of(node), fetchAt);
+            return new Settling(readySince, settledAt, deadline, Optional.of(node), fetchAt);
         }
 
-        /** The fetch has ended; the next one may begin at a time. */
+        /** Records that the fetch has ended and that the next one may start at the given time. */
         Settling fetched(long nextAt) {
-            return new Settling(bidSince, settledAt, deadline, Optional.empty(), nextAt);
+            return new Settling(readySince, settledAt, deadline, Optional.empty(), nextAt);
         }
     }
 
     /**
-     * Master, or about to be, or about to stop.
+     * The node is the leader, including while mfsmaster starts or stops.
      *
-     * @param lineage its history, ending with its own epoch
-     * @param since the number it began under; later ones only renumber it
-     * @param before what this node had accepted until then
-     * @param entry its position then
-     * @param phase how far it is
-     * @param listens whether its mfsmaster has ever listened
-     * @param leaseUntil when the dead-man's switch acts; {@link #NO_LEASE} when nothing is left that could serve
-     * @param phaseEnd when the phase is given up; {@link Long#MAX_VALUE} when it has no end
-     * @param renewAt when the lease is renewed and the others are told again
+     * @param lineage the leader's lineage, ending with its current epoch
+     * @param firstEpoch the epoch in which the leadership started; later epochs result from epoch bumps
+     * @param previousLineage the lineage that this node had accepted before the promotion
+     * @param startPosition the node's log position at the promotion
+     * @param phase the current phase
+     * @param hasListened whether mfsmaster has listened at any time during this leadership
+     * @param leaseUntil the guard's deadline; {@link #NO_LEASE} if no mfsmaster is left that could serve
+     * @param phaseEnd the time at which the phase times out; {@link Long#MAX_VALUE} if it has no timeout
+     * @param renewAt the time of the next lease renewal and announcement
      */
     record Leading(
             Lineage lineage,
-            long since,
-            Lineage before,
-            Position entry,
+            long firstEpoch,
+            Lineage previousLineage,
+            Position startPosition,
             LeaderStage phase,
-            boolean listens,
+            boolean hasListened,
             long leaseUntil,
             long phaseEnd,
             long renewAt)
@@ -71,30 +73,45 @@ sealed interface Stage {
             return lineage.epoch();
         }
 
-        /** Whether an epoch is one of the numbers of this leadership: its mfsmaster may still be named by an older one. */
-        boolean isKnownAs(long number) {
-            return since <= number && number <= epoch();
+        /**
+         * Returns whether the given epoch belongs to this leadership. Events about mfsmaster may carry an epoch from
+         * before an epoch bump.
+         */
+        boolean includesEpoch(long otherEpoch) {
+            return firstEpoch <= otherEpoch && otherEpoch <= epoch();
         }
 
         boolean isLeased() {
             return leaseUntil != NO_LEASE;
         }
 
-        Leading in(LeaderStage next, long end) {
-            return new Leading(lineage, since, before, entry, next, listens, leaseUntil, end, renewAt);
+        Leading withPhase(LeaderStage next, long end) {
+            return new Leading(
+                    lineage, firstEpoch, previousLineage, startPosition, next, hasListened, leaseUntil, end, renewAt);
         }
 
         Leading listening() {
-            return new Leading(lineage, since, before, entry, phase, true, leaseUntil, phaseEnd, renewAt);
+            return new Leading(
+                    lineage, firstEpoch, previousLineage, startPosition, phase, true, leaseUntil, phaseEnd, renewAt);
         }
 
         Leading leased(long until, long nextAt) {
-            return new Leading(lineage, since, before, entry, phase, listens, until, phaseEnd, nextAt);
+            return new Leading(
+                    lineage, firstEpoch, previousLineage, startPosition, phase, hasListened, until, phaseEnd, nextAt);
         }
 
-        /** The same service under another number; the others are told at once. */
-        Leading renumbered(Lineage longer, long now) {
-            return new Leading(longer, since, before, entry, phase, listens, leaseUntil, phaseEnd, now);
+        /** Returns this leadership under a higher epoch, with the next announcement due immediately. */
+        Leading withEpochBump(Lineage newLineage, long now) {
+            return new Leading(
+                    newLineage,
+                    firstEpoch,
+                    previousLineage,
+                    startPosition,
+                    phase,
+                    hasListened,
+                    leaseUntil,
+                    phaseEnd,
+                    now);
         }
     }
 }

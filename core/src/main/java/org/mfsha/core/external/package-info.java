@@ -1,27 +1,32 @@
 /**
- * Decisions where another program elects: {@code ELECTION = external}.
+ * Promotion and demotion under an external failover manager ({@code ELECTION = external}).
  *
- * <p>ucarp, keepalived or Pacemaker say which node gets the shared address, and their hooks say {@code promote} and {@code
- * demote} ({@code ElectorRules}). None of them knows a quorum, so nothing here can rule out two masters in a divided network.
- * What the nodes can tell each other while they reach each other is used:
+ * <p>ucarp, keepalived or Pacemaker decides which node gets the virtual IP, and its hooks send {@code promote} and
+ * {@code demote} commands ({@code FailoverManagerRules}). These commands are not backed by a quorum, so this package cannot
+ * rule out two masters during a network partition. Nodes that can reach each other coordinate as follows:
  *
  * <ol>
- *   <li><em>Asking</em> ({@code InquiryRules}): who hears no master asks all others what they have, all the time. So a node
- *       knows who is silent, and whether it could serve, before the elector wants it; {@code elector-check} says so.
- *   <li><em>Settling</em> ({@code PromotionRules}): a node told to promote says that it is ready, and serves when each of the
- *       others has answered that and none serves. Of two that are ready at most one finds nothing in its way: the later one's
- *       word arrives before the earlier one begins, and is in its way then, or after that, and is answered with "I serve".
- *       Silence for the settle time counts as an answer; but not at the first start of all.
- *   <li><em>Catching up</em> ({@code Judgement}): it fetches what it lacks from whoever answers, judged by the rules of the
- *       internal election ({@link org.mfsha.core.election.CatchUp}). Of two histories that never met the longer one goes on.
- *   <li><em>Serving</em> ({@code ServingRules}; {@code DemotionRules} end it) in an epoch higher than any it heard of, written down
- *       first, told to the others when mfsmaster listens. The numbers of two nodes never coincide, so that even two masters
- *       of a divided network do not mistake each other's changes for their own.
- *   <li><em>Two masters</em> that meet again ({@code PeerRules}): the later epoch stays, the other node follows it; unless the
- *       later one has far less. Then the older one takes a higher number and stays.
+ *   <li><em>Polling</em> ({@code PeerPollRules}): a candidate without a leader continuously polls all other nodes for
+ *       their status. It therefore knows which nodes are unresponsive, and whether it could serve, before it is
+ *       promoted. {@code mfsha external-check} reports the result.
+ *   <li><em>Settling</em> ({@code PromotionRules}): a node that receives a promote command announces that it is ready.
+ *       It serves when every other node has replied to that announcement and none is serving. Of two ready nodes, at
+ *       most one proceeds: the later announcement either arrives before the earlier node starts serving and blocks it,
+ *       or arrives afterwards and gets the reply that the earlier node is serving. Silence for the settle time counts
+ *       as a reply, except at the first start of the cluster.
+ *   <li><em>Catch-up</em> ({@code EligibilityCheck}): the node fetches missing changelog entries from the responding nodes, by
+ *       the rules of the internal election ({@link org.mfsha.core.election.LogComparison}). Of two diverged histories, the
+ *       longer one is continued.
+ *   <li><em>Serving</em> ({@code ServingRules}, ended by {@code DemotionRules}): the node serves in an epoch higher
+ *       than any it has seen. It persists the epoch first and announces it when mfsmaster listens. Two nodes never use
+ *       the same epoch, so even two masters in a partitioned network cannot mistake each other's entries for their own.
+ *   <li><em>Conflict resolution</em> ({@code PeerRules}): when two masters regain contact, the one with the later epoch
+ *       stays and the other follows it. If the later one is far behind, the earlier one bumps its epoch and stays
+ *       instead.
  * </ol>
  *
- * <p>A refused promotion, an mfsmaster that is lost, and an address behind which nobody serves make the elector's check fail:
- * the elector moves on. So no hook that is late, lost or doubled leaves the address where nobody serves.
+ * <p>The failover manager's health check fails after a refused promotion, after the loss of mfsmaster, and while a node
+ * has the virtual IP without serving. The failover manager then chooses another node. A late, lost or duplicate hook
+ * call therefore never leaves the virtual IP on a node that does not serve.
  */
 package org.mfsha.core.external;

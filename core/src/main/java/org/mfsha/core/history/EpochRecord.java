@@ -3,42 +3,51 @@ package org.mfsha.core.history;
 import org.mfsha.core.NodeId;
 
 /**
- * One leadership, as a majority accepted it before it served.
+ * The record of one epoch, which a quorum accepts before the leader serves in it.
  *
- * @param epoch its number, positive and strictly increasing
- * @param leader the node that leads in it
- * @param firstVersion version of the first change made in it; {@link #SAME_LOG} when the leader merely got a new number
- *     for the log it was already writing
- * @param reason why it began
+ * @param epoch the epoch number, positive and strictly increasing
+ * @param leader the leader of the epoch
+ * @param firstVersion the version of the epoch's first changelog entry; {@link #SAME_LOG} after an epoch bump, in which
+ *     the leader continues its existing log
+ * @param reason why the epoch started
  */
 public record EpochRecord(long epoch, NodeId leader, long firstVersion, Reason reason) {
-    /** First version of an epoch whose leader went on with its own log: nothing can have diverged from it. */
+    /**
+     * The first version of an epoch whose leader continues its own log, so that no replica can have diverged from it.
+     */
     public static final long SAME_LOG = Long.MAX_VALUE;
 
-    /** Why a leadership began. */
+    /** The reason why an epoch started. */
     public enum Reason {
         /** The cluster had no leader before. */
         FIRST_START,
-        /** The previous leader was not heard any more. */
+        /** The previous leader became unreachable. */
         LEASE_LOST,
-        /** The previous leader's mfsmaster ended or hung and its agent said so. */
+        /** The previous leader resigned because its mfsmaster exited or hung. */
         MASTER_LOST,
-        /** An administrator asked for it. */
+        /** The operator requested a switchover. */
         SWITCHOVER,
-        /** An administrator accepted that changes are lost. */
+        /** The operator forced a failover and accepted data loss. */
         FORCED,
-        /** The same leader under a new number, because a voter had promised a higher one. */
-        RENUMBERED;
+        /**
+         * The same leader continues in a new epoch, because a voter had promised a higher epoch or the membership
+         * changed.
+         */
+        EPOCH_BUMP;
 
-        /** Whether a leadership that begins so has everything that clients were told of before. */
-        public boolean leavesNothingBehind() {
+        /**
+         * Returns whether a leader that starts for this reason is guaranteed to have all entries acknowledged to
+         * clients.
+         */
+        public boolean isLossless() {
             return this == FIRST_START || this == SWITCHOVER;
         }
     }
 
     public EpochRecord {
         if (epoch <= 0 || firstVersion < 0) {
-            throw new IllegalArgumentException("epoch " + epoch + ", first version " + firstVersion);
+            throw new IllegalArgumentException(
+                    "invalid epoch record: epoch " + epoch + ", first version " + firstVersion);
         }
     }
 }

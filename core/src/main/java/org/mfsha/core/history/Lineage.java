@@ -5,32 +5,36 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Epochs that continue each other, oldest first. Immutable. Only the latest {@value #LIMIT} are kept: a node that slept
- * through more starts from a new base.
+ * A chain of epoch records, oldest first, in which each epoch continues the history of the previous one. Consecutive
+ * epochs that result from epoch bumps share one <em>log</em>. Immutable. Only the latest {@value #MAX_RECORDS} records are
+ * kept; a node that has missed more epochs starts from a new checkpoint.
  *
- * @param records strictly increasing epochs
+ * @param records the records, with strictly increasing epochs
  */
 public record Lineage(List<EpochRecord> records) {
-    private static final int LIMIT = 48;
-    /** Agents once kept only so many: what they left on disk may have lost its beginning. */
-    private static final int FORMER_LIMIT = 16;
+    private static final int MAX_RECORDS = 48;
+    /**
+     * From this length on, {@link #isFirstLog} assumes that old records were dropped. It is well below {@link
+     * #MAX_RECORDS}, because rolling back an epoch shortens a lineage that was truncated before.
+     */
+    private static final int POSSIBLY_TRUNCATED_RECORDS = 16;
 
-    /** Lineage of data that no leader of this cluster ever had. */
+    /** The lineage of metadata that no leader of this cluster has ever served. */
     public static final Lineage EMPTY = new Lineage(List.of());
 
-    /** What a leader's lineage says of somebody's position. */
+    /** The relation of a node's log to the leader's history. */
     public sealed interface Relation {
-        /** The data is a prefix of the leader's: go on from there. */
+        /** The log is a prefix of the leader's, so replication can continue from its end. */
         record Prefix() implements Relation {}
 
         /**
-         * The data is a prefix up to a version; what follows never became part of the leader's history.
+         * The log matches the leader's up to a version and has diverged from there.
          *
-         * @param version first version that differs
+         * @param version the first version that differs
          */
         record DivergesAt(long version) implements Relation {}
 
-        /** Nothing can be said: start from a new base. */
+        /** The relation is unknown, so the node must start from a new checkpoint. */
         record Unrelated() implements Relation {}
     }
 
@@ -38,39 +42,42 @@ public record Lineage(List<EpochRecord> records) {
         records = List.copyOf(records);
         for (int i = 1; i < records.size(); i++) {
             if (records.get(i).epoch() <= records.get(i - 1).epoch()) {
-                throw new IllegalArgumentException("epochs do not increase: " + records);
+                throw new IllegalArgumentException("the epochs of a lineage must be strictly increasing: " + records);
             }
         }
     }
 
-    /** The latest record, if any. */
+    /** Returns the latest record, if any. */
     public Optional<EpochRecord> last() {
         return records.isEmpty() ? Optional.empty() : Optional.of(records.getLast());
     }
 
-    /** The latest epoch, 0 when empty. */
+    /** Returns the latest epoch, or 0 if the lineage is empty. */
     public long epoch() {
         return last().map(EpochRecord::epoch).orElse(0L);
     }
 
-    /** This lineage with one more epoch; the oldest is forgotten beyond the limit. */
+    /** Returns this lineage with a record appended. The oldest record is dropped if the maximum length is exceeded. */
     public Lineage followedBy(EpochRecord next) {
         var longer = new ArrayList<>(records);
         longer.add(next);
-        return new Lineage(longer).latest(LIMIT);
+        return new Lineage(longer).latest(MAX_RECORDS);
     }
 
-    /** The latest epochs of it, as many as there are up to a number. */
-    public Lineage latest(int most) {
-        return records.size() <= most ? this : new Lineage(records.subList(records.size() - most, records.size()));
+    /** Returns this lineage truncated to at most the given number of latest records. */
+    public Lineage latest(int count) {
+        return records.size() <= count ? this : new Lineage(records.subList(records.size() - count, records.size()));
     }
 
-    /** This lineage without its latest epoch; {@link #EMPTY} when there is none. */
+    /** Returns this lineage without its latest record, or {@link #EMPTY} if it is empty. */
     public Lineage withoutLast() {
         return records.isEmpty() ? EMPTY : new Lineage(records.subList(0, records.size() - 1));
     }
 
-    /** This lineage before the log of its latest epoch was begun: without that epoch, and without those it renumbers. */
+    /**
+     * Returns this lineage as it was before its latest log started: without the epoch that started that log and without
+     * the epoch bumps that followed.
+     */
     public Lineage beforeLatestLog() {
         Lineage shorter = this;
         while (shorter.last()
@@ -81,20 +88,23 @@ public record Lineage(List<EpochRecord> records) {
         return shorter.withoutLast();
     }
 
-    /** The epoch that began its latest log, if any is known. */
-    public Optional<EpochRecord> beginning() {
+    /** Returns the record of the epoch that started the latest log, if it is known. */
+    public Optional<EpochRecord> latestLogStart() {
         int before = beforeLatestLog().records().size();
         return before < records.size() ? Optional.of(records.get(before)) : Optional.empty();
     }
 
-    /** Whether there was nothing before its latest log; not known of one so long that its beginning may be forgotten. */
+    /**
+     * Returns whether the latest log is the cluster's first. Returns false if the lineage is so long that it may have
+     * been truncated.
+     */
     public boolean isFirstLog() {
         return !records.isEmpty()
-                && records.size() < FORMER_LIMIT
+                && records.size() < POSSIBLY_TRUNCATED_RECORDS
                 && beforeLatestLog().records().isEmpty();
     }
 
-    /** How data at a position relates to the history of a leader with this lineage. */
+    /** Returns how a log that ends at the given position relates to the history of a leader with this lineage. */
     public Relation relationOf(Position position) {
         for (int i = 0; i < records.size(); i++) {
             if (records.get(i).epoch() == position.epoch()) {
@@ -106,11 +116,11 @@ public record Lineage(List<EpochRecord> records) {
     }
 
     /**
-     * The same data under a number of this lineage. An epoch is left out between two others only if nothing was served in it, so
-     * data that has its number is that of the epoch before. Where another program elects, two masters may serve: there this says only that
-     * the data has no later number.
+     * Maps a position to an epoch of this lineage. An epoch is skipped between two records only if it never served, so
+     * a log labelled with such an epoch belongs to the preceding one. Under external election two masters may serve at
+     * the same time, so there the result means only that the log does not belong to a later epoch.
      */
-    public Position known(Position position) {
+    public Position withKnownEpoch(Position position) {
         if (contains(position.epoch())
                 || epoch() < position.epoch()
                 || firstVersionAfter(position.epoch()) < position.version()) {
@@ -133,7 +143,9 @@ public record Lineage(List<EpochRecord> records) {
         return first;
     }
 
-    /** The lineage up to and including an epoch; empty when the epoch is not part of it. */
+    /**
+     * Returns this lineage up to and including the given epoch, or {@link #EMPTY} if it does not contain that epoch.
+     */
     public Lineage upTo(long epoch) {
         return contains(epoch)
                 ? new Lineage(records.stream()
@@ -143,15 +155,16 @@ public record Lineage(List<EpochRecord> records) {
     }
 
     /**
-     * What somebody takes over who fetches changes up to a position: no later epoch, which may never serve, unless some of those
-     * changes are its own. All of it when the position's epoch is not part of this history, but a later number of the same log.
+     * Returns the lineage that a node adopts after fetching entries up to the given position. Later epochs, which may
+     * never serve, are omitted unless some of the fetched entries belong to them. The whole lineage is returned if the
+     * position's epoch is not part of it but is a later epoch of the same log.
      */
     public Lineage fetchedUpTo(Position position) {
         boolean isOlder = contains(position.epoch()) && firstVersionAfter(position.epoch()) >= position.version();
         return isOlder ? upTo(position.epoch()) : this;
     }
 
-    /** Whether an epoch belongs to this history. */
+    /** Returns whether this lineage contains the given epoch. */
     public boolean contains(long epoch) {
         for (EpochRecord record : records) {
             if (record.epoch() == epoch) {
@@ -162,8 +175,8 @@ public record Lineage(List<EpochRecord> records) {
     }
 
     /**
-     * Version at which the log that an epoch wrote was begun, by that epoch or by the one it renumbered; 0 when that is
-     * forgotten.
+     * Returns the first version of the log to which the given epoch belongs, or 0 if the record that started that log
+     * has been dropped.
      */
     public long firstVersionOf(long epoch) {
         return records.stream()
@@ -174,8 +187,8 @@ public record Lineage(List<EpochRecord> records) {
     }
 
     /**
-     * The same position under the latest number of its log: a leader that was only renumbered still writes the log its
-     * followers have.
+     * Returns the same position with the latest epoch of its log. After an epoch bump, the leader still writes the same
+     * log that its followers have.
      */
     public Position normalise(Position position) {
         long epoch = position.epoch();
@@ -187,7 +200,10 @@ public record Lineage(List<EpochRecord> records) {
         return epoch == position.epoch() ? position : new Position(epoch, position.version());
     }
 
-    /** Where the epoch at an index ends: the first version of its first successor that began a log of its own. */
+    /**
+     * Returns the version at which the epoch at the given index ends: the lowest first version of any later epoch that
+     * started a new log.
+     */
     private long endOf(int index) {
         return firstVersionAfter(records.get(index).epoch());
     }

@@ -1,21 +1,23 @@
 package org.mfsha.core.history;
 
 /**
- * How far a node's data reaches: the epoch it last followed and the version of the first change it does not have.
+ * A node's log position: the epoch that it last followed and the version of the first changelog entry that it does not
+ * have.
  *
- * <p>Positions are ordered by epoch first: whoever followed a later leader knows better, however many changes a deposed
- * one collected on its own.
+ * <p>Positions are ordered by epoch first. A node that has followed a later leader is ahead, no matter how many entries
+ * a deposed leader has written on its own.
  *
- * @param epoch epoch of the last leader followed; 0 for data that no leader of this cluster ever had
- * @param version next metadata version: the header of a base with version V says V too (MooseFS 3.0.117, metadata.c)
+ * @param epoch the epoch of the last leader followed; 0 for metadata that no leader of this cluster has ever served
+ * @param version the next metadata version; the header of a checkpoint with version V also contains V (MooseFS 3.0.117,
+ *     metadata.c)
  */
 public record Position(long epoch, long version) implements Comparable<Position> {
-    /** Position of a node that has no data at all, a witness for instance. */
+    /** The position of a node that has no metadata, such as a witness. */
     public static final Position NONE = new Position(0, 0);
 
     public Position {
         if (epoch < 0 || version < 0) {
-            throw new IllegalArgumentException("negative position " + epoch + ":" + version);
+            throw new IllegalArgumentException("a log position must not be negative: " + epoch + ":" + version);
         }
     }
 

@@ -1,8 +1,8 @@
 /**
- * Which history is whose.
+ * Epochs, lineages and log positions, which identify the history that a node's metadata belongs to.
  *
- * <p>Every leadership has an epoch. A change of the metadata is named by the epoch of the leader that made it and its
- * metadata version. Epochs that follow on each other form a {@link org.mfsha.core.history.Lineage}; it tells whether a
- * node's data is a prefix of the leader's or has gone its own way.
+ * <p>Every leadership has an epoch. A changelog entry is identified by its metadata version and the epoch of the leader
+ * that wrote it. Successive epochs form a {@link org.mfsha.core.history.Lineage}, which determines whether a node's log
+ * is a prefix of the leader's or has diverged.
  */
 package org.mfsha.core.history;

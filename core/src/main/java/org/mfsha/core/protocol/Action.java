@@ -1,104 +1,118 @@
 package org.mfsha.core.protocol;
 
 import java.util.Set;
+import org.mfsha.core.MemberSet;
 import org.mfsha.core.NodeId;
-import org.mfsha.core.Roster;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 
-/** What a node wants done. The shell carries actions out in the order given. */
+/** An instruction from the core to the runtime. The runtime executes actions in the order given. */
 public sealed interface Action {
-    /** Send a message; it may get lost. */
+    /** Sends a message. Delivery is not guaranteed. */
     record Send(NodeId to, Message message) implements Action {}
 
-    /** Write to stable storage, before anything that follows in the list. */
-    record Persist(Ballot ballot) implements Action {}
+    /** Writes the voter state to stable storage. The write must complete before any later action is executed. */
+    record Persist(VoterState voterState) implements Action {}
 
-    /** Follow a leader: replicate from it. Repeated only when leader or epoch change. */
+    /** Starts replicating from a leader. Repeated only when the leader or the epoch changes. */
     record Follow(NodeId leader, Lineage lineage) implements Action {}
 
-    /** No leader is known any more; keep what is there. */
+    /** Reports that this node no longer has a leader. The runtime keeps the local data. */
     record LoseLeader() implements Action {}
 
     /**
-     * Get the changes up to a position from a peer, possibly none. Answer: TailFetched or TailFailed. Abandoned, without an
-     * answer, when this node is told to follow, to serve or to fetch from somebody else before it is done.
+     * Fetches the changelog entries up to a position from a peer; there may be none. The result is
+     * {@link Event.TailFetched} or {@link Event.TailFailed}. The fetch is abandoned without a result if this node is
+     * instructed to follow, to serve, or to fetch from another peer before it completes.
      */
     record FetchTail(NodeId from, Position upTo) implements Action {}
 
     /**
-     * Become the serving master: take the address, open the gate, announce. Answer: MasterListening or MasterFailed.
+     * Starts serving as the master: adds the virtual IP, opens the gate and announces the virtual IP. The result is
+     * {@link Event.MasterListening} or {@link Event.MasterFailed}.
      *
-     * @param lineage ends with the epoch to serve in
-     * @param leaseUntilNanos until when this node may serve, on its own clock
-     * @param complete whether nothing that clients were told of can be missing
+     * @param lineage the lineage that ends with the epoch to serve in
+     * @param leaseUntilNanos the time until which this node may serve, on its own clock
+     * @param complete whether this node is guaranteed to have all entries that were acknowledged to clients
      */
     record StartServing(Lineage lineage, long leaseUntilNanos, boolean complete) implements Action {}
 
-    /** The lease was renewed, or may run on without renewals; tell the dead-man's switch. */
+    /** Moves the guard's deadline, after the lease was renewed or was extended for a pause. */
     record ExtendLease(long leaseUntilNanos) implements Action {}
 
     /**
-     * Let the dead-man's switch act earlier than it was told before. Answer: LeaseShortened, once it has confirmed that, or
-     * nothing runs that it would have to stop.
+     * Moves the guard's deadline to an earlier time. The result is {@link Event.LeaseShortened}, once the guard has
+     * confirmed the deadline or if no mfsmaster is running.
      *
-     * @param epoch repeated in the answer, as the serial is
+     * @param epoch returned in the result, as is the serial
      */
     record ShortenLease(long epoch, long serial, long leaseUntilNanos) implements Action {}
 
-    /** The lease has run out: stop the process, take the address away, keep both for a return. */
+    /**
+     * Suspends service after the lease has expired: stops mfsmaster without killing it and removes the virtual IP, so
+     * that both can be restored.
+     */
     record Suspend() implements Action {}
 
-    /** The lease is back and nobody else served meanwhile: go on. */
+    /** Resumes service after the lease was renewed. No other node has served in the meantime. */
     record Resume(long leaseUntilNanos) implements Action {}
 
-    /** This node goes on leading under another number. */
-    record Renumber(Lineage lineage) implements Action {}
-
-    /** Hold the clients back and learn where the data ends. Answer: Drained or DrainFailed. */
-    record Drain(long epoch) implements Action {}
-
-    /** The handover is off: let the clients through again. */
-    record Undrain(long epoch) implements Action {}
-
-    /** A majority knows that clients are told nothing before these standbys have it: nobody else need confirm anything. */
-    record AwaitConfirmations(long epoch, Set<NodeId> standbys) implements Action {}
-
-    /** Read what the dead master left. Answer: Salvaged. */
-    record Salvage(long epoch) implements Action {}
-
-    /** Kill a serving mfsmaster that hangs. Answer: MasterLost. */
-    record KillMaster(long epoch, String why) implements Action {}
-
-    /** Stop serving for good: kill mfsmaster, give the address up. Harmless when there is nothing to stop. */
-    record StopServing(long epoch, String why) implements Action {}
-
-    /** Tell the administrator. */
-    record Note(String text) implements Action {}
-
-    /** Answer to what an administrator asked: {@link Event.Command}. */
-    record AnswerOperator(boolean accepted, String text) implements Action {}
+    /** Continues the current leadership in a new epoch. */
+    record BumpEpoch(Lineage lineage) implements Action {}
 
     /**
-     * What a voter must never forget.
-     *
-     * @param promised highest epoch promised, 0 before the first
-     * @param accepted lineage of the latest epoch accepted
-     * @param roster the nodes of that epoch
-     * @param pause what the leader of the promised epoch said last about a pause
+     * Blocks clients and determines the final log position. The result is {@link Event.Drained} or
+     * {@link Event.DrainFailed}.
      */
-    record Ballot(long promised, Lineage accepted, Roster roster, Pause pause) {
-        /** A ballot in a cluster whose list of nodes never changed. */
-        public Ballot(long promised, Lineage accepted, Pause pause) {
-            this(promised, accepted, Roster.CONFIGURED, pause);
+    record Drain(long epoch) implements Action {}
+
+    /** Unblocks clients after a switchover was cancelled. */
+    record Undrain(long epoch) implements Action {}
+
+    /**
+     * Reports that a quorum knows the given synchronous standbys. From now on, replies to clients need acknowledgements
+     * from these standbys only.
+     */
+    record AwaitAcks(long epoch, Set<NodeId> standbys) implements Action {}
+
+    /** Reads the last changelog entries of an mfsmaster that has exited. The result is {@link Event.Salvaged}. */
+    record Salvage(long epoch) implements Action {}
+
+    /** Kills a serving mfsmaster that hangs. The result is {@link Event.MasterLost}. */
+    record KillMaster(long epoch, String reason) implements Action {}
+
+    /**
+     * Stops serving permanently: kills mfsmaster and releases the virtual IP. Has no effect if there is nothing to
+     * stop.
+     */
+    record StopServing(long epoch, String reason) implements Action {}
+
+    /** Logs a message for the operator. */
+    record LogMessage(String text) implements Action {}
+
+    /** Returns the result of an {@link Event.Command} to the caller. */
+    record CommandResult(boolean accepted, String text) implements Action {}
+
+    /**
+     * The persistent state of a voter, which must survive restarts.
+     *
+     * @param promised the highest epoch promised; 0 before the first promise
+     * @param accepted the lineage of the latest epoch accepted
+     * @param memberSet the members of that epoch
+     * @param pause the latest pause update from the leader of the promised epoch
+     */
+    record VoterState(long promised, Lineage accepted, MemberSet memberSet, Pause pause) {
+        /** Creates the state of a voter in a cluster whose membership has never changed. */
+        public VoterState(long promised, Lineage accepted, Pause pause) {
+            this(promised, accepted, MemberSet.CONFIGURED, pause);
         }
 
-        /** A ballot of a voter that was never asked to hold still. */
-        public Ballot(long promised, Lineage accepted) {
+        /** Creates the state of a voter that has never been paused. */
+        public VoterState(long promised, Lineage accepted) {
             this(promised, accepted, Pause.NONE);
         }
 
-        /** Ballot of a node that never voted. */
-        public static final Ballot BLANK = new Ballot(0, Lineage.EMPTY);
+        /** The state of a node that has never voted. */
+        public static final VoterState INITIAL = new VoterState(0, Lineage.EMPTY);
     }
 }

@@ -5,36 +5,36 @@ import java.util.Collection;
 import java.util.List;
 import org.mfsha.core.NodeId;
 
-/** What a node decides to do while it handles one event, in order. Not thread-safe. */
+/** Collects, in order, the actions that the core produces while it handles one event. Not thread-safe. */
 public abstract class Actions {
     private final List<Action> actions = new ArrayList<>();
 
-    /** Do something. */
-    public final void act(Action action) {
+    /** Appends an action. */
+    public final void emit(Action action) {
         actions.add(action);
     }
 
-    /** Tell the administrator. */
-    public final void note(String text) {
-        act(new Action.Note(text));
+    /** Logs a message for the operator. */
+    public final void log(String text) {
+        emit(new Action.LogMessage(text));
     }
 
-    /** Answer what an administrator, or an external elector, has just asked. */
-    public final void answer(boolean accepted, String text) {
-        act(new Action.AnswerOperator(accepted, text));
+    /** Replies to the current command of the operator or the external failover manager. */
+    public final void reply(boolean accepted, String text) {
+        emit(new Action.CommandResult(accepted, text));
     }
 
-    /** Send a message to a node. */
+    /** Sends a message to a node. */
     public final void send(NodeId to, Message message) {
-        act(new Action.Send(to, message));
+        emit(new Action.Send(to, message));
     }
 
-    /** Send a message to several nodes. */
+    /** Sends a message to several nodes. */
     public final void send(Collection<NodeId> nodes, Message message) {
         nodes.forEach(node -> send(node, message));
     }
 
-    /** Everything so far. */
+    /** Returns the actions collected so far. */
     public final List<Action> actions() {
         return List.copyOf(actions);
     }

@@ -2,133 +2,144 @@ package org.mfsha.core.protocol;
 
 import java.util.Optional;
 import java.util.Set;
+import org.mfsha.core.MemberSet;
 import org.mfsha.core.NodeId;
-import org.mfsha.core.Roster;
 import org.mfsha.core.history.Position;
 
-/** What happens to a node, in the words of its decisions. */
+/** An input to the core: a timer tick, a message, a report from the runtime, or a command. */
 public sealed interface Event {
-    /** Time has passed; sent at the latest when {@code Coordinator.nextDeadline} is reached. */
+    /** Time has passed. The runtime delivers a tick no later than {@code Coordinator.nextDeadline}. */
     record Tick() implements Event {}
 
-    /** A message arrived. */
+    /** A message has arrived from another node. */
     record Received(NodeId from, Message message) implements Event {}
 
-    /** This node's data or readiness has changed. */
-    record SelfReported(Report report) implements Event {}
+    /** This node's log position or readiness has changed. */
+    record LocalStatusChanged(ReplicaStatus status) implements Event {}
 
     /**
-     * Every change asked for by {@link Action.FetchTail} is in this node's own data now, whose epoch is at least the one
-     * asked for.
+     * This node now has all entries requested by {@link Action.FetchTail}, and the epoch of its position is at least
+     * the requested one.
      */
-    record TailFetched(Report report) implements Event {}
+    record TailFetched(ReplicaStatus status) implements Event {}
 
-    /** The changes asked for could not be fetched. */
-    record TailFailed(NodeId from, String why) implements Event {}
+    /** The entries requested by {@link Action.FetchTail} could not be fetched. */
+    record TailFailed(NodeId from, String reason) implements Event {}
 
-    /** The mfsmaster of this leadership listens on all its ports. */
+    /** The leader's mfsmaster is listening on all its ports. */
     record MasterListening(long epoch) implements Event {}
 
     /**
-     * The gate was opened, but no serving mfsmaster came of it; nothing was served in this epoch. The shell has given its
-     * data back the epoch it had before, so that nobody looks for changes of this one.
+     * The gate was opened, but mfsmaster failed to start, so this epoch served no clients. The runtime has reverted the
+     * replica to its previous epoch, so that no node searches for entries of this one.
      */
-    record MasterFailed(long epoch, String why) implements Event {}
+    record MasterFailed(long epoch, String reason) implements Event {}
 
-    /** The serving mfsmaster exists and does not answer. Repeated while that lasts. */
-    record MasterHangs(long epoch, String why) implements Event {}
+    /** The serving mfsmaster is running but not responding. Repeated for as long as the condition lasts. */
+    record MasterHangs(long epoch, String reason) implements Event {}
 
-    /** The serving mfsmaster answers again. */
-    record MasterAnswers(long epoch) implements Event {}
+    /** The serving mfsmaster is responding again. */
+    record MasterResponsive(long epoch) implements Event {}
 
-    /** The serving mfsmaster ended, or had to be ended because it hung. */
-    record MasterLost(long epoch, String why) implements Event {}
+    /** The serving mfsmaster has exited, or was killed because it hung. */
+    record MasterLost(long epoch, String reason) implements Event {}
 
-    /** What the dead master left has been read; this is where this node's data ends. */
+    /** The last entries of the exited mfsmaster have been read, and this node's log ends at the given position. */
     record Salvaged(long epoch, Position end) implements Event {}
 
-    /** The clients are held back and every change they were told of is known; the data ends here. */
+    /**
+     * Clients are blocked and all entries acknowledged to them have been collected. The log ends at the given position.
+     */
     record Drained(long epoch, Position end) implements Event {}
 
-    /** Draining failed: call the handover off. */
-    record DrainFailed(long epoch, String why) implements Event {}
+    /** The drain has failed, so the switchover must be cancelled. */
+    record DrainFailed(long epoch, String reason) implements Event {}
 
     /**
-     * From now on clients of this leadership's mfsmaster are told nothing before these standbys have every change that was made until
-     * then. When some are missing that were named before, nothing is said at all until the answer. Answer: AwaitConfirmations, when a
-     * majority knows.
+     * The set of synchronous standbys has changed. From now on, mfsmaster's replies are delayed until these standbys
+     * have all preceding entries. If a standby was removed from the set, all replies are blocked until the core
+     * responds. The core responds with {@link Action.AwaitAcks} once a quorum knows the new set.
      *
-     * @param standbys none when nobody's confirmation is to be awaited any more
-     * @param toldBefore version of the first change that clients were not told of
+     * @param standbys the new set; empty if no acknowledgements are required from now on
+     * @param clientAckedBefore the version of the first entry that has not been acknowledged to clients
      */
-    record Confirming(long epoch, Set<NodeId> standbys, long toldBefore) implements Event {
-        public Confirming {
+    record SyncStandbysChanged(long epoch, Set<NodeId> standbys, long clientAckedBefore) implements Event {
+        public SyncStandbysChanged {
             standbys = Set.copyOf(standbys);
         }
     }
 
-    /** The dead-man's switch has confirmed that it acts at the shorter lease. */
+    /** The guard has confirmed the earlier deadline requested by {@link Action.ShortenLease}. */
     record LeaseShortened(long epoch, long serial) implements Event {}
 
-    /** Whether the shared address is on this node's interface; only {@code ELECTION = external} asks. */
-    record AddressSeen(boolean here) implements Event {}
-
-    /** What an administrator asks. Each is answered at once, by one {@link Action.AnswerOperator}. */
-    sealed interface Command extends Event {}
-
-    /** An administrator wants another leader; without a target the best standby is taken. */
-    record SwitchoverRequested(Optional<NodeId> target) implements Command {}
-
-    /** An administrator wants to know whether a switchover would be accepted now. The answer names who would lead, or why not. */
-    record SwitchoverRehearsed(Optional<NodeId> target) implements Command {}
+    /** Reports whether the virtual IP is on this node's interface. Used only with {@code ELECTION = external}. */
+    record VirtualIpObserved(boolean present) implements Event {}
 
     /**
-     * An administrator wants this node to lead though changes are lost then, because nobody who has them comes back.
+     * A command from the operator. The core replies to each command immediately with exactly one
+     * {@link Action.CommandResult}.
+     */
+    sealed interface Command extends Event {}
+
+    /** Requests a switchover. Without a target, the most suitable standby is chosen. */
+    record SwitchoverRequested(Optional<NodeId> target) implements Command {}
+
+    /**
+     * Checks whether a switchover would be accepted now. The result contains the name of the successor or the reason
+     * for the refusal.
+     */
+    record SwitchoverDryRun(Optional<NodeId> target) implements Command {}
+
+    /**
+     * Forces this node to become the leader although entries will be lost, because the nodes that have them will not
+     * return.
      *
-     * @param loss what he was told of that: {@code Coordinator.View.unfit}
+     * @param loss the description of the loss that the operator has accepted, from {@code Coordinator.View.ineligible}
      */
     record FailoverRequested(String loss) implements Command {}
 
     /**
-     * An administrator wants nothing to happen for a time.
+     * Requests a pause, which disables automatic failover for a limited time.
      *
-     * @param nanos how long
-     * @param note who wants it and why
+     * @param nanos the duration
+     * @param note who requests the pause, and why
      */
     record PauseRequested(long nanos, String note) implements Command {}
 
     /**
-     * An administrator wants other nodes in the cluster: one more, or one less. When the answer is yes, a bid for a new number
-     * begins that brings the new list; {@code View.ballot} tells when it is accepted.
+     * Requests that one node be added to or removed from the cluster. If the request is accepted, the leader campaigns
+     * for an epoch bump that carries the new membership. {@code View.voterState} shows when the new membership has been
+     * accepted.
      *
-     * @param rehearsal whether this is only a question
+     * @param dryRun whether to only check that the change is possible
      */
-    record MembersRequested(Roster roster, boolean rehearsal) implements Command {}
+    record MembershipChangeRequested(MemberSet memberSet, boolean dryRun) implements Command {}
 
-    /** An administrator ends a pause. */
+    /** Requests the end of a pause. */
     record ResumeRequested() implements Command {}
 
-    /** What an external elector (ucarp, keepalived, Pacemaker) asks through its hooks. */
-    sealed interface ElectorCommand extends Command {}
+    /** A command that an external failover manager (ucarp, keepalived, Pacemaker) sends through its hooks. */
+    sealed interface FailoverManagerCommand extends Command {}
 
     /**
-     * The elector has given this node the shared address: become master.
+     * Requests that this node become the master, because the failover manager has given it the virtual IP.
      *
-     * @param relieves whether it would relieve a master that serves there without mfsha
+     * @param adopts whether the promotion would adopt an unmanaged mfsmaster that is serving on this host
      */
-    record PromoteRequested(boolean relieves) implements ElectorCommand {
+    record PromoteRequested(boolean adopts) implements FailoverManagerCommand {
         public PromoteRequested() {
             this(false);
         }
     }
 
     /**
-     * The elector has taken the shared address away: stop being master. Accepted whatever the node is.
+     * Requests that this node stop being the master, because the failover manager has removed the virtual IP. Accepted
+     * in every state.
      *
-     * @param why for people
+     * @param reason the reason, for log messages
      */
-    record DemoteRequested(String why) implements ElectorCommand {}
+    record DemoteRequested(String reason) implements FailoverManagerCommand {}
 
-    /** May the elector leave the address here, or bring it here? */
-    record CheckRequested() implements ElectorCommand {}
+    /** Checks whether the failover manager may keep the virtual IP on this node or move it here. */
+    record CheckRequested() implements FailoverManagerCommand {}
 }

@@ -1,184 +1,193 @@
 package org.mfsha.core.protocol;
 
 import java.util.Optional;
-import org.mfsha.core.Roster;
+import org.mfsha.core.MemberSet;
 import org.mfsha.core.history.Lineage;
 
 /**
- * What agents tell each other to agree on a leader. Every message may be lost, late, doubled or out of order without
- * harm; the transport guarantees only who sent it. Where an external elector decides, some of them carry other content:
- * {@code ExternalMessage} of {@code org.mfsha.core.external}.
+ * A message that agents exchange to elect a leader. The protocol tolerates lost, delayed, duplicated and reordered
+ * messages; the transport guarantees only the identity of the sender. Under external election, some messages carry
+ * other content: see {@code ExternalMessage} in {@code org.mfsha.core.external}.
  */
 public sealed interface Message {
-    /** The epoch the message is about. */
+    /** Returns the epoch that the message refers to. */
     long epoch();
 
     /**
-     * Whether it may say that the sender serves no more. Then others do not wait for its lease: an agent whose mfsmaster is still
-     * ending sends it when that is done.
+     * Returns whether this message may state that the sender has stopped serving. Other nodes then do not wait for the
+     * sender's lease to expire, so an agent whose mfsmaster is still exiting must delay the message until it has
+     * exited.
      */
-    default boolean saysThatItStopped() {
+    default boolean announcesResignation() {
         return switch (this) {
-            case Release _, PauseEnded _ -> true;
-            case Promise promise -> promise.handback().isPresent();
+            case Resign _, PauseEnded _ -> true;
+            case Promise promise -> promise.resignation().isPresent();
             default -> false;
         };
     }
 
     /**
-     * A leader asks for its lease again.
+     * The leader's request to renew its lease.
      *
-     * @param round names the request; the answer repeats it, and the lease counts from the sending of this round
-     * @param leased whether its lease still runs: one that asks in vain may not hear the answers
-     * @param report the leader's own data
-     * @param pause what the leader has to say about pauses: written down before the answer
-     * @param inSync who may replace it: written down soon
+     * @param round identifies the request and is returned in the grant; the lease counts from the time this round was
+     *     sent
+     * @param leased whether the leader's lease is still valid; a leader whose renewals fail may be unable to receive
+     *     replies
+     * @param status the leader's replica status
+     * @param pause the leader's current pause update, which the voter persists before it replies
+     * @param inSync the nodes that may replace the leader, which the voter persists asynchronously
      */
-    record Renew(long epoch, long round, boolean leased, Report report, Pause pause, InSync inSync) implements Message {
-        /** A request that does not say who is in sync. */
-        public Renew(long epoch, long round, boolean leased, Report report, Pause pause) {
-            this(epoch, round, leased, report, pause, InSync.UNKNOWN);
+    record Renew(long epoch, long round, boolean leased, ReplicaStatus status, Pause pause, InSyncSet inSync)
+            implements Message {
+        /** Creates a request without an in-sync set. */
+        public Renew(long epoch, long round, boolean leased, ReplicaStatus status, Pause pause) {
+            this(epoch, round, leased, status, pause, InSyncSet.UNKNOWN);
         }
 
-        /** Such a request of a leader that was never paused in this epoch. */
-        public Renew(long epoch, long round, boolean leased, Report report) {
-            this(epoch, round, leased, report, Pause.NONE);
+        /** Creates a request without an in-sync set, from a leader that has never been paused in this epoch. */
+        public Renew(long epoch, long round, boolean leased, ReplicaStatus status) {
+            this(epoch, round, leased, status, Pause.NONE);
         }
 
-        /** A request of such a leader whose lease still runs. */
-        public Renew(long epoch, long round, Report report) {
-            this(epoch, round, true, report);
-        }
-    }
-
-    /**
-     * A voter grants the lease, from the moment it answered.
-     *
-     * @param acceptedEpoch latest epoch record the voter has on disk; smaller than {@code epoch} when it missed the
-     *     record
-     * @param report the voter's own data
-     * @param pauseSerial the leader's latest word about a pause that the voter has on disk
-     */
-    record Grant(long epoch, long round, long acceptedEpoch, Report report, long pauseSerial) implements Message {
-        /** A grant of a voter that never heard of a pause. */
-        public Grant(long epoch, long round, long acceptedEpoch, Report report) {
-            this(epoch, round, acceptedEpoch, report, 0);
+        /** Creates a request without an in-sync set or pause, from a leader whose lease is valid. */
+        public Renew(long epoch, long round, ReplicaStatus status) {
+            this(epoch, round, true, status);
         }
     }
 
     /**
-     * A voter does not grant, because it promised another epoch.
+     * A voter's grant of the lease, effective from the time of the reply.
      *
-     * @param promised what it promised
+     * @param acceptedEpoch the latest epoch whose record the voter has persisted; lower than {@code epoch} if the voter
+     *     missed the record
+     * @param status the voter's replica status
+     * @param pauseSerial the serial of the latest pause update that the voter has persisted
      */
-    record Refusal(long epoch, long promised) implements Message {}
+    record Grant(long epoch, long round, long acceptedEpoch, ReplicaStatus status, long pauseSerial)
+            implements Message {
+        /** Creates a grant from a voter that has never received a pause update. */
+        public Grant(long epoch, long round, long acceptedEpoch, ReplicaStatus status) {
+            this(epoch, round, acceptedEpoch, status, 0);
+        }
+    }
 
     /**
-     * A candidate bids for an epoch.
+     * A voter's denial of a lease or accept request, because it has promised a different epoch.
      *
-     * @param rehearsal whether this is only a question: the voter answers as it would, and keeps nothing
+     * @param promised the epoch that the voter has promised
      */
-    record Propose(long epoch, boolean rehearsal, Report report) implements Message {}
+    record LeaseDenied(long epoch, long promised) implements Message {}
 
     /**
-     * A voter will grant nothing below this epoch any more.
+     * A candidate's request for a vote or pre-vote for an epoch.
      *
-     * @param rehearsal whether it only would
-     * @param lastGrant the youngest grant it gave
-     * @param accepted the latest epoch it accepted, with its lineage
-     * @param handback the latest handback it heard of
-     * @param report the voter's own data
-     * @param inSync what the voter heard last of who may replace the leader
-     * @param roster the nodes of the accepted epoch
+     * @param preVote whether this is a pre-vote, which the voter answers without changing its state
+     */
+    record Propose(long epoch, boolean preVote, ReplicaStatus status) implements Message {}
+
+    /**
+     * A voter's promise not to grant leases for any epoch below this one.
+     *
+     * @param preVote whether this answers a pre-vote and is therefore not binding
+     * @param lastGrant the voter's latest grant
+     * @param accepted the lineage of the latest epoch that the voter has accepted
+     * @param resignation the latest resignation that the voter knows
+     * @param status the voter's replica status
+     * @param inSync the latest in-sync set that the voter knows
+     * @param memberSet the members of the accepted epoch
      */
     record Promise(
             long epoch,
-            boolean rehearsal,
+            boolean preVote,
             LastGrant lastGrant,
             Lineage accepted,
-            Optional<Handback> handback,
-            Report report,
-            InSync inSync,
-            Roster roster)
+            Optional<Resignation> resignation,
+            ReplicaStatus status,
+            InSyncSet inSync,
+            MemberSet memberSet)
             implements Message {
-        /** A promise in a cluster whose list of nodes never changed. */
+        /** Creates a promise in a cluster whose membership has never changed. */
         public Promise(
                 long epoch,
-                boolean rehearsal,
+                boolean preVote,
                 LastGrant lastGrant,
                 Lineage accepted,
-                Optional<Handback> handback,
-                Report report,
-                InSync inSync) {
-            this(epoch, rehearsal, lastGrant, accepted, handback, report, inSync, Roster.CONFIGURED);
+                Optional<Resignation> resignation,
+                ReplicaStatus status,
+                InSyncSet inSync) {
+            this(epoch, preVote, lastGrant, accepted, resignation, status, inSync, MemberSet.CONFIGURED);
         }
 
-        /** A promise of a voter that never heard who is in sync. */
+        /** Creates a promise from a voter that knows no in-sync set. */
         public Promise(
                 long epoch,
-                boolean rehearsal,
+                boolean preVote,
                 LastGrant lastGrant,
                 Lineage accepted,
-                Optional<Handback> handback,
-                Report report) {
-            this(epoch, rehearsal, lastGrant, accepted, handback, report, InSync.UNKNOWN);
+                Optional<Resignation> resignation,
+                ReplicaStatus status) {
+            this(epoch, preVote, lastGrant, accepted, resignation, status, InSyncSet.UNKNOWN);
         }
     }
 
     /**
-     * A voter refuses a bid.
+     * A voter's denial of a vote or pre-vote.
      *
-     * @param promised the highest epoch it promised
-     * @param liveLeader whether it refuses because it still hears a leader
-     * @param retryNanos when it may think otherwise, counted from now
+     * @param promised the highest epoch that the voter has promised
+     * @param liveLeader whether the reason is that the voter is still in contact with a leader
+     * @param retryNanos the time from now after which a new request may succeed
      */
-    record Rejection(long epoch, long promised, boolean liveLeader, long retryNanos) implements Message {}
+    record VoteDenied(long epoch, long promised, boolean liveLeader, long retryNanos) implements Message {}
 
     /**
-     * A voter refuses a bid because the leader of the epoch it promised is paused, and may serve without asking anybody.
+     * A voter's denial of a vote or pre-vote because of a pause, during which the leader of the promised epoch may
+     * serve without renewals.
      *
-     * @param promised that epoch
-     * @param leftNanos how long the voter still holds to it, counted from now
-     * @param report the voter's own data, which can be asked for
+     * @param promised the epoch of that leader
+     * @param remainingNanos the time from now for which the voter remains paused
+     * @param status the voter's replica status; its entries can be fetched despite the pause
      */
-    record Paused(long epoch, long promised, long leftNanos, Report report) implements Message {}
+    record Paused(long epoch, long promised, long remainingNanos, ReplicaStatus status) implements Message {}
 
     /**
-     * A candidate with a majority of promises makes its epoch known; counts as a request for the lease too.
+     * A request to accept an epoch, sent by a candidate that has promises from a quorum. It also counts as a lease
+     * request.
      *
-     * @param lineage the candidate's history, ending with the new epoch
-     * @param roster the nodes of the new epoch
+     * @param lineage the candidate's lineage, ending with the new epoch
+     * @param memberSet the members of the new epoch
      */
-    record Accept(long epoch, long round, Lineage lineage, Report report, Roster roster) implements Message {
-        /** An epoch of a cluster whose list of nodes never changed. */
-        public Accept(long epoch, long round, Lineage lineage, Report report) {
-            this(epoch, round, lineage, report, Roster.CONFIGURED);
+    record Accept(long epoch, long round, Lineage lineage, ReplicaStatus status, MemberSet memberSet)
+            implements Message {
+        /** Creates a request in a cluster whose membership has never changed. */
+        public Accept(long epoch, long round, Lineage lineage, ReplicaStatus status) {
+            this(epoch, round, lineage, status, MemberSet.CONFIGURED);
         }
     }
 
-    /** A former leader has stopped serving. */
-    record Release(Handback handback) implements Message {
+    /** A former leader's announcement that it has stopped serving. */
+    record Resign(Resignation resignation) implements Message {
         @Override
         public long epoch() {
-            return handback.epoch();
+            return resignation.epoch();
         }
     }
 
     /**
-     * The leader of an epoch does not serve any more, and its pause is over: whoever holds to it need not.
+     * A former leader's announcement that it no longer serves and that the pause of its epoch has ended, which releases
+     * the voters.
      *
-     * @param serial what was said with a smaller one, or with this one, is out of date
+     * @param serial pause updates with this or a lower serial are obsolete
      */
     record PauseEnded(long epoch, long serial) implements Message {}
 
     /**
-     * A voter's youngest grant of a lease.
+     * A voter's latest lease grant.
      *
-     * @param epoch for which epoch; {@link #UNKNOWN} after a restart, when it may have been any
-     * @param ageNanos how long ago, at least, when the message was sent
+     * @param epoch the epoch of the grant; {@link #UNKNOWN} after a restart, when it may have been any epoch
+     * @param ageNanos a lower bound for the age of the grant at the time the message was sent
      */
     record LastGrant(long epoch, long ageNanos) {
-        /** The voter has restarted and does not know whom it granted what. */
+        /** The epoch that a voter reports after a restart, when it does not know its latest grant. */
         public static final long UNKNOWN = Long.MAX_VALUE;
     }
 }

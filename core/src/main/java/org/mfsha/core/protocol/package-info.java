@@ -1,5 +1,6 @@
 /**
- * The vocabulary of the core: what nodes say to each other ({@link org.mfsha.core.protocol.Message}), what happens to a
- * node ({@link org.mfsha.core.protocol.Event}) and what it wants done ({@link org.mfsha.core.protocol.Action}).
+ * The input and output types of the core: messages between nodes ({@link org.mfsha.core.protocol.Message}), events that
+ * the runtime delivers ({@link org.mfsha.core.protocol.Event}) and actions that the runtime executes
+ * ({@link org.mfsha.core.protocol.Action}).
  */
 package org.mfsha.core.protocol;

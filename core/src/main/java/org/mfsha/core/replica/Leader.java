@@ -7,23 +7,29 @@ import org.mfsha.core.history.Lineage.Relation;
 import org.mfsha.core.history.Position;
 
 /**
- * A leader and its history. Immutable.
+ * A leader and its lineage. Immutable.
  *
- * @param id which node leads
- * @param lineage its history, ending with the epoch it leads
+ * @param id the leader's node
+ * @param lineage the leader's lineage, ending with its current epoch
  */
 public record Leader(NodeId id, Lineage lineage) {
-    /** The epoch it leads. */
+    /** Returns the leader's current epoch. */
     public long epoch() {
         return lineage.epoch();
     }
 
-    /** Data that no leader of this cluster ever had may be anything, also an old copy: it is never continued. */
+    /**
+     * Returns how a log position relates to this leader's history. Metadata that no leader of this cluster has served
+     * is always unrelated, because it could be anything, including an outdated copy.
+     */
     public Relation relationOf(Position position) {
         return position.epoch() == 0 ? new Relation.Unrelated() : lineage.relationOf(position);
     }
 
-    /** The epoch that began where an earlier one ended; what the earlier one had beyond was lost with it. */
+    /**
+     * Returns the epoch that started a new log after the given one. Entries of the earlier epoch beyond that point were
+     * lost when it started.
+     */
     public long epochAfter(long earlier) {
         return lineage.records().stream()
                 .filter(record -> record.epoch() > earlier && record.firstVersion() != EpochRecord.SAME_LOG)

@@ -6,101 +6,109 @@ import org.mfsha.core.history.Lineage.Relation;
 import org.mfsha.core.history.Position;
 
 /**
- * Decides what a candidate does with its copy of the metadata. Whoever follows a leader must have a part of the leader's
- * history and nothing else; but a leader that has not served yet decides nothing about what others have. Whoever follows
- * nobody keeps what it has. Not thread-safe.
+ * Decides the next step for a candidate's replica. A follower's replica must be a prefix of the leader's history, but a
+ * leader that has not served yet cannot cause a replica to be discarded. A node without a leader keeps its data. Not
+ * thread-safe.
  */
 public final class ReplicaCoordinator {
-    /** Longer than a takeover takes: a leader that serves nobody for so long is lost. */
-    private static final long PATIENCE = 3_000_000_000L;
+    /** How long to wait for a leader to serve before it is assumed to have failed. Longer than a takeover. */
+    private static final long INITIAL_LEADER_TIMEOUT_NANOS = 3_000_000_000L;
 
-    private static final long LONGEST_PATIENCE = 60_000_000_000L;
+    private static final long MAX_LEADER_TIMEOUT_NANOS = 60_000_000_000L;
 
-    /** Every change is history. */
+    /** Means that all entries are part of the cluster's history. */
     private static final long NO_END = Long.MAX_VALUE;
 
     private Optional<Leader> replicatingFrom = Optional.empty();
-    private boolean ownFilesFirst = true;
-    private Optional<Leader> awaited = Optional.empty();
+    private boolean preferLocalFiles = true;
+    private Optional<Leader> awaitedLeader = Optional.empty();
     private long awaitedSince;
-    private long patience = PATIENCE;
+    private long leaderTimeoutNanos = INITIAL_LEADER_TIMEOUT_NANOS;
 
-    /** There is a standby with a new image. */
-    public void imageMade() {
-        ownFilesFirst = true;
-        patience = PATIENCE;
-    }
-
-    /** No image could be made: what is here and what the leader has are tried in turn. */
-    public void imageFailed() {
-        ownFilesFirst = !ownFilesFirst;
-        awaited = Optional.empty();
-        patience = Math.min(2 * patience, LONGEST_PATIENCE);
-    }
-
-    /** A standby ended by itself or could not go on. What made it end is probably in its files; the leader's are good. */
-    public void standbyFailed() {
-        ownFilesFirst = false;
-        awaited = Optional.empty();
+    /** Records that a standby is running on a newly built replica. */
+    public void onReplicaBuilt() {
+        preferLocalFiles = true;
+        leaderTimeoutNanos = INITIAL_LEADER_TIMEOUT_NANOS;
     }
 
     /**
-     * The next step; to be asked again after {@link Step.StopReplicating} and {@link Step.GiveUp}.
-     *
-     * @param leader whom this node follows; empty before it heard of a leader
-     * @param now nanoseconds of a clock that never goes back
+     * Records that a build has failed. Further attempts alternate between the local files and the leader as the source.
      */
-    public Step next(Copy copy, Optional<Leader> leader, Situation situation, long now) {
-        if (!awaited.equals(leader) || leader.filter(situation::serves).isPresent()) {
-            awaited = leader;
+    public void onBuildFailed() {
+        preferLocalFiles = !preferLocalFiles;
+        awaitedLeader = Optional.empty();
+        leaderTimeoutNanos = Math.min(2 * leaderTimeoutNanos, MAX_LEADER_TIMEOUT_NANOS);
+    }
+
+    /**
+     * Records that the standby has exited or could not continue. The cause is probably in its files, so the next
+     * replica is built from the leader.
+     */
+    public void onStandbyFailed() {
+        preferLocalFiles = false;
+        awaitedLeader = Optional.empty();
+    }
+
+    /**
+     * Returns the next step. The caller must call this method again after {@link Step.StopReplicating} and
+     * {@link Step.Discard}.
+     *
+     * @param leader the leader that this node follows; empty if it has not seen one yet
+     * @param now the current time, in nanoseconds of a monotonic clock
+     */
+    public Step next(LocalData data, Optional<Leader> leader, ReplicaInputs inputs, long now) {
+        if (!awaitedLeader.equals(leader) || leader.filter(inputs::isServing).isPresent()) {
+            awaitedLeader = leader;
             awaitedSince = now;
         }
-        return switch (copy) {
-            case Copy.None _ -> elsewhere(leader, Optional.empty(), situation);
-            case Copy.Files files when leader.isPresent() -> imageFor(leader.get(), files, situation, now);
-            case Copy.Files files -> imageOf(files, situation);
-            case Copy.Standby standby when leader.isPresent() -> keepUpWith(leader.get(), standby, situation);
-            case Copy.Standby standby -> keepUpWithExistingMaster(standby, situation);
-            case Copy.Served _ -> new Step.Stay();
+        return switch (data) {
+            case LocalData.None _ -> buildFromOtherSource(leader, Optional.empty(), inputs);
+            case LocalData.Files files when leader.isPresent() -> buildForLeader(leader.get(), files, inputs, now);
+            case LocalData.Files files -> buildWithoutLeader(files, inputs);
+            case LocalData.Standby standby when leader.isPresent() -> followLeader(leader.get(), standby, inputs);
+            case LocalData.Standby standby -> followUnmanagedMaster(standby, inputs);
+            case LocalData.Served _ -> new Step.NoChange();
         };
     }
 
-    private Step keepUpWith(Leader leader, Copy.Standby standby, Situation situation) {
-        if (isForeign(standby.metadataId(), situation)) {
-            return new Step.GiveUp("its metadata is another cluster's", false);
+    private Step followLeader(Leader leader, LocalData.Standby standby, ReplicaInputs inputs) {
+        if (isForeign(standby.metadataId(), inputs)) {
+            return new Step.Discard("the standby's metadata belongs to another cluster", false);
         }
         if (standby.replicating()) {
             if (!replicatingFrom.equals(Optional.of(leader))) {
-                return new Step.StopReplicating(); // The former leader may have gone its own way.
+                return new Step.StopReplicating(); // The former leader's log may have diverged.
             }
-            return situation.isStandbyOld() && situation.serves(leader)
-                    ? new Step.MakeImage(Step.Source.LEADER, Optional.empty())
-                    : new Step.Stay();
+            return inputs.isStandbyOutdated() && inputs.isServing(leader)
+                    ? new Step.BuildReplica(Step.Source.LEADER, Optional.empty())
+                    : new Step.NoChange();
         }
         Relation relation = leader.relationOf(standby.position());
         if (!(relation instanceof Relation.Prefix)
-                && !mayJudge(leader, standby.position().epoch(), situation)) {
-            return new Step.Stay();
+                && !isAuthoritative(leader, standby.position().epoch(), inputs)) {
+            return new Step.NoChange();
         }
         return switch (relation) {
             case Relation.Prefix _ -> replicateFrom(Optional.of(leader));
             case Relation.DivergesAt(long version) ->
-                new Step.GiveUp("its changes from " + version + " on never became history", true);
-            case Relation.Unrelated _ -> new Step.GiveUp("its history is not the leader's", false);
+                new Step.Discard("the standby's changelog has diverged from the leader's at version " + version, true);
+            case Relation.Unrelated _ -> new Step.Discard("the standby's history is unrelated to the leader's", false);
         };
     }
 
-    private Step keepUpWithExistingMaster(Copy.Standby standby, Situation situation) {
-        if (situation.isBesideAnotherMaster()) {
-            return new Step.GiveUp("an mfsmaster serves here whose changes it does not have", true);
+    private Step followUnmanagedMaster(LocalData.Standby standby, ReplicaInputs inputs) {
+        if (inputs.hasUnfollowedUnmanagedMaster()) {
+            return new Step.Discard(
+                    "an unmanaged mfsmaster is serving on this host, and the standby does not have its changelog entries",
+                    true);
         }
-        if (!situation.isFromExistingMaster()) {
-            return new Step.Stay();
+        if (!inputs.isFromUnmanagedMaster()) {
+            return new Step.NoChange();
         }
-        if (situation.isStandbyOld()) {
-            return new Step.GiveUp("its process is old", true);
+        if (inputs.isStandbyOutdated()) {
+            return new Step.Discard("the standby's mfsmaster process is outdated", true);
         }
-        return standby.replicating() ? new Step.Stay() : replicateFrom(Optional.empty());
+        return standby.replicating() ? new Step.NoChange() : replicateFrom(Optional.empty());
     }
 
     private Step replicateFrom(Optional<Leader> source) {
@@ -109,30 +117,37 @@ public final class ReplicaCoordinator {
     }
 
     /**
-     * Whether a leader decides which changes of an epoch are history: it has served, and later. Whoever bid for the lead may
-     * have changes of a later epoch than that of the leader it still follows; either that one is over or it gets a new
-     * number soon, because a node that has data of an epoch has promised it and grants nothing to an earlier one.
+     * Returns whether the leader determines which entries of the given epoch are part of the history. That requires
+     * that it has served, in that epoch or a later one. A node that has campaigned may have entries from an epoch later
+     * than that of the leader it still follows. That leader is then either deposed or about to bump its epoch, because
+     * a node with entries from an epoch has promised that epoch and grants no lease for an earlier one.
      */
-    private static boolean mayJudge(Leader leader, long epoch, Situation situation) {
-        return epoch <= leader.epoch() && situation.hasServed(leader);
+    private static boolean isAuthoritative(Leader leader, long epoch, ReplicaInputs inputs) {
+        return epoch <= leader.epoch() && inputs.hasServed(leader);
     }
 
-    /** Epochs and versions are numbers that two clusters may have in common; the identity of the metadata is not. */
-    private static boolean isForeign(long metadataId, Situation situation) {
-        OptionalLong leaders = situation.leaderMetadataId();
-        return leaders.isPresent() && leaders.getAsLong() != metadataId;
+    /**
+     * Returns whether the metadata belongs to another cluster. Two clusters may have the same epochs and versions, but
+     * not the same metadata ID.
+     */
+    private static boolean isForeign(long metadataId, ReplicaInputs inputs) {
+        OptionalLong leaderMetadataId = inputs.leaderMetadataId();
+        return leaderMetadataId.isPresent() && leaderMetadataId.getAsLong() != metadataId;
     }
 
-    /** The first version in a node's files that is no history, as far as is known; 0 when nothing in them is. */
-    public static long endOfHistory(Copy.Files files, Optional<Leader> leader, Situation situation) {
+    /**
+     * Returns the first version in the files that is known not to be part of the cluster's history, 0 if none of their
+     * content is part of it, or {@link Long#MAX_VALUE} if all of it may be.
+     */
+    public static long endOfHistory(LocalData.Files files, Optional<Leader> leader, ReplicaInputs inputs) {
         long end = files.end().orElse(NO_END);
         if (leader.isEmpty()) {
             return end;
         }
-        if (isForeign(files.metadataId(), situation)) {
+        if (isForeign(files.metadataId(), inputs)) {
             return 0;
         }
-        if (!mayJudge(leader.get(), files.lineage().epoch(), situation)) {
+        if (!isAuthoritative(leader.get(), files.lineage().epoch(), inputs)) {
             return end;
         }
         return switch (leader.get().relationOf(new Position(files.lineage().epoch(), Long.MAX_VALUE))) {
@@ -142,48 +157,50 @@ public final class ReplicaCoordinator {
         };
     }
 
-    private Step imageFor(Leader leader, Copy.Files files, Situation situation, long now) {
-        long end = endOfHistory(files, Optional.of(leader), situation);
+    private Step buildForLeader(Leader leader, LocalData.Files files, ReplicaInputs inputs, long now) {
+        long end = endOfHistory(files, Optional.of(leader), inputs);
         boolean wasServed = end != files.end().orElse(NO_END);
         Optional<Step.Lost> lost = end == 0 || end == NO_END
                 ? Optional.empty()
                 : Optional.of(new Step.Lost(
                         end, wasServed ? leader.epochAfter(files.lineage().epoch()) : 0));
-        // Good files do not wait for a leader that was lost before it gave anybody an image.
-        boolean own = ownFilesFirst || now - awaitedSince >= patience;
-        return end > 0 && own
-                ? new Step.MakeImage(Step.Source.OWN_FILES, lost)
-                : elsewhere(Optional.of(leader), lost, situation);
+        // Fall back to valid local files if the leader fails before it can provide a replica.
+        boolean useLocalFiles = preferLocalFiles || now - awaitedSince >= leaderTimeoutNanos;
+        return end > 0 && useLocalFiles
+                ? new Step.BuildReplica(Step.Source.LOCAL_FILES, lost)
+                : buildFromOtherSource(Optional.of(leader), lost, inputs);
     }
 
-    private static Step imageOf(Copy.Files files, Situation situation) {
-        // Copied before there was a leader: an mfsmaster may have gone on in the installation since.
-        if (files.lineage().records().isEmpty() && situation.mayBringData() && situation.hasInstallation()) {
-            return elsewhere(Optional.empty(), Optional.empty(), situation);
+    private static Step buildWithoutLeader(LocalData.Files files, ReplicaInputs inputs) {
+        // These files were copied before the first election, and an mfsmaster may have changed the installation since.
+        if (files.lineage().records().isEmpty() && inputs.mayImportMetadata() && inputs.hasInstallation()) {
+            return buildFromOtherSource(Optional.empty(), Optional.empty(), inputs);
         }
         Optional<Step.Lost> unserved =
                 files.end().isPresent() ? Optional.of(new Step.Lost(files.end().getAsLong(), 0)) : Optional.empty();
-        return new Step.MakeImage(Step.Source.OWN_FILES, unserved);
+        return new Step.BuildReplica(Step.Source.LOCAL_FILES, unserved);
     }
 
-    /** From the leader, or, on a new member, from an installation or from nothing. */
-    private static Step elsewhere(Optional<Leader> leader, Optional<Step.Lost> lost, Situation situation) {
+    /**
+     * Builds the replica from the leader or, on a new member, from a MooseFS installation or as an empty file system.
+     */
+    private static Step buildFromOtherSource(Optional<Leader> leader, Optional<Step.Lost> lost, ReplicaInputs inputs) {
         if (leader.isPresent()) {
-            return situation.serves(leader.get())
-                    ? new Step.MakeImage(Step.Source.LEADER, lost)
-                    : new Step.Wait(leader.get().id() + " does not serve yet");
+            return inputs.isServing(leader.get())
+                    ? new Step.BuildReplica(Step.Source.LEADER, lost)
+                    : new Step.Wait(leader.get().id() + " is not serving yet");
         }
-        if (!situation.mayBringData()) {
-            return new Step.Wait("its data is lost, and there is no leader to get it from");
+        if (!inputs.mayImportMetadata()) {
+            return new Step.Wait("the local metadata is lost, and there is no leader to download it from");
         }
-        if (situation.isBesideAnotherMaster()) {
-            return new Step.MakeImage(Step.Source.EXISTING_MASTER, lost);
+        if (inputs.hasUnfollowedUnmanagedMaster()) {
+            return new Step.BuildReplica(Step.Source.UNMANAGED_MASTER, lost);
         }
-        if (situation.hasInstallation()) {
-            return new Step.MakeImage(Step.Source.INSTALLATION, lost);
+        if (inputs.hasInstallation()) {
+            return new Step.BuildReplica(Step.Source.INSTALLATION, lost);
         }
-        return situation.mayCreateMetadata()
-                ? new Step.MakeImage(Step.Source.NOTHING, lost)
-                : new Step.Wait("no metadata here and no leader to get it from");
+        return inputs.mayCreateMetadata()
+                ? new Step.BuildReplica(Step.Source.EMPTY, lost)
+                : new Step.Wait("this node has no metadata, and there is no leader to download it from");
     }
 }

@@ -2,56 +2,61 @@ package org.mfsha.core.replica;
 
 import java.util.Optional;
 
-/** What a candidate does next with its copy of the metadata. */
+/** The next step that a candidate takes with its replica. */
 public sealed interface Step {
-    /** Nothing: all is as it should be. */
-    record Stay() implements Step {}
+    /** No action is needed. */
+    record NoChange() implements Step {}
 
-    /** Nothing can be done before something changes. */
-    record Wait(String why) implements Step {}
+    /** No progress is possible until the inputs change. */
+    record Wait(String reason) implements Step {}
 
     /**
-     * Make an image and prime a standby on it. Unless one is being made: that takes as long as mfsmaster needs to load
-     * it. Then: {@link ReplicaCoordinator#imageMade} or {@link ReplicaCoordinator#imageFailed}.
+     * Builds a replica and starts a standby on it, unless a build is already in progress. A build takes as long as
+     * mfsmaster needs to load the replica. The runtime then calls {@link ReplicaCoordinator#onReplicaBuilt} or
+     * {@link ReplicaCoordinator#onBuildFailed}.
      *
-     * @param source of what
-     * @param lost what only this node's files have; it is named before they are replaced, and left out of their image
+     * @param source the source of the metadata
+     * @param lost the entries that exist only in this node's files; they are reported before the files are replaced,
+     *     and are excluded from the new replica
      */
-    record MakeImage(Source source, Optional<Lost> lost) implements Step {}
+    record BuildReplica(Source source, Optional<Lost> lost) implements Step {}
 
-    /** Take changes from the leader; where there is none yet, from the mfsmaster that the standby's data is from. */
+    /**
+     * Starts replicating from the leader or, if there is none yet, from the unmanaged mfsmaster that the standby's
+     * metadata came from.
+     */
     record Replicate() implements Step {}
 
-    /** Take no more changes, so that it can be seen how far the standby got. */
+    /** Stops replicating, so that the standby's final position can be determined. */
     record StopReplicating() implements Step {}
 
     /**
-     * End the standby.
+     * Stops and discards the standby.
      *
-     * @param history whether its files are history of this cluster, but for what {@link MakeImage#lost} will name; if not, they
-     *     are set aside as evidence and count for nothing any more
+     * @param keepFiles whether the standby's files are part of this cluster's history, except for the entries that
+     *     {@link BuildReplica#lost} will report; otherwise they are quarantined as evidence and no longer used
      */
-    record GiveUp(String why, boolean history) implements Step {}
+    record Discard(String reason, boolean keepFiles) implements Step {}
 
-    /** Where an image can come from. */
+    /** The source from which a replica is built. */
     enum Source {
         /** The leader's mfsmaster. */
         LEADER,
-        /** This node's own files. */
-        OWN_FILES,
-        /** An mfsmaster that mfsha did not start and that serves on this host. */
-        EXISTING_MASTER,
-        /** MooseFS's own data directory, where nothing runs. */
+        /** This node's local files. */
+        LOCAL_FILES,
+        /** An unmanaged mfsmaster that is serving on this host. */
+        UNMANAGED_MASTER,
+        /** MooseFS's own data directory, while no mfsmaster is using it. */
         INSTALLATION,
-        /** Nothing: a new, empty file system. */
-        NOTHING
+        /** No source: a new, empty file system. */
+        EMPTY
     }
 
     /**
-     * Changes that never became history.
+     * Changelog entries that never became part of the cluster's history.
      *
-     * @param fromVersion the first of them
-     * @param epoch with which they were lost; 0 when nobody ever led with them
+     * @param fromVersion the version of the first lost entry
+     * @param epoch the epoch at whose start the entries were lost; 0 if no leader ever served with them
      */
     record Lost(long fromVersion, long epoch) {}
 }

@@ -8,221 +8,247 @@ import java.util.Set;
 import org.mfsha.core.NodeId;
 
 /**
- * Which standbys must have a change before a leader's clients are told of it, and how far those may be told. Pure; for one thread
- * at a time.
+ * Selects the leader's synchronous standbys and computes the version up to which replies may be released to clients.
+ * Pure and not thread-safe.
  *
- * <p>Confirmations of a standby that keeps up are awaited first, and then the core is told so. For one that does not it is the other
- * way round: nobody is told anything until the core answers that a majority knows.
+ * <p>To add a standby that keeps up, the leader first waits for its acknowledgements and then notifies the core. To
+ * remove a standby, the order is reversed: all replies are blocked until the core reports that a quorum knows the new
+ * set.
  */
 public final class SynchronousStandbys {
-    /** In limits: how long a standby that was late is not awaited, at first and at most. */
-    private static final int FIRST_PAUSE = 4;
+    /**
+     * The initial and maximum time for which a late standby is excluded, in multiples of the acknowledgement timeout.
+     */
+    private static final int INITIAL_BACKOFF_TIMEOUTS = 4;
 
-    private static final int LONGEST_PAUSE = 128;
+    private static final int MAX_BACKOFF_TIMEOUTS = 128;
 
-    /** A standby that is not late again for so many pauses begins anew. */
-    private static final int FORGIVEN_AFTER = 8;
+    /** The backoff is reset if a standby is not late again for this many times the length of its last exclusion. */
+    private static final int RESET_AFTER_BACKOFFS = 8;
 
-    private final long limitNanos;
+    private final long timeoutNanos;
     private final Map<NodeId, Standby> connected = new HashMap<>();
-    private final Map<NodeId, Pause> pauses = new HashMap<>();
+    private final Map<NodeId, Exclusion> exclusions = new HashMap<>();
     private Set<NodeId> awaited = Set.of();
 
-    /** Of whom the core knows that they are awaited. */
-    private Set<NodeId> known = Set.of();
+    /** The synchronous standbys that the core has reported as known to a quorum. */
+    private Set<NodeId> agreedStandbys = Set.of();
 
-    /** Those that are left when the core has answered. */
-    private Optional<Set<NodeId>> asked = Optional.empty();
+    /** During a removal, the standbys that will remain once the core has responded. */
+    private Optional<Set<NodeId>> pendingStandbys = Optional.empty();
 
     private Mode mode;
-    private long heldAt;
+    private long heldVersion;
     private long end;
 
-    /** Asked for with each answer, so it is kept. */
-    private long limit;
+    /** Cached, because it is read for every reply. */
+    private long releaseLimit;
 
-    /** What a leader does while no standby confirms. */
+    /**
+     * The synchronous replication mode, which determines what the leader does while no standby acknowledges entries.
+     */
     public enum Mode {
-        /** Nobody's confirmation is awaited. */
+        /** The leader never waits for acknowledgements. */
         OFF,
-        /** It goes on. */
+        /** The leader continues without acknowledgements if no standby keeps up. */
         ON,
-        /** It waits. */
+        /** The leader blocks replies until a standby acknowledges the entries. */
         STRICT
     }
 
     /**
-     * How far a standby is.
+     * The progress of a standby.
      *
-     * @param version of the first change that it has not
-     * @param keptUpAt when it had everything that the leader had a look before
+     * @param version the version of the first entry that the standby does not have
+     * @param keptUpAt the last time at which the standby had all entries that the leader had at the previous update
      */
     private record Standby(long version, long keptUpAt) {}
 
-    /** In which a standby is not awaited, because clients have waited for it in vain. */
-    private record Pause(long until, long length) {}
+    /** A period in which a standby is not synchronous, because clients had to wait for it until the timeout. */
+    private record Exclusion(long until, long length) {}
 
     /**
-     * Whose confirmations are awaited.
+     * The standbys whose acknowledgements the leader waits for.
      *
-     * @param standbys none when nobody's are
-     * @param toldBefore clients may have been told of every change before this version, and of no other one
+     * @param standbys the standbys; empty if no acknowledgements are required
+     * @param clientAckedBefore only entries before this version may have been acknowledged to clients
      */
-    public record Awaited(Set<NodeId> standbys, long toldBefore) {
+    public record Awaited(Set<NodeId> standbys, long clientAckedBefore) {
         public Awaited {
             standbys = Set.copyOf(standbys);
         }
     }
 
     /**
-     * @param limitNanos how long a standby may take to have what the leader has
-     * @param end version of the leader's next change; clients may know of everything before it
+     * Creates an instance with no synchronous standbys.
+     *
+     * @param timeoutNanos how long a standby may take to acknowledge the leader's entries
+     * @param end the version of the leader's next entry; all earlier entries may have been acknowledged to clients
      */
-    public SynchronousStandbys(Mode mode, long limitNanos, long end) {
+    public SynchronousStandbys(Mode mode, long timeoutNanos, long end) {
         this.mode = mode;
-        this.limitNanos = limitNanos;
-        this.heldAt = end;
+        this.timeoutNanos = timeoutNanos;
+        this.heldVersion = end;
         this.end = end;
-        this.limit = findLimit();
+        this.releaseLimit = computeReleaseLimit();
     }
 
     /**
-     * An administrator wants something else from now on.
+     * Changes the mode at the operator's request.
      *
-     * @param newEnd version of the leader's next change by now
+     * @param newEnd the current version of the leader's next entry
      */
-    public void mode(Mode changed, long newEnd) {
-        heldAt = toldUpTo(newEnd);
-        mode = changed;
-        limit = findLimit();
+    public void setMode(Mode newMode, long newEnd) {
+        heldVersion = clientAckedUpTo(newEnd);
+        mode = newMode;
+        releaseLimit = computeReleaseLimit();
     }
 
-    /** A standby has every change before a version. */
-    public void has(NodeId standby, long version, long now) {
+    /** Records that a standby has all entries before the given version. */
+    public void onAck(NodeId standby, long version, long now) {
         connected.merge(
                 standby,
-                new Standby(version, now - limitNanos), // It has to show first that it keeps up.
-                (before, _) -> new Standby(Math.max(before.version(), version), before.keptUpAt()));
-        limit = findLimit();
+                new Standby(version, now - timeoutNanos), // A new standby counts as late until it has kept up.
+                (previous, _) -> new Standby(Math.max(previous.version(), version), previous.keptUpAt()));
+        releaseLimit = computeReleaseLimit();
     }
 
-    /** A standby does not tell any more what it has. */
-    public void gone(NodeId standby) {
+    /** Records that a standby no longer sends acknowledgements. */
+    public void onDisconnected(NodeId standby) {
         if (awaited.contains(standby)) {
-            heldAt = Math.max(heldAt, limit); // Clients may have been told as much because it had that.
+            heldVersion = Math.max(heldVersion, releaseLimit); // Replies up to here may already have been released.
         }
         connected.remove(standby);
-        limit = findLimit();
+        releaseLimit = computeReleaseLimit();
     }
 
-    /** Clients may be told of every change before this version. */
-    public long limit() {
-        return limit;
+    /** Returns the release limit: all entries before this version may be acknowledged to clients. */
+    public long releaseLimit() {
+        return releaseLimit;
     }
 
-    /** The standbys whose confirmations move that limit; none where it stands still, or is none. */
+    /**
+     * Returns the standbys whose acknowledgements advance the release limit. The set is empty while the limit is frozen
+     * or there is no limit.
+     */
     public Set<NodeId> awaited() {
-        return asked.isPresent() ? Set.of() : awaited;
+        return pendingStandbys.isPresent() ? Set.of() : awaited;
     }
 
-    private long findLimit() {
-        if (asked.isPresent() || (awaited.isEmpty() && mode == Mode.STRICT)) {
-            return heldAt;
+    private long computeReleaseLimit() {
+        if (pendingStandbys.isPresent() || (awaited.isEmpty() && mode == Mode.STRICT)) {
+            return heldVersion;
         }
         return awaited.stream()
                 .mapToLong(standby -> Optional.ofNullable(connected.get(standby))
                         .map(Standby::version)
-                        .orElse(heldAt))
+                        .orElse(heldVersion))
                 .min()
                 .orElse(Long.MAX_VALUE);
     }
 
-    /** Whether nobody's confirmation is awaited, and the core knows. */
-    public boolean isOver() {
-        return mode == Mode.OFF && awaited.isEmpty() && known.isEmpty() && asked.isEmpty();
-    }
-
-    /** The standbys that have whatever clients are told, as a majority knows; none while there is no such promise. */
-    public Set<NodeId> synchronous() {
-        return asked.isEmpty() && awaited.containsAll(known) ? known : Set.of();
+    /**
+     * Returns whether synchronous replication is off, no acknowledgements are awaited, and the core has confirmed this.
+     */
+    public boolean isDisabled() {
+        return mode == Mode.OFF && awaited.isEmpty() && agreedStandbys.isEmpty() && pendingStandbys.isEmpty();
     }
 
     /**
-     * Looks who keeps up; to be called every few hundredths of a second, and when a standby has gone.
-     *
-     * @param newEnd version of the leader's next change by now
-     * @param candidates whose confirmations may be awaited: the other nodes that may lead
-     * @return what the core must be told in {@code Event.Confirming}; again and again until it answers
+     * Returns the standbys that a quorum knows to have every entry acknowledged to clients. The set is empty while
+     * there is no such guarantee.
      */
-    public Optional<Awaited> look(long newEnd, long now, Set<NodeId> candidates) {
-        connected.replaceAll((_, standby) -> standby.version() >= end ? new Standby(standby.version(), now) : standby);
-        end = newEnd;
-        if (asked.isEmpty()) {
-            Set<NodeId> wanted = wanted(now, candidates);
-            if (!wanted.containsAll(awaited)) {
-                heldAt = toldUpTo(end);
-                awaited.stream().filter(standby -> isLate(standby, now)).forEach(late -> pause(late, now));
-                wanted.retainAll(awaited);
-                wanted.retainAll(known); // Another one may lack what was told before it was awaited.
-                asked = Optional.of(Set.copyOf(wanted));
-            } else if (!awaited.containsAll(wanted)) {
-                heldAt = toldUpTo(end);
-                awaited = Set.copyOf(wanted);
-            }
-            limit = findLimit();
-        }
-        boolean isNews = asked.isPresent() || (!known.equals(awaited) && limit() >= heldAt);
-        return isNews ? Optional.of(new Awaited(asked.orElse(awaited), toldUpTo(end))) : Optional.empty();
+    public Set<NodeId> synchronous() {
+        return pendingStandbys.isEmpty() && awaited.containsAll(agreedStandbys) ? agreedStandbys : Set.of();
     }
 
-    /** Whatever was told until now is before this. A standby that is awaited only now may not have all of it. */
-    private long toldUpTo(long newEnd) {
-        return Math.max(heldAt, Math.min(limit, newEnd));
+    /**
+     * Re-evaluates which standbys keep up. Must be called every few tens of milliseconds, and whenever a standby has
+     * disconnected.
+     *
+     * @param newEnd the current version of the leader's next entry
+     * @param candidates the nodes that may be synchronous standbys, that is, the other candidates
+     * @return the set to pass to the core in {@link org.mfsha.core.protocol.Event.SyncStandbysChanged}; it is returned
+     *     repeatedly until the core responds
+     */
+    public Optional<Awaited> update(long newEnd, long now, Set<NodeId> candidates) {
+        connected.replaceAll((_, standby) -> standby.version() >= end ? new Standby(standby.version(), now) : standby);
+        end = newEnd;
+        if (pendingStandbys.isEmpty()) {
+            Set<NodeId> desired = desired(now, candidates);
+            if (!desired.containsAll(awaited)) {
+                heldVersion = clientAckedUpTo(end);
+                awaited.stream().filter(standby -> isLate(standby, now)).forEach(late -> exclude(late, now));
+                desired.retainAll(awaited);
+                desired.retainAll(agreedStandbys); // A recently added standby may lack entries acknowledged earlier.
+                pendingStandbys = Optional.of(Set.copyOf(desired));
+            } else if (!awaited.containsAll(desired)) {
+                heldVersion = clientAckedUpTo(end);
+                awaited = Set.copyOf(desired);
+            }
+            releaseLimit = computeReleaseLimit();
+        }
+        boolean mustNotify =
+                pendingStandbys.isPresent() || (!agreedStandbys.equals(awaited) && releaseLimit() >= heldVersion);
+        return mustNotify
+                ? Optional.of(new Awaited(pendingStandbys.orElse(awaited), clientAckedUpTo(end)))
+                : Optional.empty();
+    }
+
+    /**
+     * Returns an upper bound for the versions acknowledged to clients so far. A newly added standby may not have all of
+     * them.
+     */
+    private long clientAckedUpTo(long newEnd) {
+        return Math.max(heldVersion, Math.min(releaseLimit, newEnd));
     }
 
     private boolean isLate(NodeId standby, long now) {
-        return connected.containsKey(standby) && now - connected.get(standby).keptUpAt() >= limitNanos;
+        return connected.containsKey(standby) && now - connected.get(standby).keptUpAt() >= timeoutNanos;
     }
 
-    /** One that stands still now and then would cost clients as long each time. */
-    private void pause(NodeId late, long now) {
-        long first = FIRST_PAUSE * limitNanos;
-        long length = Optional.ofNullable(pauses.get(late))
-                .filter(before -> now - before.until() < FORGIVEN_AFTER * before.length())
-                .map(before -> Math.min(2 * before.length(), LONGEST_PAUSE * limitNanos))
+    /**
+     * Excludes a late standby with exponential backoff. Otherwise a standby that stalls repeatedly would delay clients
+     * by the full timeout each time.
+     */
+    private void exclude(NodeId late, long now) {
+        long first = INITIAL_BACKOFF_TIMEOUTS * timeoutNanos;
+        long length = Optional.ofNullable(exclusions.get(late))
+                .filter(previous -> now - previous.until() < RESET_AFTER_BACKOFFS * previous.length())
+                .map(previous -> Math.min(2 * previous.length(), MAX_BACKOFF_TIMEOUTS * timeoutNanos))
                 .orElse(first);
-        pauses.put(late, new Pause(now + length, length));
+        exclusions.put(late, new Exclusion(now + length, length));
     }
 
-    private boolean isPaused(NodeId standby, long now) {
-        return pauses.containsKey(standby) && now < pauses.get(standby).until();
+    private boolean isExcluded(NodeId standby, long now) {
+        return exclusions.containsKey(standby) && now < exclusions.get(standby).until();
     }
 
-    private Set<NodeId> wanted(long now, Set<NodeId> candidates) {
-        Set<NodeId> wanted = new HashSet<>();
+    private Set<NodeId> desired(long now, Set<NodeId> candidates) {
+        Set<NodeId> desired = new HashSet<>();
         if (mode != Mode.OFF) {
             connected.keySet().forEach(node -> {
-                if (!isLate(node, now) && (mode == Mode.STRICT || !isPaused(node, now))) {
-                    wanted.add(node);
+                if (!isLate(node, now) && (mode == Mode.STRICT || !isExcluded(node, now))) {
+                    desired.add(node);
                 }
             });
         }
-        if (mode == Mode.STRICT && wanted.isEmpty()) {
-            wanted.addAll(awaited);
+        if (mode == Mode.STRICT && desired.isEmpty()) {
+            desired.addAll(awaited);
         }
-        wanted.retainAll(candidates);
-        return wanted;
+        desired.retainAll(candidates);
+        return desired;
     }
 
-    /** The core answers: a majority knows that these are awaited. */
-    public void agreed(Set<NodeId> standbys) {
-        if (asked.filter(standbys::equals).isPresent()) {
+    /** Handles the core's response that a quorum knows the given set of synchronous standbys. */
+    public void onAgreed(Set<NodeId> standbys) {
+        if (pendingStandbys.filter(standbys::equals).isPresent()) {
             awaited = standbys;
-            asked = Optional.empty();
+            pendingStandbys = Optional.empty();
         }
-        if (asked.isEmpty() && awaited.equals(standbys)) {
-            known = standbys;
+        if (pendingStandbys.isEmpty() && awaited.equals(standbys)) {
+            agreedStandbys = standbys;
         }
-        limit = findLimit();
+        releaseLimit = computeReleaseLimit();
     }
 }

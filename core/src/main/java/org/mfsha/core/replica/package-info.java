@@ -1,10 +1,11 @@
 /**
- * What a candidate does with its copy of the metadata, as rules: which image it makes and of what, whose changes it
- * takes, when it gives a copy up.
+ * Decision logic for a candidate's replica: when to build one and from which source, which master to replicate from,
+ * and when to discard it.
  *
- * <p>{@link org.mfsha.core.replica.ReplicaCoordinator} compares what the node has ({@link org.mfsha.core.replica.Copy})
- * with whom it follows ({@link org.mfsha.core.replica.Leader}) and names the next {@link org.mfsha.core.replica.Step}.
- * The shell takes the step and asks again, whenever something changed and once a second: a step that failed, or that was
- * overtaken by other news, needs no rule of its own. The daemon and the simulation are such shells.
+ * <p>{@link org.mfsha.core.replica.ReplicaCoordinator} compares the node's local data
+ * ({@link org.mfsha.core.replica.LocalData}) with the leader that it follows ({@link org.mfsha.core.replica.Leader}) and
+ * returns the next {@link org.mfsha.core.replica.Step}. The runtime (the agent or the simulation) executes the step. It
+ * calls the coordinator again after every change and once per second, so a step that has failed or become obsolete
+ * needs no special handling.
  */
 package org.mfsha.core.replica;

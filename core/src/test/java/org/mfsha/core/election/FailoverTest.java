@@ -1,36 +1,36 @@
 package org.mfsha.core.election;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.mfsha.core.election.Script.A;
-import static org.mfsha.core.election.Script.B;
-import static org.mfsha.core.election.Script.W;
-import static org.mfsha.core.election.Script.hot;
-import static org.mfsha.core.election.Script.lineage;
-import static org.mfsha.core.election.Script.record;
+import static org.mfsha.core.election.ScriptedNode.A;
+import static org.mfsha.core.election.ScriptedNode.B;
+import static org.mfsha.core.election.ScriptedNode.W;
+import static org.mfsha.core.election.ScriptedNode.hot;
+import static org.mfsha.core.election.ScriptedNode.lineage;
+import static org.mfsha.core.election.ScriptedNode.record;
 
 import org.junit.jupiter.api.Test;
 import org.mfsha.core.NodeId;
-import org.mfsha.core.election.CatchUp.Verdict.Hopeless;
+import org.mfsha.core.election.LogComparison.Verdict.Ineligible;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.EpochRecord.Reason;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
-import org.mfsha.core.protocol.Report;
+import org.mfsha.core.protocol.ReplicaStatus;
 
-/** What an administrator can overrule when nobody leads, and what not. */
+/** Tests which obstacles to a takeover the operator can override with a forced failover, and which not. */
 final class FailoverTest {
-    private static final long A_MINUTE = 60_000;
+    private static final long ONE_MINUTE = 60_000;
     private static final Lineage ONE = lineage(record(1, A, 900));
     private static final Lineage TWO = ONE.followedBy(record(2, A, 1_500));
 
     @Test
-    void aStandbyThatLacksWhatTheLostLeaderHadLeadsWhenTheLossIsAccepted() {
-        Trio trio = farBehind();
-        assertThat(accept(trio).accepted()).isTrue();
+    void laggingStandbyTakesOverWhenOperatorAcceptsLoss() {
+        ThreeNodeCluster cluster = farBehind();
+        assertThat(acceptLoss(cluster).accepted()).isTrue();
 
-        Trio.Start start = trio.run(A_MINUTE).start().orElseThrow();
+        ThreeNodeCluster.Start start = cluster.run(ONE_MINUTE).start().orElseThrow();
         assertThat(start.node()).isEqualTo(B);
         assertThat(start.lineage().last())
                 .get()
@@ -39,106 +39,119 @@ final class FailoverTest {
     }
 
     @Test
-    void anEpochThatIsLostAltogetherStaysInTheHistorySoThatItsChangesAreNamedWhenTheyComeBack() {
-        Trio trio = new Trio().with(B, 2, TWO, hot(1, 1000)).with(W, 2, TWO, Report.EMPTY);
+    void lostEpochStaysInLineageSoThatItsEntriesCountAsDiverged() {
+        ThreeNodeCluster cluster =
+                new ThreeNodeCluster().with(B, 2, TWO, hot(1, 1000)).with(W, 2, TWO, ReplicaStatus.EMPTY);
 
-        Lineage history = forced(trio);
+        Lineage history = forceFailover(cluster);
         assertThat(history.contains(2)).isTrue();
         assertThat(history.relationOf(new Position(2, 1_700))).isEqualTo(new Lineage.Relation.DivergesAt(1000));
         assertThat(history.relationOf(new Position(1, 1_200))).isEqualTo(new Lineage.Relation.DivergesAt(1000));
     }
 
     @Test
-    void whatSomebodyInReachHasIsFetchedNevertheless() {
-        Trio trio = farBehind();
-        trio.with(A, 1, ONE, Script.cold(1, 5_000_000)).delivering(A);
-        assertThat(accept(trio).accepted()).isTrue();
+    void forcedFailoverStillFetchesEntriesFromReachableNode() {
+        ThreeNodeCluster cluster = farBehind();
+        cluster.with(A, 1, ONE, ScriptedNode.cold(1, 5_000_000)).allowFetchFrom(A);
+        assertThat(acceptLoss(cluster).accepted()).isTrue();
 
-        Trio.Start start = trio.run(A_MINUTE).start().orElseThrow();
+        ThreeNodeCluster.Start start = cluster.run(ONE_MINUTE).start().orElseThrow();
         assertThat(start.lineage().last().map(EpochRecord::firstVersion)).contains(5_000_000L);
     }
 
     @Test
-    void whatANodeThatWentItsOwnWayHadBeforeIsFetchedToo() {
+    void forcedFailoverFetchesCommonPrefixFromDivergedNode() {
         Lineage decided = ONE.followedBy(record(2, new NodeId("lost"), 1_100));
-        Trio trio = new Trio().with(A, 2, decided, Script.cold(1, 1_200)).with(B, 2, decided, hot(1, 1000));
-        trio.with(W, 2, decided, Report.EMPTY).delivering(A);
+        ThreeNodeCluster cluster = new ThreeNodeCluster()
+                .with(A, 2, decided, ScriptedNode.cold(1, 1_200))
+                .with(B, 2, decided, hot(1, 1000));
+        cluster.with(W, 2, decided, ReplicaStatus.EMPTY).allowFetchFrom(A);
 
-        assertThat(forced(trio).last().map(EpochRecord::firstVersion)).contains(1_100L);
+        assertThat(forceFailover(cluster).last().map(EpochRecord::firstVersion)).contains(1_100L);
     }
 
     @Test
-    void dataWithTheNumberOfAnEpochThatNeverServedIsFetchedToo() {
+    void forcedFailoverFetchesFromLogLabelledWithUnservedEpoch() {
         Lineage history = ONE.followedBy(record(3, new NodeId("lost"), 1_100));
-        Trio trio = new Trio().with(A, 3, history, Script.cold(2, 1_100)).with(B, 3, history, hot(1, 1000));
-        trio.with(W, 3, history, Report.EMPTY).delivering(A);
+        ThreeNodeCluster cluster = new ThreeNodeCluster()
+                .with(A, 3, history, ScriptedNode.cold(2, 1_100))
+                .with(B, 3, history, hot(1, 1000));
+        cluster.with(W, 3, history, ReplicaStatus.EMPTY).allowFetchFrom(A);
 
-        assertThat(forced(trio).last().map(EpochRecord::firstVersion)).contains(1_100L);
+        assertThat(forceFailover(cluster).last().map(EpochRecord::firstVersion)).contains(1_100L);
     }
 
-    /** Nobody leads until an administrator accepts the loss; the history that goes on then. */
-    private static Lineage forced(Trio trio) {
-        assertThat(trio.run(A_MINUTE).start()).isEmpty();
-        assertThat(accept(trio).accepted()).isTrue();
-        return trio.run(A_MINUTE).start().orElseThrow().lineage();
-    }
-
-    @Test
-    void aMajorityIsNeededAsAlways() {
-        Trio alone = new Trio().with(B, 1, ONE, hot(1, 1000));
-        assertThat(alone.run(A_MINUTE).start()).isEmpty();
-        assertThat(alone.ask(B, new Event.FailoverRequested("")).accepted()).isFalse();
-        assertThat(alone.run(A_MINUTE).start()).isEmpty();
+    /**
+     * Checks that no node takes over until the operator accepts the data loss, and returns the new leader's lineage.
+     */
+    private static Lineage forceFailover(ThreeNodeCluster cluster) {
+        assertThat(cluster.run(ONE_MINUTE).start()).isEmpty();
+        assertThat(acceptLoss(cluster).accepted()).isTrue();
+        return cluster.run(ONE_MINUTE).start().orElseThrow().lineage();
     }
 
     @Test
-    void nothingIsForcedWhileALeaderIsHeard() {
-        Trio trio = farBehind();
-        String loss = loss(trio);
-        trio.heard(B, A, new Position(1, 9_000_000), A);
-        assertThat(trio.ask(B, new Event.FailoverRequested(loss)))
-                .isEqualTo(new Action.AnswerOperator(false, "a leads: there is nothing to force"));
+    void forcedFailoverRequiresQuorum() {
+        ThreeNodeCluster alone = new ThreeNodeCluster().with(B, 1, ONE, hot(1, 1000));
+        assertThat(alone.run(ONE_MINUTE).start()).isEmpty();
+        assertThat(alone.submit(B, new Event.FailoverRequested("")).accepted()).isFalse();
+        assertThat(alone.run(ONE_MINUTE).start()).isEmpty();
     }
 
     @Test
-    void aLossThatNobodyWasToldOfIsNotAccepted() {
-        assertThat(farBehind().ask(B, new Event.FailoverRequested("two changes")))
-                .returns(false, Action.AnswerOperator::accepted)
-                .satisfies(answer -> assertThat(answer.text()).contains("9000000"));
+    void rejectsFailoverWhileLeaderIsReachable() {
+        ThreeNodeCluster cluster = farBehind();
+        String loss = loss(cluster);
+        cluster.receivedRenewal(B, A, new Position(1, 9_000_000), A);
+        assertThat(cluster.submit(B, new Event.FailoverRequested(loss)))
+                .isEqualTo(new Action.CommandResult(false, "a is the leader, so no failover is needed"));
     }
 
     @Test
-    void dataThatWentItsOwnWayCannotBeForcedUponTheOthers() {
+    void rejectsFailoverWhenAcceptedLossDiffersFromActualLoss() {
+        assertThat(farBehind().submit(B, new Event.FailoverRequested("two changes")))
+                .returns(false, Action.CommandResult::accepted)
+                .satisfies(result -> assertThat(result.text()).contains("9000000"));
+    }
+
+    @Test
+    void rejectsFailoverOnDivergedNode() {
         Lineage others = ONE.followedBy(record(2, A, 950));
-        Trio trio = new Trio().with(B, 2, others, hot(1, 1000)).with(W, 2, others, Report.EMPTY);
-        assertThat(trio.run(A_MINUTE).start()).isEmpty();
-        assertThat(accept(trio))
-                .returns(false, Action.AnswerOperator::accepted)
-                .satisfies(answer -> assertThat(answer.text()).startsWith("this cannot be forced"));
+        ThreeNodeCluster cluster =
+                new ThreeNodeCluster().with(B, 2, others, hot(1, 1000)).with(W, 2, others, ReplicaStatus.EMPTY);
+        assertThat(cluster.run(ONE_MINUTE).start()).isEmpty();
+        assertThat(acceptLoss(cluster))
+                .returns(false, Action.CommandResult::accepted)
+                .satisfies(result -> assertThat(result.text()).startsWith("a failover cannot be forced"));
     }
 
     @Test
-    void theWordHoldsForOneTakeoverOnly() {
-        Trio trio = farBehind();
-        accept(trio);
-        trio.run(A_MINUTE);
-        assertThat(trio.view(B).leading()).isPresent();
-        assertThat(trio.ask(B, new Event.FailoverRequested("")).accepted()).isFalse();
+    void rejectsSecondFailoverAfterForcedTakeover() {
+        ThreeNodeCluster cluster = farBehind();
+        acceptLoss(cluster);
+        cluster.run(ONE_MINUTE);
+        assertThat(cluster.view(B).leading()).isPresent();
+        assertThat(cluster.submit(B, new Event.FailoverRequested("")).accepted())
+                .isFalse();
     }
 
-    /** b slept for long; a, which is lost, went on, and w remembers that. */
-    private static Trio farBehind() {
-        Trio trio = new Trio().with(B, 1, ONE, hot(1, 1000)).with(W, 1, ONE, Report.EMPTY);
-        trio.heard(W, A, new Position(1, 9_000_000), A).run(A_MINUTE);
-        assertThat(trio.start()).isEmpty();
-        return trio;
+    /**
+     * Returns a cluster in which b was down for a long time. The leader a continued without b and then failed, and w
+     * knows the position that a had reached.
+     */
+    private static ThreeNodeCluster farBehind() {
+        ThreeNodeCluster cluster =
+                new ThreeNodeCluster().with(B, 1, ONE, hot(1, 1000)).with(W, 1, ONE, ReplicaStatus.EMPTY);
+        cluster.receivedRenewal(W, A, new Position(1, 9_000_000), A).run(ONE_MINUTE);
+        assertThat(cluster.start()).isEmpty();
+        return cluster;
     }
 
-    private static String loss(Trio trio) {
-        return trio.view(B).unfit().map(Hopeless::why).orElseThrow();
+    private static String loss(ThreeNodeCluster cluster) {
+        return cluster.view(B).ineligible().map(Ineligible::reason).orElseThrow();
     }
 
-    private static Action.AnswerOperator accept(Trio trio) {
-        return trio.ask(B, new Event.FailoverRequested(loss(trio)));
+    private static Action.CommandResult acceptLoss(ThreeNodeCluster cluster) {
+        return cluster.submit(B, new Event.FailoverRequested(loss(cluster)));
     }
 }

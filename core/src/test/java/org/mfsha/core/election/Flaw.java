@@ -2,9 +2,9 @@ package org.mfsha.core.election;
 
 import java.util.Map;
 import org.mfsha.core.history.Position;
-import org.mfsha.core.protocol.Action.Ballot;
+import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.Event;
-import org.mfsha.core.protocol.InSync;
+import org.mfsha.core.protocol.InSyncSet;
 import org.mfsha.core.protocol.Message;
 import org.mfsha.core.protocol.Message.Accept;
 import org.mfsha.core.protocol.Message.Grant;
@@ -13,25 +13,28 @@ import org.mfsha.core.protocol.Message.Promise;
 import org.mfsha.core.protocol.Message.Propose;
 import org.mfsha.core.protocol.Message.Renew;
 import org.mfsha.core.protocol.Pause;
-import org.mfsha.core.protocol.Report;
+import org.mfsha.core.protocol.ReplicaStatus;
 
-/** A safeguard of the protocol that is taken away, by changing what a node remembers or reads just before it decides. */
+/**
+ * A deliberately injected protocol bug. Each one disables a safeguard, usually by modifying a node's state or its input
+ * event just before the event is handled.
+ */
 public enum Flaw {
-    /** The protocol as it is. */
+    /** The unmodified protocol. */
     NONE,
 
-    /** A node that starts again finds what it wrote before last. */
-    PROMISE_FORGOTTEN_AT_A_CRASH,
+    /** A restarted node loses its last write of the voter state and loads the previous one. */
+    PROMISE_LOST_IN_CRASH,
 
-    /** A grant counts for the latest request, whichever it answers. */
-    LEASE_COUNTS_FROM_THE_ANSWER {
+    /** The leader attributes every grant to its latest lease request, regardless of the request it replies to. */
+    LEASE_COUNTED_FROM_REPLY {
         @Override
-        Event read(NodeState state, Event event) {
+        Event intercept(NodeState state, Event event) {
             return event
                                     instanceof
                                     Event.Received(
                                             var from,
-                                            Grant(long epoch, long _, long accepted, var report, long pause))
+                                            Grant(long epoch, long _, long accepted, var status, long pause))
                             && state.leadership
                                     .filter(leadership -> leadership.epoch() == epoch)
                                     .isPresent()
@@ -41,41 +44,43 @@ public enum Flaw {
                                     epoch,
                                     state.leadership.orElseThrow().lease().round(),
                                     accepted,
-                                    report,
+                                    status,
                                     pause))
                     : event;
         }
     },
 
-    /** A bidder takes every older lease for over. */
-    NO_WAIT_FOR_THE_FENCE {
+    /** A campaigning node assumes that all earlier leases have expired. */
+    NO_FENCE_WAIT {
         @Override
-        Promise read(NodeState state, Promise promise) {
+        Promise intercept(NodeState state, Promise promise) {
             return withLastGrant(promise, new LastGrant(0, LONG_AGO));
         }
     },
 
-    /** A bidder takes every grant for one unit older than it is: there is no margin for clocks that drift. */
-    NO_MARGIN {
+    /**
+     * A campaigning node treats every grant as one time unit older than it is, which removes the clock drift margin.
+     */
+    NO_DRIFT_MARGIN {
         @Override
-        Promise read(NodeState state, Promise promise) {
+        Promise intercept(NodeState state, Promise promise) {
             LastGrant grant = promise.lastGrant();
             return withLastGrant(promise, new LastGrant(grant.epoch(), grant.ageNanos() + ONE_UNIT));
         }
     },
 
-    /** A voter that starts again believes that it never granted a lease. */
-    LAST_GRANT_FORGOTTEN_AT_A_CRASH {
+    /** A restarted voter assumes that it has never granted a lease. */
+    LAST_GRANT_LOST_IN_CRASH {
         @Override
-        void started(NodeState state) {
+        void onStart(NodeState state) {
             state.voter = state.voter.granting(0, state.voter.grantedAt() - LONG_AGO);
         }
     },
 
-    /** A voter promises an epoch to a second bidder too, and accepts it from a second leader. */
-    ONE_EPOCH_FOR_TWO {
+    /** A voter promises the same epoch to a second node, and also accepts that epoch from a second leader. */
+    EPOCH_PROMISED_TWICE {
         @Override
-        Event read(NodeState state, Event event) {
+        Event intercept(NodeState state, Event event) {
             if (event instanceof Event.Received(var from, Propose(long epoch, boolean _, var _))
                     && epoch == state.voter.promised()) {
                 state.voter = state.voter.promisingTo(from);
@@ -84,96 +89,99 @@ public enum Flaw {
                     && accept.epoch() == state.voter.accepted().epoch()) {
                 state.voter = with(
                         state.voter,
-                        new Ballot(
+                        new VoterState(
                                 state.voter.promised(), state.voter.accepted().withoutLast()));
             }
-            return super.read(state, event);
+            return super.intercept(state, event);
         }
     },
 
-    /** A voter grants whoever asks, whatever it promised. */
-    GRANTS_IN_SPITE_OF_A_PROMISE {
+    /** A voter grants a lease even if it has promised a later epoch. */
+    GRANT_IGNORES_PROMISE {
         @Override
-        Event read(NodeState state, Event event) {
+        Event intercept(NodeState state, Event event) {
             if (event instanceof Event.Received(var _, Renew renew) && renew.epoch() < state.voter.promised()) {
-                state.voter = with(state.voter, new Ballot(renew.epoch(), state.voter.accepted()));
+                state.voter = with(state.voter, new VoterState(renew.epoch(), state.voter.accepted()));
             }
             return event;
         }
     },
 
-    /** A voter keeps nothing of a promise, as if every bid were a rehearsal, and the bidder takes its word for it. */
-    REHEARSAL_COUNTS_AS_PROMISE {
+    /**
+     * A voter treats every vote request as a pre-vote and records nothing, but the campaigning node counts the reply as
+     * a real promise.
+     */
+    PRE_VOTE_COUNTS_AS_PROMISE {
         @Override
-        Event read(NodeState state, Event event) {
-            return event instanceof Event.Received(var from, Propose(long epoch, boolean _, var report))
-                    ? new Event.Received(from, new Propose(epoch, true, report))
-                    : super.read(state, event);
+        Event intercept(NodeState state, Event event) {
+            return event instanceof Event.Received(var from, Propose(long epoch, boolean _, var status))
+                    ? new Event.Received(from, new Propose(epoch, true, status))
+                    : super.intercept(state, event);
         }
 
         @Override
-        Promise read(NodeState state, Promise promise) {
-            boolean asked = state.bid
-                    .filter(bid -> bid.stage() instanceof Bid.Stage.Asking)
+        Promise intercept(NodeState state, Promise promise) {
+            boolean voting = state.campaign
+                    .filter(campaign -> campaign.stage() instanceof Campaign.Stage.Vote)
                     .isPresent();
-            return asked
+            return voting
                     ? new Promise(
                             promise.epoch(),
                             false,
                             promise.lastGrant(),
                             promise.accepted(),
-                            promise.handback(),
-                            promise.report(),
+                            promise.resignation(),
+                            promise.status(),
                             promise.inSync())
                     : promise;
         }
     },
 
-    /** A bidder does not look at what voters say of their data. */
-    DATA_OF_VOTERS_NOT_READ {
+    /** A campaigning node ignores the log positions that voters report. */
+    VOTER_POSITIONS_IGNORED {
         @Override
-        Event read(NodeState state, Event event) {
-            Event read = super.read(state, event);
-            state.bid = state.bid.map(bid -> new Bid(
-                    bid.epoch(),
-                    bid.stage(),
-                    bid.deadline(),
-                    bid.resendAt(),
-                    bid.promises(),
-                    bid.rejectedBy(),
-                    bid.hearLeader(),
+        Event intercept(NodeState state, Event event) {
+            Event intercepted = super.intercept(state, event);
+            state.campaign = state.campaign.map(campaign -> new Campaign(
+                    campaign.epoch(),
+                    campaign.stage(),
+                    campaign.deadline(),
+                    campaign.resendAt(),
+                    campaign.promises(),
+                    campaign.deniedBy(),
+                    campaign.deniedForLiveLeader(),
                     Map.of()));
-            return read;
+            return intercepted;
         }
 
         @Override
-        Promise read(NodeState state, Promise promise) {
+        Promise intercept(NodeState state, Promise promise) {
             return new Promise(
                     promise.epoch(),
-                    promise.rehearsal(),
+                    promise.preVote(),
                     promise.lastGrant(),
                     promise.accepted(),
-                    promise.handback(),
-                    new Report(
+                    promise.resignation(),
+                    new ReplicaStatus(
                             new Position(0, 0),
-                            promise.report().metadataId(),
-                            promise.report().hot()),
+                            promise.status().metadataId(),
+                            promise.status().hot()),
                     promise.inSync());
         }
     },
 
-    /** A voter that starts again does not know that it holds still for a paused leader. */
-    PAUSE_FORGOTTEN_AT_A_RESTART {
+    /** A restarted voter does not know that the cluster is paused. */
+    PAUSE_LOST_IN_RESTART {
         @Override
-        void started(NodeState state) {
-            state.voter = with(state.voter, new Ballot(state.voter.promised(), state.voter.accepted()));
+        void onStart(NodeState state) {
+            state.voter = with(state.voter, new VoterState(state.voter.promised(), state.voter.accepted()));
         }
     },
 
-    /** A voter holds still for four units less than it is asked to. */
-    HOLD_TOO_SHORT {
+    /** A voter ends its pause four time units earlier than requested. */
+    VOTER_PAUSE_TOO_SHORT {
         @Override
-        Event read(NodeState state, Event event) {
+        Event intercept(NodeState state, Event event) {
             return event
                                     instanceof
                                     Event.Received(
@@ -182,73 +190,76 @@ public enum Flaw {
                                                     long epoch,
                                                     long round,
                                                     boolean leased,
-                                                    var report,
+                                                    var status,
                                                     Pause pause,
                                                     var _))
-                            && pause.holdNanos() > 0
+                            && pause.durationNanos() > 0
                     ? new Event.Received(
                             from,
                             new Renew(
                                     epoch,
                                     round,
                                     leased,
-                                    report,
-                                    new Pause(pause.serial(), Math.max(0, pause.holdNanos() - 4 * ONE_UNIT), "")))
+                                    status,
+                                    new Pause(pause.serial(), Math.max(0, pause.durationNanos() - 4 * ONE_UNIT), "")))
                     : event;
         }
     },
 
-    /** A voter does not remember which nodes have what its leader has. */
-    IN_SYNC_FORGOTTEN {
+    /** A voter does not retain the leader's in-sync set. */
+    IN_SYNC_SET_LOST {
         @Override
-        Event read(NodeState state, Event event) {
+        Event intercept(NodeState state, Event event) {
             if (state.leadership.isEmpty()) {
-                state.inSync = InSync.UNKNOWN;
+                state.inSync = InSyncSet.UNKNOWN;
             }
             return event;
         }
     },
 
-    /** Clients are told what a standby lacks before a majority knows that nobody waits for it any more. */
-    STANDBY_LEFT_OUT_AT_ONCE,
+    /**
+     * The leader acknowledges entries that a synchronous standby lacks before a quorum knows that this standby is no
+     * longer synchronous.
+     */
+    STANDBY_EXCLUDED_TOO_EARLY,
 
-    /** The dead-man's switch confirms that it will act earlier, and does not. */
-    GUARD_KEEPS_THE_LONGER_LEASE,
+    /** The guard confirms a shortened lease but keeps the longer deadline. */
+    GUARD_IGNORES_SHORTENED_LEASE,
 
-    /** A leader that hands back says so and serves on: the shell does not do what the core tells it. */
-    SERVES_ON_AFTER_HANDING_BACK;
+    /** A leader announces its resignation but keeps serving, because the runtime ignores the core's action to stop. */
+    SERVES_AFTER_RESIGNATION;
 
-    /** One unit of time of the small worlds, in nanoseconds. */
+    /** The time unit of the exhaustive search, in nanoseconds. */
     public static final long ONE_UNIT = 10;
 
     private static final long LONG_AGO = 1_000 * ONE_UNIT;
 
-    /** What a node makes of an event, after what this flaw does to its memory. */
-    Event read(NodeState state, Event event) {
+    /** Applies this flaw to the node's state and returns the event that the node handles in place of the given one. */
+    Event intercept(NodeState state, Event event) {
         return event instanceof Event.Received(var from, Promise promise)
-                ? new Event.Received(from, (Message) read(state, promise))
+                ? new Event.Received(from, (Message) intercept(state, promise))
                 : event;
     }
 
-    Promise read(NodeState state, Promise promise) {
+    Promise intercept(NodeState state, Promise promise) {
         return promise;
     }
 
-    /** What a node makes of what it wrote last. */
-    void started(NodeState state) {}
+    /** Applies this flaw to the state that a node has just loaded from disk. */
+    void onStart(NodeState state) {}
 
-    private static Voter with(Voter voter, Ballot ballot) {
-        return new Voter(ballot, voter.promisedTo(), voter.grantedEpoch(), voter.grantedAt(), voter.heldUntil());
+    private static Voter with(Voter voter, VoterState voterState) {
+        return new Voter(voterState, voter.promisedTo(), voter.grantedEpoch(), voter.grantedAt(), voter.pausedUntil());
     }
 
     private static Promise withLastGrant(Promise promise, LastGrant grant) {
         return new Promise(
                 promise.epoch(),
-                promise.rehearsal(),
+                promise.preVote(),
                 grant,
                 promise.accepted(),
-                promise.handback(),
-                promise.report(),
+                promise.resignation(),
+                promise.status(),
                 promise.inSync());
     }
 }

@@ -1,93 +1,99 @@
 package org.mfsha.core.election;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.mfsha.core.election.Script.A;
-import static org.mfsha.core.election.Script.B;
-import static org.mfsha.core.election.Script.W;
+import static org.mfsha.core.election.ScriptedNode.A;
+import static org.mfsha.core.election.ScriptedNode.B;
+import static org.mfsha.core.election.ScriptedNode.W;
 
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
-import org.mfsha.core.protocol.Action.Ballot;
+import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.Message;
 import org.mfsha.core.protocol.Message.Accept;
 import org.mfsha.core.protocol.Message.Grant;
+import org.mfsha.core.protocol.Message.LeaseDenied;
 import org.mfsha.core.protocol.Message.Propose;
-import org.mfsha.core.protocol.Message.Refusal;
 import org.mfsha.core.protocol.Message.Renew;
-import org.mfsha.core.protocol.Report;
+import org.mfsha.core.protocol.ReplicaStatus;
 
 /**
- * Why a node whose disk was lost must not come back under its old name. The leader a was frozen; witness w promised the
- * next epoch to b and lost its disk; now a goes on while b still waits for a's lease to end.
+ * Demonstrates why a node that has lost its disk must not rejoin under its old name. While the leader a is frozen, the
+ * witness w promises the next epoch to b and then loses its disk. Node a resumes while b is still waiting for a's lease
+ * to expire.
  */
 final class LostDiskTest {
-    private static final Lineage FIRST = Script.lineage(Script.record(1, A, 101));
+    private static final Lineage FIRST = ScriptedNode.lineage(ScriptedNode.record(1, A, 101));
 
-    private final Script a = Script.servingA();
-    private final Script b = Script.followingB();
-    private final Script w = new Script(W, new Ballot(1, FIRST));
-    private Ballot written = new Ballot(1, FIRST);
+    private final ScriptedNode a = ScriptedNode.servingA();
+    private final ScriptedNode b = ScriptedNode.followingB();
+    private final ScriptedNode w = new ScriptedNode(W, new VoterState(1, FIRST));
+    private VoterState persisted = new VoterState(1, FIRST);
 
     private void wPromisesToB() {
-        a.waits(600);
-        w.hears(A, new Renew(1, 1, Script.cold(1, 200))).after(600);
-        b.waits(600);
-        for (boolean rehearsal : new boolean[] {true, false}) {
-            answer(b, W, w.hears(B, new Propose(2, rehearsal, Script.hot(1, 200))));
+        a.runFor(600);
+        w.receive(A, new Renew(1, 1, ScriptedNode.cold(1, 200))).advanceClock(600);
+        b.runFor(600);
+        for (boolean preVote : new boolean[] {true, false}) {
+            deliverReplies(b, W, w.receive(B, new Propose(2, preVote, ScriptedNode.hot(1, 200))));
         }
-        written = w.view().ballot();
+        persisted = w.view().voterState();
     }
 
-    private static void answer(Script asker, NodeId from, Script answering) {
-        answering.sent(Message.class).forEach(message -> asker.hears(from, message));
+    private static void deliverReplies(ScriptedNode requester, NodeId from, ScriptedNode responder) {
+        responder.sent(Message.class).forEach(message -> requester.receive(from, message));
     }
 
-    /** Whatever w is now, a and it talk until they agree or not. */
-    private void aAsksForItsLease(NodeId name, Script voter) {
-        Renew renew = a.waits(100).sent(Renew.class).getLast();
-        voter.hears(A, renew);
-        Optional<Refusal> refusal = voter.sent(Refusal.class).stream().findFirst();
-        answer(a, name, voter);
-        if (refusal.isPresent()) {
-            a.sent(Accept.class).stream().findFirst().ifPresent(accept -> answer(a, name, voter.hears(A, accept)));
+    /**
+     * Lets a request its lease from the given voter. If the voter denies it and a responds with an accept request,
+     * delivers that as well.
+     */
+    private void aRequestsLease(NodeId name, ScriptedNode voter) {
+        Renew renew = a.runFor(100).sent(Renew.class).getLast();
+        voter.receive(A, renew);
+        Optional<LeaseDenied> denial = voter.sent(LeaseDenied.class).stream().findFirst();
+        deliverReplies(a, name, voter);
+        if (denial.isPresent()) {
+            a.sent(Accept.class).stream()
+                    .findFirst()
+                    .ifPresent(accept -> deliverReplies(a, name, voter.receive(A, accept)));
         }
     }
 
-    private void bCommits(Script voter) {
-        Accept accept = b.waits(200).sent(Accept.class).getLast();
-        Grant grant = voter.hears(B, accept).sent(Grant.class).getFirst();
-        b.hears(W, grant);
+    private void bGetsEpochAccepted(ScriptedNode voter) {
+        Accept accept = b.runFor(200).sent(Accept.class).getLast();
+        Grant grant = voter.receive(B, accept).sent(Grant.class).getFirst();
+        b.receive(W, grant);
     }
 
     @Test
-    void underItsOldNameABlankNodeLetsTwoNodesHoldALease() {
+    void wipedVoterUnderOldNameLetsTwoNodesHoldLease() {
         wPromisesToB();
-        var blank = new Script(W, Ballot.BLANK);
-        aAsksForItsLease(W, blank);
-        bCommits(blank);
+        var wiped = new ScriptedNode(W, VoterState.INITIAL);
+        aRequestsLease(W, wiped);
+        bGetsEpochAccepted(wiped);
 
         assertThat(a.view().leaseUntil()).isPresent();
         assertThat(b.view().leaseUntil()).isPresent();
     }
 
     @Test
-    void withItsDiskTheOldLeaderGetsNoLease() {
+    void voterWithIntactDiskDeniesLeaseToOldLeader() {
         wPromisesToB();
-        var restarted = new Script(W, written);
-        aAsksForItsLease(W, restarted);
-        bCommits(restarted);
+        var restarted = new ScriptedNode(W, persisted);
+        aRequestsLease(W, restarted);
+        bGetsEpochAccepted(restarted);
 
         assertThat(a.view().leaseUntil()).isEmpty();
         assertThat(b.view().leaseUntil()).isPresent();
     }
 
     @Test
-    void aNameThatIsNoMemberYetHasNoSay() {
+    void grantFromVoterWithNewNameDoesNotCountUntilItIsMember() {
         wPromisesToB();
-        Renew renew = a.waits(100).sent(Renew.class).getLast();
-        a.hears(new NodeId("w2"), new Grant(1, renew.round(), 1, Report.EMPTY));
+        Renew renew = a.runFor(100).sent(Renew.class).getLast();
+        a.receive(new NodeId("w2"), new Grant(1, renew.round(), 1, ReplicaStatus.EMPTY));
 
         assertThat(a.view().leaseUntil()).isEmpty();
     }

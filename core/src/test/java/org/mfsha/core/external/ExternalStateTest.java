@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.lang.reflect.Field;
 import org.junit.jupiter.api.Test;
-import org.mfsha.core.protocol.Action.Ballot;
+import org.mfsha.core.protocol.Action.VoterState;
 
 final class ExternalStateTest {
     @Test
-    void aCopyKnowsEverything() throws IllegalAccessException {
-        var state = new ExternalState(Ballot.BLANK, 1);
+    void copyPreservesAllFields() throws IllegalAccessException {
+        var state = new ExternalState(VoterState.INITIAL, 1);
         for (Field field : ExternalState.class.getDeclaredFields()) {
             if (field.getType() == boolean.class) {
                 field.setBoolean(state, true);

@@ -14,12 +14,12 @@ import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.EpochRecord.Reason;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
-import org.mfsha.core.replica.Step.GiveUp;
+import org.mfsha.core.replica.Step.BuildReplica;
+import org.mfsha.core.replica.Step.Discard;
 import org.mfsha.core.replica.Step.Lost;
-import org.mfsha.core.replica.Step.MakeImage;
+import org.mfsha.core.replica.Step.NoChange;
 import org.mfsha.core.replica.Step.Replicate;
 import org.mfsha.core.replica.Step.Source;
-import org.mfsha.core.replica.Step.Stay;
 import org.mfsha.core.replica.Step.StopReplicating;
 import org.mfsha.core.replica.Step.Wait;
 
@@ -27,32 +27,35 @@ final class ReplicaCoordinatorTest {
     private static final long ID = 77;
     private static final NodeId M1 = new NodeId("m1");
     private static final NodeId M2 = new NodeId("m2");
-    /** Epoch 7 of m1 begins at version 1, epoch 8 of m2 at 100: what m1 made from 100 on was lost. */
+    /**
+     * Epoch 7 (leader m1) starts at version 1 and epoch 8 (leader m2) at version 100, so m1's entries from version 100
+     * on are lost.
+     */
     private static final Lineage SEVEN = new Lineage(List.of(new EpochRecord(7, M1, 1, Reason.FIRST_START)));
 
     private static final Lineage EIGHT = SEVEN.followedBy(new EpochRecord(8, M2, 100, Reason.LEASE_LOST));
     private static final Optional<Leader> FIRST = Optional.of(new Leader(M1, SEVEN));
     private static final Optional<Leader> SECOND = Optional.of(new Leader(M2, EIGHT));
-    private static final Optional<Leader> NOBODY = Optional.empty();
+    private static final Optional<Leader> NO_LEADER = Optional.empty();
 
     private final ReplicaCoordinator coordinator = new ReplicaCoordinator();
     private long seconds = 1;
 
-    /** What is true besides the node's copy. */
+    /** The coordinator's inputs other than the node's local data. */
     private enum Fact {
         LEADER_SERVES,
         LEADER_HAS_SERVED,
-        STANDBY_IS_OLD,
-        FROM_EXISTING_MASTER,
-        BESIDE_ANOTHER_MASTER,
-        MAY_BRING_DATA,
+        STANDBY_IS_OUTDATED,
+        FROM_UNMANAGED_MASTER,
+        HAS_UNFOLLOWED_UNMANAGED_MASTER,
+        MAY_IMPORT_METADATA,
         HAS_INSTALLATION,
         MAY_CREATE_METADATA
     }
 
-    private record Given(long leadersId, Set<Fact> facts) implements Situation {
+    private record FixedInputs(long metadataId, Set<Fact> facts) implements ReplicaInputs {
         @Override
-        public boolean serves(Leader leader) {
+        public boolean isServing(Leader leader) {
             return facts.contains(Fact.LEADER_SERVES);
         }
 
@@ -63,27 +66,27 @@ final class ReplicaCoordinatorTest {
 
         @Override
         public OptionalLong leaderMetadataId() {
-            return leadersId == 0 ? OptionalLong.empty() : OptionalLong.of(leadersId);
+            return metadataId == 0 ? OptionalLong.empty() : OptionalLong.of(metadataId);
         }
 
         @Override
-        public boolean isStandbyOld() {
-            return facts.contains(Fact.STANDBY_IS_OLD);
+        public boolean isStandbyOutdated() {
+            return facts.contains(Fact.STANDBY_IS_OUTDATED);
         }
 
         @Override
-        public boolean isFromExistingMaster() {
-            return facts.contains(Fact.FROM_EXISTING_MASTER);
+        public boolean isFromUnmanagedMaster() {
+            return facts.contains(Fact.FROM_UNMANAGED_MASTER);
         }
 
         @Override
-        public boolean isBesideAnotherMaster() {
-            return facts.contains(Fact.BESIDE_ANOTHER_MASTER);
+        public boolean hasUnfollowedUnmanagedMaster() {
+            return facts.contains(Fact.HAS_UNFOLLOWED_UNMANAGED_MASTER);
         }
 
         @Override
-        public boolean mayBringData() {
-            return facts.contains(Fact.MAY_BRING_DATA);
+        public boolean mayImportMetadata() {
+            return facts.contains(Fact.MAY_IMPORT_METADATA);
         }
 
         @Override
@@ -97,228 +100,231 @@ final class ReplicaCoordinatorTest {
         }
     }
 
-    private Step next(Copy copy, Optional<Leader> leader, Situation situation) {
-        return coordinator.next(copy, leader, situation, TimeUnit.SECONDS.toNanos(seconds));
+    private Step next(LocalData data, Optional<Leader> leader, ReplicaInputs inputs) {
+        return coordinator.next(data, leader, inputs, TimeUnit.SECONDS.toNanos(seconds));
     }
 
-    private static Situation given(Fact... facts) {
+    private static ReplicaInputs given(Fact... facts) {
         var set = EnumSet.noneOf(Fact.class);
         set.addAll(List.of(facts));
-        return new Given(ID, set);
+        return new FixedInputs(ID, set);
     }
 
-    private static Copy standby(long epoch, long version, boolean replicating) {
-        return new Copy.Standby(new Position(epoch, version), ID, replicating);
+    private static LocalData standby(long epoch, long version, boolean replicating) {
+        return new LocalData.Standby(new Position(epoch, version), ID, replicating);
     }
 
-    private static Copy files(Lineage lineage) {
-        return new Copy.Files(lineage, OptionalLong.empty(), ID);
+    private static LocalData files(Lineage lineage) {
+        return new LocalData.Files(lineage, OptionalLong.empty(), ID);
     }
 
-    private static MakeImage image(Source source) {
-        return new MakeImage(source, Optional.empty());
+    private static BuildReplica build(Source source) {
+        return new BuildReplica(source, Optional.empty());
     }
 
-    private static MakeImage image(Source source, long lostFrom, long withEpoch) {
-        return new MakeImage(source, Optional.of(new Lost(lostFrom, withEpoch)));
+    private static BuildReplica build(Source source, long lostFrom, long withEpoch) {
+        return new BuildReplica(source, Optional.of(new Lost(lostFrom, withEpoch)));
     }
 
-    // A hot standby.
+    // The node has a hot standby.
 
     @Test
-    void aStandbyOfTheLeadersHistoryTakesItsChangesAndThenStays() {
-        Situation situation = given(Fact.LEADER_SERVES);
+    void standbyWithPrefixOfLeadersLogStartsAndKeepsReplicating() {
+        ReplicaInputs inputs = given(Fact.LEADER_SERVES);
 
-        assertThat(next(standby(7, 90, false), FIRST, situation)).isEqualTo(new Replicate());
-        assertThat(next(standby(7, 95, true), FIRST, situation)).isEqualTo(new Stay());
-    }
-
-    @Test
-    void howFarAStandbyGotIsLookedAtOnlyWhenTheFormerLeaderTellsItNothingAnyMore() {
-        Situation situation = given(Fact.LEADER_SERVES);
-        next(standby(7, 90, false), FIRST, situation);
-
-        assertThat(next(standby(7, 99, true), SECOND, situation)).isEqualTo(new StopReplicating());
-        assertThat(next(standby(7, 101, false), SECOND, situation))
-                .as("the former leader told it one change more meanwhile")
-                .isEqualTo(new GiveUp("its changes from 100 on never became history", true));
+        assertThat(next(standby(7, 90, false), FIRST, inputs)).isEqualTo(new Replicate());
+        assertThat(next(standby(7, 95, true), FIRST, inputs)).isEqualTo(new NoChange());
     }
 
     @Test
-    void aStandbyOfAnotherHistoryIsNoHistoryForGood() {
+    void stopsReplicatingFromFormerLeaderBeforeCheckingForDivergence() {
+        ReplicaInputs inputs = given(Fact.LEADER_SERVES);
+        next(standby(7, 90, false), FIRST, inputs);
+
+        assertThat(next(standby(7, 99, true), SECOND, inputs)).isEqualTo(new StopReplicating());
+        assertThat(next(standby(7, 101, false), SECOND, inputs))
+                .as("the former leader has sent more entries in the meantime")
+                .isEqualTo(new Discard("the standby's changelog has diverged from the leader's at version 100", true));
+    }
+
+    @Test
+    void discardsStandbyAndItsFilesWhenHistoryIsUnrelated() {
         assertThat(next(standby(6, 90, false), SECOND, given(Fact.LEADER_SERVES)))
-                .isEqualTo(new GiveUp("its history is not the leader's", false));
+                .isEqualTo(new Discard("the standby's history is unrelated to the leader's", false));
     }
 
     @Test
-    void dataThatNoLeaderEverHadIsNotContinued() {
+    void discardsStandbyWithoutEpochOnceLeaderServes() {
         assertThat(next(standby(0, 90, true), SECOND, given(Fact.LEADER_SERVES)))
-                .as("it followed the mfsmaster that served here")
+                .as("the standby was following the unmanaged mfsmaster on this host")
                 .isEqualTo(new StopReplicating());
         assertThat(next(standby(0, 90, false), SECOND, given(Fact.LEADER_SERVES)))
-                .isInstanceOf(GiveUp.class);
+                .isInstanceOf(Discard.class);
     }
 
     @Test
-    void anotherClustersMetadataIsGivenUpWhateverItsNumbersSay() {
-        var foreign = new Copy.Standby(new Position(8, 120), ID + 1, true);
+    void discardsMetadataOfAnotherClusterRegardlessOfPosition() {
+        var foreign = new LocalData.Standby(new Position(8, 120), ID + 1, true);
 
         assertThat(next(foreign, SECOND, given(Fact.LEADER_SERVES)))
-                .isEqualTo(new GiveUp("its metadata is another cluster's", false));
-        assertThat(next(new Copy.Files(EIGHT, OptionalLong.empty(), ID + 1), SECOND, given(Fact.LEADER_SERVES)))
-                .as("and its files are of no use")
-                .isEqualTo(image(Source.LEADER));
+                .isEqualTo(new Discard("the standby's metadata belongs to another cluster", false));
+        assertThat(next(new LocalData.Files(EIGHT, OptionalLong.empty(), ID + 1), SECOND, given(Fact.LEADER_SERVES)))
+                .as("files of another cluster are not used either")
+                .isEqualTo(build(Source.LEADER));
     }
 
     @Test
-    void anOldStandbyServesOnWhileAYoungerImageIsMade() {
+    void keepsOutdatedStandbyWhileBuildingNewReplica() {
         next(standby(8, 120, false), SECOND, given(Fact.LEADER_SERVES));
 
-        assertThat(next(standby(8, 120, true), SECOND, given(Fact.LEADER_SERVES, Fact.STANDBY_IS_OLD)))
-                .isEqualTo(image(Source.LEADER));
+        assertThat(next(standby(8, 120, true), SECOND, given(Fact.LEADER_SERVES, Fact.STANDBY_IS_OUTDATED)))
+                .isEqualTo(build(Source.LEADER));
     }
 
-    // Files.
+    // The node has only files.
 
     @Test
-    void aFormerLeadersFilesAreUsedWithoutWhatItMadeAlone() {
+    void buildsFromFormerLeadersFilesWithoutDivergedEntries() {
         assertThat(next(files(SEVEN), SECOND, given(Fact.LEADER_HAS_SERVED)))
-                .isEqualTo(image(Source.OWN_FILES, 100, 8));
+                .isEqualTo(build(Source.LOCAL_FILES, 100, 8));
     }
 
     @Test
-    void aLeaderThatHasNotServedDecidesNothingAboutWhatOthersHave() {
-        assertThat(next(standby(7, 120, false), SECOND, given())).isEqualTo(new Stay());
-        assertThat(next(standby(6, 120, false), SECOND, given())).isEqualTo(new Stay());
-        assertThat(next(files(SEVEN), SECOND, given())).isEqualTo(image(Source.OWN_FILES));
+    void discardsNothingForLeaderThatHasNotServed() {
+        assertThat(next(standby(7, 120, false), SECOND, given())).isEqualTo(new NoChange());
+        assertThat(next(standby(6, 120, false), SECOND, given())).isEqualTo(new NoChange());
+        assertThat(next(files(SEVEN), SECOND, given())).isEqualTo(build(Source.LOCAL_FILES));
     }
 
     @Test
-    void aLeaderDecidesNothingAboutALaterEpoch() {
-        Situation situation = given(Fact.LEADER_SERVES);
+    void keepsEntriesOfEpochLaterThanLeaders() {
+        ReplicaInputs inputs = given(Fact.LEADER_SERVES);
 
-        assertThat(next(standby(8, 120, false), FIRST, situation))
-                .as("it bid for the lead and fetched the later epoch's changes meanwhile")
-                .isEqualTo(new Stay());
-        assertThat(next(files(EIGHT), FIRST, situation)).isEqualTo(image(Source.OWN_FILES));
+        assertThat(next(standby(8, 120, false), FIRST, inputs))
+                .as("the node has campaigned in the meantime and fetched entries of the later epoch")
+                .isEqualTo(new NoChange());
+        assertThat(next(files(EIGHT), FIRST, inputs)).isEqualTo(build(Source.LOCAL_FILES));
     }
 
     @Test
-    void whatIsHereAndWhatTheLeaderHasAreTriedInTurn() {
-        Situation situation = given(Fact.LEADER_SERVES);
+    void alternatesBetweenLocalFilesAndLeaderAfterFailedBuilds() {
+        ReplicaInputs inputs = given(Fact.LEADER_SERVES);
 
-        coordinator.imageFailed();
-        assertThat(next(files(SEVEN), SECOND, situation))
-                .as("what only this node had is named all the same")
-                .isEqualTo(image(Source.LEADER, 100, 8));
-        coordinator.imageFailed();
-        assertThat(next(files(SEVEN), SECOND, situation)).isEqualTo(image(Source.OWN_FILES, 100, 8));
+        coordinator.onBuildFailed();
+        assertThat(next(files(SEVEN), SECOND, inputs))
+                .as("the entries that only this node had are still reported as lost")
+                .isEqualTo(build(Source.LEADER, 100, 8));
+        coordinator.onBuildFailed();
+        assertThat(next(files(SEVEN), SECOND, inputs)).isEqualTo(build(Source.LOCAL_FILES, 100, 8));
     }
 
     @Test
-    void theFilesOfAStandbyThatFailedAreNotTheFirstChoice() {
-        coordinator.standbyFailed();
+    void prefersLeaderOverLocalFilesAfterStandbyFailure() {
+        coordinator.onStandbyFailed();
 
-        assertThat(next(files(EIGHT), SECOND, given(Fact.LEADER_SERVES))).isEqualTo(image(Source.LEADER));
-        assertThat(next(files(EIGHT), NOBODY, given()))
-                .as("but there is nothing else")
-                .isEqualTo(image(Source.OWN_FILES));
+        assertThat(next(files(EIGHT), SECOND, given(Fact.LEADER_SERVES))).isEqualTo(build(Source.LEADER));
+        assertThat(next(files(EIGHT), NO_LEADER, given()))
+                .as("without a leader, the local files are the only source")
+                .isEqualTo(build(Source.LOCAL_FILES));
 
-        coordinator.imageMade();
-        assertThat(next(files(EIGHT), SECOND, given(Fact.LEADER_SERVES))).isEqualTo(image(Source.OWN_FILES));
+        coordinator.onReplicaBuilt();
+        assertThat(next(files(EIGHT), SECOND, given(Fact.LEADER_SERVES))).isEqualTo(build(Source.LOCAL_FILES));
     }
 
     @Test
-    void goodFilesDoNotWaitForALeaderThatIsLost() {
-        Situation lost = given(Fact.LEADER_HAS_SERVED);
-        coordinator.standbyFailed();
-        assertThat(next(files(SEVEN), SECOND, lost))
-                .as("it may serve in a moment")
+    void fallsBackToLocalFilesWithBackoffWhenLeaderIsNotServing() {
+        ReplicaInputs failedLeader = given(Fact.LEADER_HAS_SERVED);
+        coordinator.onStandbyFailed();
+        assertThat(next(files(SEVEN), SECOND, failedLeader))
+                .as("the leader may start serving shortly")
                 .isInstanceOf(Wait.class);
 
         seconds += 3;
-        assertThat(next(files(SEVEN), SECOND, lost)).isEqualTo(image(Source.OWN_FILES, 100, 8));
+        assertThat(next(files(SEVEN), SECOND, failedLeader)).isEqualTo(build(Source.LOCAL_FILES, 100, 8));
 
-        coordinator.imageFailed();
-        coordinator.imageFailed();
-        assertThat(next(files(SEVEN), SECOND, lost))
-                .as("no image can be made of them")
+        coordinator.onBuildFailed();
+        coordinator.onBuildFailed();
+        assertThat(next(files(SEVEN), SECOND, failedLeader))
+                .as("builds from the local files have failed")
                 .isInstanceOf(Wait.class);
         seconds += 11;
-        assertThat(next(files(SEVEN), SECOND, lost)).isInstanceOf(Wait.class);
+        assertThat(next(files(SEVEN), SECOND, failedLeader)).isInstanceOf(Wait.class);
         seconds += 1;
-        assertThat(next(files(SEVEN), SECOND, lost))
-                .as("they are tried again, but more and more seldom")
-                .isEqualTo(image(Source.OWN_FILES, 100, 8));
+        assertThat(next(files(SEVEN), SECOND, failedLeader))
+                .as("the local files are retried after an increasing delay")
+                .isEqualTo(build(Source.LOCAL_FILES, 100, 8));
     }
 
     @Test
-    void whatAFailedTakeoverWroteIsLeftOut() {
-        var failed = new Copy.Files(SEVEN, OptionalLong.of(95), ID);
+    void omitsEntriesWrittenByFailedTakeover() {
+        var failed = new LocalData.Files(SEVEN, OptionalLong.of(95), ID);
 
-        assertThat(next(failed, NOBODY, given())).isEqualTo(image(Source.OWN_FILES, 95, 0));
-        assertThat(next(failed, SECOND, given(Fact.LEADER_HAS_SERVED))).isEqualTo(image(Source.OWN_FILES, 95, 0));
+        assertThat(next(failed, NO_LEADER, given())).isEqualTo(build(Source.LOCAL_FILES, 95, 0));
+        assertThat(next(failed, SECOND, given(Fact.LEADER_HAS_SERVED))).isEqualTo(build(Source.LOCAL_FILES, 95, 0));
     }
 
-    // Nothing.
+    // The node has no data.
 
     @Test
-    void anEmptyNodeWaitsUntilTheLeaderServes() {
-        assertThat(next(new Copy.None(), SECOND, given())).isEqualTo(new Wait("m2 does not serve yet"));
-        assertThat(next(new Copy.None(), SECOND, given(Fact.LEADER_SERVES))).isEqualTo(image(Source.LEADER));
+    void emptyNodeWaitsUntilLeaderServes() {
+        assertThat(next(new LocalData.None(), SECOND, given())).isEqualTo(new Wait("m2 is not serving yet"));
+        assertThat(next(new LocalData.None(), SECOND, given(Fact.LEADER_SERVES)))
+                .isEqualTo(build(Source.LEADER));
     }
 
     @Test
-    void whoeverLostItsDataBringsNoOther() {
-        assertThat(next(new Copy.None(), NOBODY, given(Fact.HAS_INSTALLATION, Fact.MAY_CREATE_METADATA)))
+    void nodeThatLostItsDataDoesNotImportOrCreateMetadata() {
+        assertThat(next(new LocalData.None(), NO_LEADER, given(Fact.HAS_INSTALLATION, Fact.MAY_CREATE_METADATA)))
                 .isInstanceOf(Wait.class);
     }
 
     @Test
-    void aNewMemberTakesOverWhatIsThereAndMakesAFileSystemOnlyWhereThereIsNone() {
+    void newMemberCreatesEmptyFileSystemOnlyIfNothingCanBeImported() {
         assertThat(next(
-                        new Copy.None(),
-                        NOBODY,
-                        given(Fact.MAY_BRING_DATA, Fact.BESIDE_ANOTHER_MASTER, Fact.HAS_INSTALLATION)))
-                .isEqualTo(image(Source.EXISTING_MASTER));
+                        new LocalData.None(),
+                        NO_LEADER,
+                        given(Fact.MAY_IMPORT_METADATA, Fact.HAS_UNFOLLOWED_UNMANAGED_MASTER, Fact.HAS_INSTALLATION)))
+                .isEqualTo(build(Source.UNMANAGED_MASTER));
         assertThat(next(
-                        new Copy.None(),
-                        NOBODY,
-                        given(Fact.MAY_BRING_DATA, Fact.HAS_INSTALLATION, Fact.MAY_CREATE_METADATA)))
-                .isEqualTo(image(Source.INSTALLATION));
-        assertThat(next(new Copy.None(), NOBODY, given(Fact.MAY_BRING_DATA, Fact.MAY_CREATE_METADATA)))
-                .isEqualTo(image(Source.NOTHING));
-        assertThat(next(new Copy.None(), NOBODY, given(Fact.MAY_BRING_DATA))).isInstanceOf(Wait.class);
+                        new LocalData.None(),
+                        NO_LEADER,
+                        given(Fact.MAY_IMPORT_METADATA, Fact.HAS_INSTALLATION, Fact.MAY_CREATE_METADATA)))
+                .isEqualTo(build(Source.INSTALLATION));
+        assertThat(next(new LocalData.None(), NO_LEADER, given(Fact.MAY_IMPORT_METADATA, Fact.MAY_CREATE_METADATA)))
+                .isEqualTo(build(Source.EMPTY));
+        assertThat(next(new LocalData.None(), NO_LEADER, given(Fact.MAY_IMPORT_METADATA)))
+                .isInstanceOf(Wait.class);
     }
 
-    // An mfsmaster that mfsha did not start.
+    // The host has an unmanaged mfsmaster.
 
     @Test
-    void beforeThereIsALeaderAStandbyFollowsTheMasterItsDataIsFrom() {
-        Situation situation = given(Fact.MAY_BRING_DATA, Fact.FROM_EXISTING_MASTER, Fact.HAS_INSTALLATION);
+    void standbyFollowsUnmanagedMasterBeforeFirstElection() {
+        ReplicaInputs inputs = given(Fact.MAY_IMPORT_METADATA, Fact.FROM_UNMANAGED_MASTER, Fact.HAS_INSTALLATION);
 
-        assertThat(next(standby(0, 90, false), NOBODY, situation)).isEqualTo(new Replicate());
-        assertThat(next(standby(0, 90, true), NOBODY, situation)).isEqualTo(new Stay());
-    }
-
-    @Test
-    void aMasterThatWasStartedAgainHasWhatNoStandbyHas() {
-        Situation situation = given(Fact.MAY_BRING_DATA, Fact.BESIDE_ANOTHER_MASTER, Fact.HAS_INSTALLATION);
-
-        assertThat(next(standby(0, 90, true), NOBODY, situation)).isInstanceOf(GiveUp.class);
-        assertThat(next(files(Lineage.EMPTY), NOBODY, situation)).isEqualTo(image(Source.EXISTING_MASTER));
+        assertThat(next(standby(0, 90, false), NO_LEADER, inputs)).isEqualTo(new Replicate());
+        assertThat(next(standby(0, 90, true), NO_LEADER, inputs)).isEqualTo(new NoChange());
     }
 
     @Test
-    void aCopyFromBeforeThereWasALeaderIsMadeAgainWhereTheInstallationMayHaveGoneOn() {
-        assertThat(next(files(Lineage.EMPTY), NOBODY, given(Fact.MAY_BRING_DATA, Fact.HAS_INSTALLATION)))
-                .isEqualTo(image(Source.INSTALLATION));
-        assertThat(next(files(Lineage.EMPTY), NOBODY, given(Fact.MAY_BRING_DATA)))
-                .isEqualTo(image(Source.OWN_FILES));
+    void rebuildsReplicaAfterUnmanagedMasterRestarts() {
+        ReplicaInputs inputs =
+                given(Fact.MAY_IMPORT_METADATA, Fact.HAS_UNFOLLOWED_UNMANAGED_MASTER, Fact.HAS_INSTALLATION);
+
+        assertThat(next(standby(0, 90, true), NO_LEADER, inputs)).isInstanceOf(Discard.class);
+        assertThat(next(files(Lineage.EMPTY), NO_LEADER, inputs)).isEqualTo(build(Source.UNMANAGED_MASTER));
     }
 
     @Test
-    void whoeverServesHasWhatItNeeds() {
-        assertThat(next(new Copy.Served(), SECOND, given())).isEqualTo(new Stay());
+    void prefersInstallationOverFilesCopiedBeforeFirstElection() {
+        assertThat(next(files(Lineage.EMPTY), NO_LEADER, given(Fact.MAY_IMPORT_METADATA, Fact.HAS_INSTALLATION)))
+                .isEqualTo(build(Source.INSTALLATION));
+        assertThat(next(files(Lineage.EMPTY), NO_LEADER, given(Fact.MAY_IMPORT_METADATA)))
+                .isEqualTo(build(Source.LOCAL_FILES));
+    }
+
+    @Test
+    void servingNodeNeedsNoChange() {
+        assertThat(next(new LocalData.Served(), SECOND, given())).isEqualTo(new NoChange());
     }
 }

@@ -9,157 +9,163 @@ import org.mfsha.core.NodeId;
 import org.mfsha.core.replica.SynchronousStandbys.Awaited;
 import org.mfsha.core.replica.SynchronousStandbys.Mode;
 
-/** A leader whose next change has version 100 at first. */
+/** Tests the selection of synchronous standbys on a leader whose next entry initially has version 100. */
 final class SynchronousStandbysTest {
-    private static final long LIMIT = 700;
+    private static final long TIMEOUT = 700;
     private static final NodeId B = new NodeId("b");
     private static final NodeId C = new NodeId("c");
 
     private static SynchronousStandbys synchronousWith(Mode mode, NodeId... standbys) {
-        var all = new SynchronousStandbys(mode, LIMIT, 100);
+        var sync = new SynchronousStandbys(mode, TIMEOUT, 100);
         for (NodeId standby : standbys) {
-            all.has(standby, 100, 0);
+            sync.onAck(standby, 100, 0);
         }
-        assertThat(all.look(100, 50, Set.of(B, C))).contains(new Awaited(Set.of(standbys), 100));
-        all.agreed(Set.of(standbys));
-        assertThat(all.synchronous()).containsExactlyInAnyOrder(standbys);
-        return all;
+        assertThat(sync.update(100, 50, Set.of(B, C))).contains(new Awaited(Set.of(standbys), 100));
+        sync.onAgreed(Set.of(standbys));
+        assertThat(sync.synchronous()).containsExactlyInAnyOrder(standbys);
+        return sync;
     }
 
     @Test
-    void clientsWaitForNobodyWhileNobodyKeepsUp() {
-        var all = new SynchronousStandbys(Mode.ON, LIMIT, 100);
-        assertThat(all.limit()).isEqualTo(Long.MAX_VALUE);
-        all.has(B, 10, 0);
-        assertThat(all.look(200, 50, Set.of(B, C))).isEmpty();
-        assertThat(all.limit()).isEqualTo(Long.MAX_VALUE);
+    void releasesAllRepliesWhileNoStandbyKeepsUp() {
+        var sync = new SynchronousStandbys(Mode.ON, TIMEOUT, 100);
+        assertThat(sync.releaseLimit()).isEqualTo(Long.MAX_VALUE);
+        sync.onAck(B, 10, 0);
+        assertThat(sync.update(200, 50, Set.of(B, C))).isEmpty();
+        assertThat(sync.releaseLimit()).isEqualTo(Long.MAX_VALUE);
     }
 
     @Test
-    void theyAreToldWhatEachStandbyHas() {
-        var all = synchronousWith(Mode.ON, B, C);
-        all.has(B, 130, 60);
-        all.has(C, 120, 60);
-        assertThat(all.limit()).isEqualTo(120);
-        all.has(C, 110, 61); // A word that came late.
-        assertThat(all.limit()).isEqualTo(120);
+    void releaseLimitIsLowestVersionAcknowledgedByStandbys() {
+        var sync = synchronousWith(Mode.ON, B, C);
+        sync.onAck(B, 130, 60);
+        sync.onAck(C, 120, 60);
+        assertThat(sync.releaseLimit()).isEqualTo(120);
+        sync.onAck(C, 110, 61); // A delayed acknowledgement.
+        assertThat(sync.releaseLimit()).isEqualTo(120);
     }
 
-    /** What was told before its confirmations were awaited it may lack for a moment. */
+    /**
+     * A new synchronous standby may briefly lack entries that were acknowledged to clients before the leader started
+     * waiting for it.
+     */
     @Test
-    void aStandbyIsNamedWhenItHasWhateverWasTold() {
-        var all = new SynchronousStandbys(Mode.ON, LIMIT, 100);
-        all.has(B, 100, 0);
-        assertThat(all.look(150, 50, Set.of(B, C))).isEmpty();
-        assertThat(all.limit()).isEqualTo(100);
-        all.has(B, 150, 60);
-        assertThat(all.look(170, 100, Set.of(B, C)).map(Awaited::standbys)).contains(Set.of(B));
+    void announcesStandbyOnlyOnceItHasAllClientAckedEntries() {
+        var sync = new SynchronousStandbys(Mode.ON, TIMEOUT, 100);
+        sync.onAck(B, 100, 0);
+        assertThat(sync.update(150, 50, Set.of(B, C))).isEmpty();
+        assertThat(sync.releaseLimit()).isEqualTo(100);
+        sync.onAck(B, 150, 60);
+        assertThat(sync.update(170, 100, Set.of(B, C)).map(Awaited::standbys)).contains(Set.of(B));
     }
 
     @Test
-    void nothingIsToldFromTheMomentAStandbyIsLateUntilAMajorityKnows() {
-        var all = synchronousWith(Mode.ON, B);
-        assertThat(all.look(120, 100, Set.of(B, C))).isEmpty();
-        assertThat(all.look(130, 100 + LIMIT, Set.of(B, C))).contains(new Awaited(Set.of(), 100));
-        all.has(B, 130, 101 + LIMIT);
-        assertThat(all.limit()).isEqualTo(100);
-        assertThat(all.look(130, 150 + LIMIT, Set.of(B, C)).map(Awaited::standbys))
+    void blocksRepliesFromStandbyTimeoutUntilQuorumKnowsNewSet() {
+        var sync = synchronousWith(Mode.ON, B);
+        assertThat(sync.update(120, 100, Set.of(B, C))).isEmpty();
+        assertThat(sync.update(130, 100 + TIMEOUT, Set.of(B, C))).contains(new Awaited(Set.of(), 100));
+        sync.onAck(B, 130, 101 + TIMEOUT);
+        assertThat(sync.releaseLimit()).isEqualTo(100);
+        assertThat(sync.update(130, 150 + TIMEOUT, Set.of(B, C)).map(Awaited::standbys))
                 .contains(Set.of());
-        all.agreed(Set.of());
-        assertThat(all.limit()).isEqualTo(Long.MAX_VALUE);
-        assertThat(all.synchronous()).isEmpty();
+        sync.onAgreed(Set.of());
+        assertThat(sync.releaseLimit()).isEqualTo(Long.MAX_VALUE);
+        assertThat(sync.synchronous()).isEmpty();
     }
 
-    /** Clients wait for it each time. */
+    /** Without a backoff, clients would wait for the full timeout each time. */
     @Test
-    void aStandbyThatIsLateAgainAndAgainIsAwaitedEverLater() {
-        var all = synchronousWith(Mode.ON, B);
+    void excludesRepeatedlyLateStandbyWithExponentialBackoff() {
+        var sync = synchronousWith(Mode.ON, B);
         long now = 100;
         long end = 100;
-        for (long pause : new long[] {4, 8, 16}) {
-            end += 100; // The leader goes on without it.
-            all.look(end, now, Set.of(B));
-            now += LIMIT;
-            assertThat(all.look(end, now, Set.of(B)).map(Awaited::standbys)).contains(Set.of());
-            all.agreed(Set.of());
-            all.has(B, end, now);
-            now += pause * LIMIT;
-            all.look(end, now - 1, Set.of(B));
-            assertThat(all.awaited()).isEmpty();
-            all.look(end, now, Set.of(B));
-            assertThat(all.awaited()).containsExactly(B);
-            all.agreed(Set.of(B));
+        for (long backoff : new long[] {4, 8, 16}) {
+            end += 100; // The leader appends entries that the standby does not acknowledge.
+            sync.update(end, now, Set.of(B));
+            now += TIMEOUT;
+            assertThat(sync.update(end, now, Set.of(B)).map(Awaited::standbys)).contains(Set.of());
+            sync.onAgreed(Set.of());
+            sync.onAck(B, end, now);
+            now += backoff * TIMEOUT;
+            sync.update(end, now - 1, Set.of(B));
+            assertThat(sync.awaited()).isEmpty();
+            sync.update(end, now, Set.of(B));
+            assertThat(sync.awaited()).containsExactly(B);
+            sync.onAgreed(Set.of(B));
         }
     }
 
     @Test
-    void whatClientsWereToldIsNotForgottenWithTheStandbyThatHadIt() {
-        var all = synchronousWith(Mode.ON, B);
-        all.has(B, 130, 60);
-        all.gone(B);
-        assertThat(all.limit()).isEqualTo(130);
-        assertThat(all.look(140, 100, Set.of(B, C))).contains(new Awaited(Set.of(), 130));
+    void keepsClientAckedVersionWhenStandbyDisconnects() {
+        var sync = synchronousWith(Mode.ON, B);
+        sync.onAck(B, 130, 60);
+        sync.onDisconnected(B);
+        assertThat(sync.releaseLimit()).isEqualTo(130);
+        assertThat(sync.update(140, 100, Set.of(B, C))).contains(new Awaited(Set.of(), 130));
     }
 
-    /** b lacks what was told while nobody was awaited, and so it does when c is lost. */
+    /**
+     * Node b lacks entries that were acknowledged while there was no synchronous standby, and still lacks them when c
+     * disconnects.
+     */
     @Test
-    void aStandbyIsNotNamedEarlierBecauseAnotherOneIsLost() {
-        var all = new SynchronousStandbys(Mode.ON, LIMIT, 100);
-        all.has(B, 100, 0);
-        all.has(C, 100, 0);
-        assertThat(all.look(150, 50, Set.of(B, C))).isEmpty();
-        all.gone(C);
-        assertThat(all.look(150, 60, Set.of(B, C)).map(Awaited::standbys)).isNotEqualTo(Optional.of(Set.of(B)));
-    }
-
-    @Test
-    void anAnswerToAnEarlierQuestionChangesNothing() {
-        var all = synchronousWith(Mode.ON, B, C);
-        all.gone(C);
-        assertThat(all.look(100, 100, Set.of(B, C)).map(Awaited::standbys)).contains(Set.of(B));
-        all.agreed(Set.of(B, C));
-        assertThat(all.synchronous()).isEmpty();
-        assertThat(all.limit()).isEqualTo(100);
-        all.agreed(Set.of(B));
-        assertThat(all.synchronous()).containsExactly(B);
+    void doesNotAnnounceLaggingStandbyWhenAnotherDisconnects() {
+        var sync = new SynchronousStandbys(Mode.ON, TIMEOUT, 100);
+        sync.onAck(B, 100, 0);
+        sync.onAck(C, 100, 0);
+        assertThat(sync.update(150, 50, Set.of(B, C))).isEmpty();
+        sync.onDisconnected(C);
+        assertThat(sync.update(150, 60, Set.of(B, C)).map(Awaited::standbys)).isNotEqualTo(Optional.of(Set.of(B)));
     }
 
     @Test
-    void strictClientsWaitUntilAStandbyIsBack() {
-        var all = new SynchronousStandbys(Mode.STRICT, LIMIT, 100);
-        assertThat(all.limit()).isEqualTo(100);
-        all = synchronousWith(Mode.STRICT, B);
-        all.gone(B);
-        assertThat(all.look(120, 10 * LIMIT, Set.of(B, C))).isEmpty();
-        assertThat(all.limit()).isLessThanOrEqualTo(100);
-        all.has(B, 120, 10 * LIMIT);
-        assertThat(all.limit()).isEqualTo(120);
+    void ignoresAgreementOnOutdatedStandbySet() {
+        var sync = synchronousWith(Mode.ON, B, C);
+        sync.onDisconnected(C);
+        assertThat(sync.update(100, 100, Set.of(B, C)).map(Awaited::standbys)).contains(Set.of(B));
+        sync.onAgreed(Set.of(B, C));
+        assertThat(sync.synchronous()).isEmpty();
+        assertThat(sync.releaseLimit()).isEqualTo(100);
+        sync.onAgreed(Set.of(B));
+        assertThat(sync.synchronous()).containsExactly(B);
     }
 
     @Test
-    void strictClientsWaitForNobodyInParticular() {
-        var all = synchronousWith(Mode.STRICT, B, C);
-        all.gone(C);
-        assertThat(all.look(100, 100, Set.of(B, C)).map(Awaited::standbys)).contains(Set.of(B));
-        all.agreed(Set.of(B));
-        all.has(B, 130, 101);
-        assertThat(all.limit()).isEqualTo(130);
+    void strictModeBlocksRepliesUntilStandbyReturns() {
+        var sync = new SynchronousStandbys(Mode.STRICT, TIMEOUT, 100);
+        assertThat(sync.releaseLimit()).isEqualTo(100);
+        sync = synchronousWith(Mode.STRICT, B);
+        sync.onDisconnected(B);
+        assertThat(sync.update(120, 10 * TIMEOUT, Set.of(B, C))).isEmpty();
+        assertThat(sync.releaseLimit()).isLessThanOrEqualTo(100);
+        sync.onAck(B, 120, 10 * TIMEOUT);
+        assertThat(sync.releaseLimit()).isEqualTo(120);
     }
 
     @Test
-    void aNodeThatWasRemovedIsNotAwaited() {
-        var all = synchronousWith(Mode.STRICT, B);
-        assertThat(all.look(100, 100, Set.of(C)).map(Awaited::standbys)).contains(Set.of());
+    void strictModeContinuesWithRemainingStandby() {
+        var sync = synchronousWith(Mode.STRICT, B, C);
+        sync.onDisconnected(C);
+        assertThat(sync.update(100, 100, Set.of(B, C)).map(Awaited::standbys)).contains(Set.of(B));
+        sync.onAgreed(Set.of(B));
+        sync.onAck(B, 130, 101);
+        assertThat(sync.releaseLimit()).isEqualTo(130);
     }
 
     @Test
-    void whoeverSwitchesItOffLetsEverythingGoWhenAMajorityKnows() {
-        var all = synchronousWith(Mode.ON, B);
-        all.mode(Mode.OFF, 100);
-        assertThat(all.isOver()).isFalse();
-        assertThat(all.look(120, 100, Set.of(B, C)).map(Awaited::standbys)).contains(Set.of());
-        all.agreed(Set.of());
-        assertThat(all.isOver()).isTrue();
-        assertThat(all.limit()).isEqualTo(Long.MAX_VALUE);
+    void stopsWaitingForNodeRemovedFromCluster() {
+        var sync = synchronousWith(Mode.STRICT, B);
+        assertThat(sync.update(100, 100, Set.of(C)).map(Awaited::standbys)).contains(Set.of());
+    }
+
+    @Test
+    void switchingOffReleasesAllRepliesOnceQuorumKnows() {
+        var sync = synchronousWith(Mode.ON, B);
+        sync.setMode(Mode.OFF, 100);
+        assertThat(sync.isDisabled()).isFalse();
+        assertThat(sync.update(120, 100, Set.of(B, C)).map(Awaited::standbys)).contains(Set.of());
+        sync.onAgreed(Set.of());
+        assertThat(sync.isDisabled()).isTrue();
+        assertThat(sync.releaseLimit()).isEqualTo(Long.MAX_VALUE);
     }
 }

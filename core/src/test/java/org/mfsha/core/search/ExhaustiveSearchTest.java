@@ -10,23 +10,27 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.mfsha.core.search.Search.Result;
 
 /**
- * Every way that three nodes can go breaks no promise. {@code make search} goes farther ({@code -Dmfsha.search=deep}), in its
- * largest scenarios up to a limit of states; what was visited is logged.
+ * Checks that no reachable state of a three-node cluster violates a safety property, and logs the search statistics.
+ * {@code make search} runs larger scenarios ({@code -Dmfsha.search=deep}), the largest of which stop at a maximum
+ * number of states.
  */
 final class ExhaustiveSearchTest {
-    private static final long MANY = 400_000;
-    private static final long VERY_MANY = 4_000_000;
+    private static final long MAX_STATES = 400_000;
+    private static final long MAX_STATES_DEEP = 4_000_000;
     private static final boolean DEEP = "deep".equals(System.getProperty("mfsha.search"));
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("scenarios")
-    void nothingThatCanHappenBreaksAPromise(String name, Scenario scenario, long limit, Set<Sight> sights) {
-        Result result = new Search(scenario).run(limit);
+    void noReachableStateViolatesSafetyProperty(
+            String name, Scenario scenario, long maxStates, Set<CoverageGoal> goals) {
+        Result result = new Search(scenario).run(maxStates);
 
         log(name + ": " + result);
-        assertThat(result.broken()).isEmpty();
+        assertThat(result.violation()).isEmpty();
         assertThat(result.complete() || DEEP).as("every state was visited").isTrue();
-        assertThat(result.sights()).as("situations that must have been met").containsKeys(sights.toArray(Sight[]::new));
+        assertThat(result.coverage())
+                .as("coverage goals reached by the search")
+                .containsKeys(goals.toArray(CoverageGoal[]::new));
     }
 
     static Stream<Arguments> scenarios() {
@@ -35,243 +39,246 @@ final class ExhaustiveSearchTest {
 
     private static Stream<Arguments> quick() {
         return Stream.of(
-                of(
+                quickCase(
                         "lost messages",
-                        Scenario.whereALeads().with(Fault.LOSS, 6),
-                        Sight.LEASE_OF_EPOCH_2,
-                        Sight.LEASE_OF_EPOCH_3,
-                        Sight.TWO_BIDDERS_IN_EARNEST,
-                        Sight.LEASE_EXPIRED,
-                        Sight.RENUMBERED),
-                of(
-                        "a late message, an agent that stands still",
-                        Scenario.whereALeads()
-                                .with(Fault.LOSS, 0)
-                                .with(Fault.LATE, 1)
-                                .with(Fault.PAUSE, 1),
-                        Sight.LEASE_OF_EPOCH_2,
-                        Sight.TWO_LEADERS_ONE_SUSPENDED,
-                        Sight.LEASE_EXPIRED),
-                of(
+                        Scenario.withLeaderA().with(Fault.MESSAGE_LOSS, 6),
+                        CoverageGoal.LEASE_OF_EPOCH_2,
+                        CoverageGoal.LEASE_OF_EPOCH_3,
+                        CoverageGoal.TWO_CAMPAIGNS_PAST_PRE_VOTE,
+                        CoverageGoal.LEASE_EXPIRED,
+                        CoverageGoal.EPOCH_BUMPED),
+                quickCase(
+                        "a delayed message, a stalled agent",
+                        Scenario.withLeaderA()
+                                .with(Fault.MESSAGE_LOSS, 0)
+                                .with(Fault.MESSAGE_DELAY, 1)
+                                .with(Fault.STALL, 1),
+                        CoverageGoal.LEASE_OF_EPOCH_2,
+                        CoverageGoal.TWO_LEADERS_ONE_SUSPENDED,
+                        CoverageGoal.LEASE_EXPIRED),
+                quickCase(
                         "a crash",
-                        Scenario.whereALeads().with(Fault.LOSS, 2).with(Fault.CRASH, 1),
-                        Sight.LEASE_OF_EPOCH_3,
-                        Sight.TWO_BIDDERS_IN_EARNEST,
-                        Sight.WAIT_FOR_A_LEASE,
-                        Sight.RESTARTED,
-                        Sight.SERVICE_OUTLIVES_ITS_AGENT),
-                of(
-                        "an agent that stands still, a clock that slips",
-                        Scenario.whereALeads()
-                                .with(Fault.LOSS, 1)
-                                .with(Fault.PAUSE, 1)
-                                .with(Fault.SLIP, 1),
-                        Sight.LEASE_OF_EPOCH_3,
-                        Sight.TWO_LEADERS_ONE_SUSPENDED,
-                        Sight.PAUSED_BEYOND_ITS_LEASE),
-                of(
-                        "a crash and a change",
-                        Scenario.whereALeads()
-                                .with(Fault.LOSS, 1)
+                        Scenario.withLeaderA().with(Fault.MESSAGE_LOSS, 2).with(Fault.CRASH, 1),
+                        CoverageGoal.LEASE_OF_EPOCH_3,
+                        CoverageGoal.TWO_CAMPAIGNS_PAST_PRE_VOTE,
+                        CoverageGoal.CAMPAIGN_IN_CATCH_UP,
+                        CoverageGoal.RESTARTED,
+                        CoverageGoal.MASTER_OUTLIVES_AGENT),
+                quickCase(
+                        "a stalled agent, clock drift",
+                        Scenario.withLeaderA()
+                                .with(Fault.MESSAGE_LOSS, 1)
+                                .with(Fault.STALL, 1)
+                                .with(Fault.CLOCK_DRIFT, 1),
+                        CoverageGoal.LEASE_OF_EPOCH_3,
+                        CoverageGoal.TWO_LEADERS_ONE_SUSPENDED,
+                        CoverageGoal.LEADER_STALLED_BEYOND_LEASE),
+                quickCase(
+                        "a crash, a write",
+                        Scenario.withLeaderA()
+                                .with(Fault.MESSAGE_LOSS, 1)
                                 .with(Fault.CRASH, 1)
-                                .with(Fault.CHANGE, 1),
-                        Sight.LEASE_OF_EPOCH_3,
-                        Sight.FETCHES,
-                        Sight.CHANGE_IN_EPOCH_2,
-                        Sight.RESTARTED),
-                of(
-                        "a planned handover",
-                        Scenario.whereALeads()
-                                .with(Fault.LOSS, 2)
+                                .with(Fault.WRITE, 1),
+                        CoverageGoal.LEASE_OF_EPOCH_3,
+                        CoverageGoal.FETCH_IN_PROGRESS,
+                        CoverageGoal.WRITE_IN_EPOCH_2,
+                        CoverageGoal.RESTARTED),
+                quickCase(
+                        "a switchover",
+                        Scenario.withLeaderA()
+                                .with(Fault.MESSAGE_LOSS, 2)
                                 .with(Fault.SWITCHOVER, 1)
-                                .with(Fault.CHANGE, 1),
-                        Sight.LEASE_OF_EPOCH_3,
-                        Sight.HANDED_BACK,
-                        Sight.CHANGE_IN_EPOCH_2),
-                of(
-                        "a lost mfsmaster",
-                        Scenario.whereALeads()
-                                .with(Fault.LOSS, 2)
+                                .with(Fault.WRITE, 1),
+                        CoverageGoal.LEASE_OF_EPOCH_3,
+                        CoverageGoal.RESIGNED,
+                        CoverageGoal.WRITE_IN_EPOCH_2),
+                quickCase(
+                        "an mfsmaster failure",
+                        Scenario.withLeaderA()
+                                .with(Fault.MESSAGE_LOSS, 2)
                                 .with(Fault.MASTER_LOST, 1)
-                                .with(Fault.CHANGE, 1),
-                        Sight.LEASE_OF_EPOCH_3,
-                        Sight.HANDED_BACK,
-                        Sight.FETCHES,
-                        Sight.CHANGE_IN_EPOCH_2),
-                of(
-                        "a pause that is ended early, a lost mfsmaster",
-                        Scenario.whereALeads()
-                                .with(Fault.LOSS, 1)
+                                .with(Fault.WRITE, 1),
+                        CoverageGoal.LEASE_OF_EPOCH_3,
+                        CoverageGoal.RESIGNED,
+                        CoverageGoal.FETCH_IN_PROGRESS,
+                        CoverageGoal.WRITE_IN_EPOCH_2),
+                quickCase(
+                        "a pause that is ended early, an mfsmaster failure",
+                        Scenario.withLeaderA()
+                                .with(Fault.MESSAGE_LOSS, 1)
                                 .with(Fault.OPERATOR_PAUSE, 1)
                                 .with(Fault.OPERATOR_RESUME, 1)
                                 .with(Fault.MASTER_LOST, 1),
-                        Sight.SERVES_ON_LEAVE,
-                        Sight.HANDED_BACK,
-                        Sight.LATER_LEADER_BESIDE_A_HOLD),
-                of(
+                        CoverageGoal.SERVING_ON_EXTENDED_LEASE,
+                        CoverageGoal.RESIGNED,
+                        CoverageGoal.PAUSED_VOTER_WITH_LATER_LEADER),
+                quickCase(
                         "a pause, a crash",
-                        Scenario.whereALeads()
-                                .with(Fault.LOSS, 1)
+                        Scenario.withLeaderA()
+                                .with(Fault.MESSAGE_LOSS, 1)
                                 .with(Fault.OPERATOR_PAUSE, 1)
                                 .with(Fault.CRASH, 1),
-                        Sight.SERVES_ON_LEAVE,
-                        Sight.HOLDS_FOR_NOBODY,
-                        Sight.RESTARTED,
-                        Sight.LEASE_OF_EPOCH_3),
-                of(
-                        "a pause, an agent that stands still",
-                        Scenario.whereALeads()
-                                .with(Fault.LOSS, 1)
+                        CoverageGoal.SERVING_ON_EXTENDED_LEASE,
+                        CoverageGoal.PAUSED_VOTER_WITHOUT_LEADER,
+                        CoverageGoal.RESTARTED,
+                        CoverageGoal.LEASE_OF_EPOCH_3),
+                quickCase(
+                        "a pause, a stalled agent",
+                        Scenario.withLeaderA()
+                                .with(Fault.MESSAGE_LOSS, 1)
                                 .with(Fault.OPERATOR_PAUSE, 1)
-                                .with(Fault.PAUSE, 1),
-                        Sight.SERVES_ON_LEAVE,
-                        Sight.LEASE_EXPIRED,
-                        Sight.PAUSED_BEYOND_ITS_LEASE),
-                of(
-                        "a pause, a clock that slips",
-                        Scenario.whereALeads()
-                                .with(Fault.LOSS, 1)
+                                .with(Fault.STALL, 1),
+                        CoverageGoal.SERVING_ON_EXTENDED_LEASE,
+                        CoverageGoal.LEASE_EXPIRED,
+                        CoverageGoal.LEADER_STALLED_BEYOND_LEASE),
+                quickCase(
+                        "a pause, clock drift",
+                        Scenario.withLeaderA()
+                                .with(Fault.MESSAGE_LOSS, 1)
                                 .with(Fault.OPERATOR_PAUSE, 1)
-                                .with(Fault.SLIP, 1),
-                        Sight.SERVES_ON_LEAVE,
-                        Sight.LEASE_OF_EPOCH_2),
-                of(
+                                .with(Fault.CLOCK_DRIFT, 1),
+                        CoverageGoal.SERVING_ON_EXTENDED_LEASE,
+                        CoverageGoal.LEASE_OF_EPOCH_2),
+                quickCase(
                         "a node removed and added",
-                        Scenario.whereALeads().upToEpoch(5).with(Fault.LOSS, 1).with(Fault.MEMBERS, 2),
-                        Sight.LEASE_OF_EPOCH_4,
-                        Sight.RENUMBERED),
-                of(
+                        Scenario.withLeaderA()
+                                .upToEpoch(5)
+                                .with(Fault.MESSAGE_LOSS, 1)
+                                .with(Fault.MEMBERSHIP_CHANGE, 2),
+                        CoverageGoal.LEASE_OF_EPOCH_4,
+                        CoverageGoal.EPOCH_BUMPED),
+                quickCase(
                         "a synchronous standby, a crash",
                         synchronous().upToEpoch(2).with(Fault.CRASH, 1),
-                        Sight.LEASE_OF_EPOCH_2,
-                        Sight.SYNCHRONOUS_CHANGE,
-                        Sight.NOTHING_MISSING,
-                        Sight.RESTARTED),
-                of(
-                        "a synchronous standby, a lost mfsmaster",
+                        CoverageGoal.LEASE_OF_EPOCH_2,
+                        CoverageGoal.SYNCHRONOUS_WRITE,
+                        CoverageGoal.LOSSLESS_TAKEOVER,
+                        CoverageGoal.RESTARTED),
+                quickCase(
+                        "a synchronous standby, an mfsmaster failure",
                         synchronous().with(Fault.MASTER_LOST, 1),
-                        Sight.LEASE_OF_EPOCH_3,
-                        Sight.SYNCHRONOUS_CHANGE,
-                        Sight.NOTHING_MISSING,
-                        Sight.HANDED_BACK),
-                of(
-                        "a synchronous standby, a planned handover",
+                        CoverageGoal.LEASE_OF_EPOCH_3,
+                        CoverageGoal.SYNCHRONOUS_WRITE,
+                        CoverageGoal.LOSSLESS_TAKEOVER,
+                        CoverageGoal.RESIGNED),
+                quickCase(
+                        "a synchronous standby, a switchover",
                         synchronous().with(Fault.SWITCHOVER, 1),
-                        Sight.LEASE_OF_EPOCH_3,
-                        Sight.SYNCHRONOUS_CHANGE,
-                        Sight.HANDED_BACK),
-                of(
+                        CoverageGoal.LEASE_OF_EPOCH_3,
+                        CoverageGoal.SYNCHRONOUS_WRITE,
+                        CoverageGoal.RESIGNED),
+                quickCase(
                         "three new nodes",
-                        Scenario.fromNothingAtAll().with(Fault.LOSS, 3),
-                        Sight.LEASE_OF_EPOCH_2,
-                        Sight.TWO_BIDDERS_IN_EARNEST));
+                        Scenario.firstStart().with(Fault.MESSAGE_LOSS, 3),
+                        CoverageGoal.LEASE_OF_EPOCH_2,
+                        CoverageGoal.TWO_CAMPAIGNS_PAST_PRE_VOTE));
     }
 
-    /** Of three candidates; clients change something once. */
+    /** Returns a scenario with three candidates, a synchronous standby, one message loss and one client write. */
     private static Scenario synchronous() {
         return Scenario.ofThreeCandidates()
-                .with(Fault.LOSS, 1)
-                .with(Fault.CHANGE, 1)
-                .with(Fault.STANDBY, 0);
+                .with(Fault.MESSAGE_LOSS, 1)
+                .with(Fault.WRITE, 1)
+                .with(Fault.SYNC_STANDBY, 0);
     }
 
     private static Stream<Arguments> deep() {
-        Scenario leads = Scenario.whereALeads();
+        Scenario base = Scenario.withLeaderA();
         return Stream.of(
-                far("messages lost as often as they like", leads.upToEpoch(2), Sight.LEASE_OF_EPOCH_2),
-                far("messages in every order", leads.upToEpoch(2).inEveryOrder(), Sight.LEASE_OF_EPOCH_2),
-                far(
-                        "late messages",
-                        leads.with(Fault.LOSS, 2).with(Fault.PAUSE, 1).with(Fault.LATE, 2),
-                        Sight.LEASE_OF_EPOCH_2),
-                far(
-                        "one of every fault of agents, clocks and links",
-                        leads.with(Fault.LOSS, 2)
+                deepCase("unlimited message loss", base.upToEpoch(2), CoverageGoal.LEASE_OF_EPOCH_2),
+                deepCase("messages in any order", base.upToEpoch(2).inAnyOrder(), CoverageGoal.LEASE_OF_EPOCH_2),
+                deepCase(
+                        "delayed messages",
+                        base.with(Fault.MESSAGE_LOSS, 2).with(Fault.STALL, 1).with(Fault.MESSAGE_DELAY, 2),
+                        CoverageGoal.LEASE_OF_EPOCH_2),
+                deepCase(
+                        "every type of agent, clock and link fault",
+                        base.with(Fault.MESSAGE_LOSS, 2)
                                 .with(Fault.CRASH, 1)
-                                .with(Fault.PAUSE, 1)
-                                .with(Fault.LATE, 1)
-                                .with(Fault.SLIP, 1),
-                        Sight.LEASE_OF_EPOCH_2,
-                        Sight.RESTARTED,
-                        Sight.PAUSED_BEYOND_ITS_LEASE),
-                far(
-                        "crashes and changes",
-                        leads.with(Fault.LOSS, 2).with(Fault.CRASH, 2).with(Fault.CHANGE, 2),
-                        Sight.LEASE_OF_EPOCH_3,
-                        Sight.FETCHES,
-                        Sight.CHANGE_IN_EPOCH_2),
-                far(
-                        "a handover with a crash",
-                        leads.with(Fault.LOSS, 2)
+                                .with(Fault.STALL, 1)
+                                .with(Fault.MESSAGE_DELAY, 1)
+                                .with(Fault.CLOCK_DRIFT, 1),
+                        CoverageGoal.LEASE_OF_EPOCH_2,
+                        CoverageGoal.RESTARTED,
+                        CoverageGoal.LEADER_STALLED_BEYOND_LEASE),
+                deepCase(
+                        "crashes and writes",
+                        base.with(Fault.MESSAGE_LOSS, 2).with(Fault.CRASH, 2).with(Fault.WRITE, 2),
+                        CoverageGoal.LEASE_OF_EPOCH_3,
+                        CoverageGoal.FETCH_IN_PROGRESS,
+                        CoverageGoal.WRITE_IN_EPOCH_2),
+                deepCase(
+                        "a switchover, a crash",
+                        base.with(Fault.MESSAGE_LOSS, 2)
                                 .with(Fault.SWITCHOVER, 1)
                                 .with(Fault.CRASH, 1)
-                                .with(Fault.CHANGE, 1),
-                        Sight.LEASE_OF_EPOCH_3,
-                        Sight.HANDED_BACK),
-                far(
-                        "a lost mfsmaster with a crash",
-                        leads.with(Fault.LOSS, 2)
+                                .with(Fault.WRITE, 1),
+                        CoverageGoal.LEASE_OF_EPOCH_3,
+                        CoverageGoal.RESIGNED),
+                deepCase(
+                        "an mfsmaster failure, a crash",
+                        base.with(Fault.MESSAGE_LOSS, 2)
                                 .with(Fault.MASTER_LOST, 1)
                                 .with(Fault.CRASH, 1)
-                                .with(Fault.CHANGE, 1),
-                        Sight.LEASE_OF_EPOCH_3,
-                        Sight.HANDED_BACK),
-                far(
-                        "a pause that is ended early, crashes, agents that stand still",
-                        leads.with(Fault.LOSS, 1)
+                                .with(Fault.WRITE, 1),
+                        CoverageGoal.LEASE_OF_EPOCH_3,
+                        CoverageGoal.RESIGNED),
+                deepCase(
+                        "a pause that is ended early, a crash, a stalled agent",
+                        base.with(Fault.MESSAGE_LOSS, 1)
                                 .with(Fault.OPERATOR_PAUSE, 1)
                                 .with(Fault.OPERATOR_RESUME, 1)
                                 .with(Fault.CRASH, 1)
-                                .with(Fault.PAUSE, 1),
-                        Sight.SERVES_ON_LEAVE,
-                        Sight.HOLDS_FOR_NOBODY,
-                        Sight.PAUSED_BEYOND_ITS_LEASE),
-                far(
-                        "a pause that is made longer, a late message, a clock that slips",
-                        leads.with(Fault.LOSS, 1)
+                                .with(Fault.STALL, 1),
+                        CoverageGoal.SERVING_ON_EXTENDED_LEASE,
+                        CoverageGoal.PAUSED_VOTER_WITHOUT_LEADER,
+                        CoverageGoal.LEADER_STALLED_BEYOND_LEASE),
+                deepCase(
+                        "an extended pause, a delayed message, clock drift",
+                        base.with(Fault.MESSAGE_LOSS, 1)
                                 .with(Fault.OPERATOR_PAUSE, 2)
-                                .with(Fault.LATE, 1)
-                                .with(Fault.SLIP, 1),
-                        Sight.SERVES_ON_LEAVE),
-                far(
+                                .with(Fault.MESSAGE_DELAY, 1)
+                                .with(Fault.CLOCK_DRIFT, 1),
+                        CoverageGoal.SERVING_ON_EXTENDED_LEASE),
+                deepCase(
                         "nodes removed and added, a crash",
-                        leads.upToEpoch(5)
-                                .with(Fault.LOSS, 1)
-                                .with(Fault.MEMBERS, 2)
+                        base.upToEpoch(5)
+                                .with(Fault.MESSAGE_LOSS, 1)
+                                .with(Fault.MEMBERSHIP_CHANGE, 2)
                                 .with(Fault.CRASH, 1),
-                        Sight.LEASE_OF_EPOCH_4,
-                        Sight.WAIT_FOR_A_LEASE,
-                        Sight.RESTARTED),
-                far(
-                        "a synchronous standby that is left out, a crash, an agent that stands still",
+                        CoverageGoal.LEASE_OF_EPOCH_4,
+                        CoverageGoal.CAMPAIGN_IN_CATCH_UP,
+                        CoverageGoal.RESTARTED),
+                deepCase(
+                        "an excluded synchronous standby, a crash, a stalled agent",
                         synchronous()
-                                .with(Fault.STANDBY, 1)
+                                .with(Fault.SYNC_STANDBY, 1)
                                 .with(Fault.CRASH, 1)
-                                .with(Fault.PAUSE, 1),
-                        Sight.SYNCHRONOUS_CHANGE,
-                        Sight.LEASE_OF_EPOCH_2),
-                far(
-                        "a synchronous standby, a late message, two crashes",
-                        synchronous().with(Fault.CRASH, 2).with(Fault.LATE, 1),
-                        Sight.SYNCHRONOUS_CHANGE,
-                        Sight.LEASE_OF_EPOCH_2),
-                far(
+                                .with(Fault.STALL, 1),
+                        CoverageGoal.SYNCHRONOUS_WRITE,
+                        CoverageGoal.LEASE_OF_EPOCH_2),
+                deepCase(
+                        "a synchronous standby, a delayed message, two crashes",
+                        synchronous().with(Fault.CRASH, 2).with(Fault.MESSAGE_DELAY, 1),
+                        CoverageGoal.SYNCHRONOUS_WRITE,
+                        CoverageGoal.LEASE_OF_EPOCH_2),
+                deepCase(
                         "three new nodes, a crash",
-                        Scenario.fromNothingAtAll()
+                        Scenario.firstStart()
                                 .upToEpoch(3)
-                                .with(Fault.LOSS, 3)
+                                .with(Fault.MESSAGE_LOSS, 3)
                                 .with(Fault.CRASH, 1)
-                                .with(Fault.LATE, 1),
-                        Sight.LEASE_OF_EPOCH_3,
-                        Sight.TWO_BIDDERS_IN_EARNEST));
+                                .with(Fault.MESSAGE_DELAY, 1),
+                        CoverageGoal.LEASE_OF_EPOCH_3,
+                        CoverageGoal.TWO_CAMPAIGNS_PAST_PRE_VOTE));
     }
 
-    private static Arguments of(String name, Scenario scenario, Sight... sights) {
-        return Arguments.of(name, scenario, MANY, Set.of(sights));
+    private static Arguments quickCase(String name, Scenario scenario, CoverageGoal... goals) {
+        return Arguments.of(name, scenario, MAX_STATES, Set.of(goals));
     }
 
-    private static Arguments far(String name, Scenario scenario, Sight... sights) {
-        return Arguments.of(name, scenario, VERY_MANY, Set.of(sights));
+    private static Arguments deepCase(String name, Scenario scenario, CoverageGoal... goals) {
+        return Arguments.of(name, scenario, MAX_STATES_DEEP, Set.of(goals));
     }
 
     private static void log(String text) {

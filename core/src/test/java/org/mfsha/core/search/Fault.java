@@ -1,40 +1,46 @@
 package org.mfsha.core.search;
 
-/** What may go wrong, or happen at any time, a few times each. */
+/** A fault or external event that the search may inject at any time, up to the scenario's budget for it. */
 enum Fault {
-    /** On one link everything is lost during one node's turn. As often as it likes, if there is no budget. */
-    LOSS(7),
-    /** A message is kept back: it may arrive at any later time, any number of times, or never. */
-    LATE(0),
-    /** An agent ends, between two events or before it writes; its mfsmaster serves on until the guard's deadline. */
+    /** One link loses all messages during one node's turn. Unlimited if the scenario has no budget for it. */
+    MESSAGE_LOSS(7),
+    /** A message is delayed: it may arrive at any later time, any number of times, or never. */
+    MESSAGE_DELAY(0),
+    /**
+     * An agent crashes between two events or just before a disk write. Its mfsmaster keeps serving until the guard's
+     * deadline.
+     */
     CRASH(1),
-    /** An agent stands still for a while; its mfsmaster serves on until the guard's deadline. */
-    PAUSE(2),
-    /** One clock stands still, or goes twice as fast, for one unit of time. */
-    SLIP(3),
-    /** A client changes something. */
-    CHANGE(4),
-    /** The mfsmaster ends while its agent lives. */
+    /** An agent stalls for some time. Its mfsmaster keeps serving until the guard's deadline. */
+    STALL(2),
+    /** One node's clock stops, or runs at double speed, for one time unit. */
+    CLOCK_DRIFT(3),
+    /** A client modifies the metadata, which appends one changelog entry. */
+    WRITE(4),
+    /** The leader's mfsmaster exits while its agent keeps running. */
     MASTER_LOST(5),
-    /** An administrator asks for another leader. */
+    /** The operator requests a switchover. */
     SWITCHOVER(6),
-    /** An administrator pauses the cluster, for {@code Scenario.LEAVE}. */
+    /** The operator pauses the cluster for {@link Scenario#PAUSE_NANOS}. */
     OPERATOR_PAUSE(8),
-    /** An administrator ends the pause at a node that may end it. */
+    /** The operator resumes the cluster on a node that is allowed to end the pause. */
     OPERATOR_RESUME(9),
-    /** An administrator removes a node that does not lead, or adds it again. It runs on all the while. */
-    MEMBERS(10),
-    /** A standby is synchronous from now on, or not any more. With a budget, even of 0, node b is so at the beginning. */
-    STANDBY(11);
+    /** The operator removes a node other than the leader, or adds it again. The node keeps running throughout. */
+    MEMBERSHIP_CHANGE(10),
+    /**
+     * A standby becomes synchronous or stops being synchronous. If the scenario has a budget for this, even of 0, node
+     * b is a synchronous standby from the start.
+     */
+    SYNC_STANDBY(11);
 
-    private final int place;
+    private final int index;
 
-    Fault(int place) {
-        this.place = place;
+    Fault(int index) {
+        this.index = index;
     }
 
-    /** Where a world counts it. */
-    int place() {
-        return place;
+    /** Returns the index of this fault's counter in a {@link World}. */
+    int index() {
+        return index;
     }
 }

@@ -7,148 +7,182 @@ import org.junit.jupiter.api.Test;
 import org.mfsha.core.election.Flaw;
 import org.mfsha.core.search.Search.Counterexample;
 
-/** The search would notice if one of the protocol's safeguards were missing; the shortest story of each is logged. */
+/**
+ * Checks that the search detects the removal of each safeguard of the protocol, and logs the shortest counterexample
+ * for each.
+ */
 @Tag("long")
 final class FlawsAreFoundTest {
-    private static final long ENOUGH = 400_000;
-    private static final Scenario LEADS = Scenario.whereALeads();
-    private static final Scenario THREE =
-            Scenario.ofThreeCandidates().upToEpoch(2).with(Fault.LOSS, 0).with(Fault.STANDBY, 0);
+    private static final long MAX_STATES = 400_000;
+    private static final Scenario TWO_CANDIDATES = Scenario.withLeaderA();
+    private static final Scenario THREE_CANDIDATES = Scenario.ofThreeCandidates()
+            .upToEpoch(2)
+            .with(Fault.MESSAGE_LOSS, 0)
+            .with(Fault.SYNC_STANDBY, 0);
 
     @Test
-    void aVoterThatForgetsItsPromiseAtACrash() {
-        assertThat(found(
-                        Flaw.PROMISE_FORGOTTEN_AT_A_CRASH,
-                        LEADS.with(Fault.LOSS, 2).with(Fault.PAUSE, 1).with(Fault.CRASH, 1)))
-                .isIn(Promised.S2, Promised.S3);
+    void detectsVoterThatLosesPromiseInCrash() {
+        assertThat(violatedProperty(
+                        Flaw.PROMISE_LOST_IN_CRASH,
+                        TWO_CANDIDATES
+                                .with(Fault.MESSAGE_LOSS, 2)
+                                .with(Fault.STALL, 1)
+                                .with(Fault.CRASH, 1)))
+                .isIn(SafetyProperty.S2, SafetyProperty.S3);
     }
 
     @Test
-    void aLeaseThatCountsFromTheAnswer() {
-        assertThat(found(
-                        Flaw.LEASE_COUNTS_FROM_THE_ANSWER,
-                        LEADS.with(Fault.LOSS, 2).with(Fault.LATE, 1).with(Fault.PAUSE, 1)))
-                .isIn(Promised.S2, Promised.S3);
+    void detectsLeaseCountedFromReply() {
+        assertThat(violatedProperty(
+                        Flaw.LEASE_COUNTED_FROM_REPLY,
+                        TWO_CANDIDATES
+                                .with(Fault.MESSAGE_LOSS, 2)
+                                .with(Fault.MESSAGE_DELAY, 1)
+                                .with(Fault.STALL, 1)))
+                .isIn(SafetyProperty.S2, SafetyProperty.S3);
     }
 
     @Test
-    void aBidderThatDoesNotWaitForTheFence() {
-        assertThat(found(Flaw.NO_WAIT_FOR_THE_FENCE, LEADS.with(Fault.LOSS, 2).with(Fault.PAUSE, 2)))
-                .isIn(Promised.S2, Promised.S3);
+    void detectsTakeoverWithoutFenceWait() {
+        assertThat(violatedProperty(
+                        Flaw.NO_FENCE_WAIT,
+                        TWO_CANDIDATES.with(Fault.MESSAGE_LOSS, 2).with(Fault.STALL, 2)))
+                .isIn(SafetyProperty.S2, SafetyProperty.S3);
     }
 
     @Test
-    void aFenceWithoutAMarginForClocks() {
-        assertThat(found(
-                        Flaw.NO_MARGIN,
-                        LEADS.with(Fault.LOSS, 1).with(Fault.PAUSE, 1).with(Fault.SLIP, 1)))
-                .isIn(Promised.S2, Promised.S3);
+    void detectsFenceWithoutDriftMargin() {
+        assertThat(violatedProperty(
+                        Flaw.NO_DRIFT_MARGIN,
+                        TWO_CANDIDATES
+                                .with(Fault.MESSAGE_LOSS, 1)
+                                .with(Fault.STALL, 1)
+                                .with(Fault.CLOCK_DRIFT, 1)))
+                .isIn(SafetyProperty.S2, SafetyProperty.S3);
     }
 
     @Test
-    void clocksThatDriftFartherThanTheMargin() {
-        assertThat(found(Flaw.NONE, LEADS.with(Fault.LOSS, 3).with(Fault.SLIP, 2)))
-                .isIn(Promised.S2, Promised.S3);
+    void detectsClockDriftBeyondMargin() {
+        assertThat(violatedProperty(
+                        Flaw.NONE, TWO_CANDIDATES.with(Fault.MESSAGE_LOSS, 3).with(Fault.CLOCK_DRIFT, 2)))
+                .isIn(SafetyProperty.S2, SafetyProperty.S3);
     }
 
     @Test
-    void aVoterThatForgetsItsLastGrantAtACrash() {
-        assertThat(found(
-                        Flaw.LAST_GRANT_FORGOTTEN_AT_A_CRASH,
-                        LEADS.with(Fault.LOSS, 2).with(Fault.CRASH, 2)))
-                .isIn(Promised.S2, Promised.S3);
+    void detectsVoterThatLosesLastGrantInCrash() {
+        assertThat(violatedProperty(
+                        Flaw.LAST_GRANT_LOST_IN_CRASH,
+                        TWO_CANDIDATES.with(Fault.MESSAGE_LOSS, 2).with(Fault.CRASH, 2)))
+                .isIn(SafetyProperty.S2, SafetyProperty.S3);
     }
 
     @Test
-    void anEpochThatIsPromisedToTwoBidders() {
-        assertThat(found(Flaw.ONE_EPOCH_FOR_TWO, LEADS.with(Fault.LOSS, 3).with(Fault.CRASH, 1)))
-                .isIn(Promised.ONE_LEADER_PER_EPOCH, Promised.S2);
+    void detectsEpochPromisedToTwoNodes() {
+        assertThat(violatedProperty(
+                        Flaw.EPOCH_PROMISED_TWICE,
+                        TWO_CANDIDATES.with(Fault.MESSAGE_LOSS, 3).with(Fault.CRASH, 1)))
+                .isIn(SafetyProperty.ONE_LEADER_PER_EPOCH, SafetyProperty.S2);
     }
 
     @Test
-    void aVoterThatGrantsInSpiteOfItsPromise() {
-        assertThat(found(
-                        Flaw.GRANTS_IN_SPITE_OF_A_PROMISE,
-                        LEADS.with(Fault.LOSS, 3).with(Fault.LATE, 1)))
-                .isIn(Promised.S2, Promised.S3);
+    void detectsLeaseGrantedDespiteLaterPromise() {
+        assertThat(violatedProperty(
+                        Flaw.GRANT_IGNORES_PROMISE,
+                        TWO_CANDIDATES.with(Fault.MESSAGE_LOSS, 3).with(Fault.MESSAGE_DELAY, 1)))
+                .isIn(SafetyProperty.S2, SafetyProperty.S3);
     }
 
     @Test
-    void aRehearsalThatCountsAsAPromise() {
-        assertThat(found(Flaw.REHEARSAL_COUNTS_AS_PROMISE, LEADS.with(Fault.LOSS, 6)))
-                .isIn(Promised.S2, Promised.S3);
+    void detectsPreVoteCountedAsPromise() {
+        assertThat(violatedProperty(Flaw.PRE_VOTE_COUNTS_AS_PROMISE, TWO_CANDIDATES.with(Fault.MESSAGE_LOSS, 6)))
+                .isIn(SafetyProperty.S2, SafetyProperty.S3);
     }
 
     @Test
-    void aBidderThatDoesNotReadHowFarVotersAre() {
-        assertThat(found(
-                        Flaw.DATA_OF_VOTERS_NOT_READ,
-                        LEADS.with(Fault.LOSS, 1).with(Fault.PAUSE, 1).with(Fault.CHANGE, 1)))
-                .isEqualTo(Promised.S4);
+    void detectsCampaignThatIgnoresVoterPositions() {
+        assertThat(violatedProperty(
+                        Flaw.VOTER_POSITIONS_IGNORED,
+                        TWO_CANDIDATES
+                                .with(Fault.MESSAGE_LOSS, 1)
+                                .with(Fault.STALL, 1)
+                                .with(Fault.WRITE, 1)))
+                .isEqualTo(SafetyProperty.S4);
     }
 
     @Test
-    void aLeaderThatHandsBackAndServesOn() {
-        assertThat(found(
-                        Flaw.SERVES_ON_AFTER_HANDING_BACK,
-                        LEADS.with(Fault.LOSS, 1).with(Fault.SWITCHOVER, 1)))
-                .isEqualTo(Promised.S3);
+    void detectsLeaderThatServesAfterResigning() {
+        assertThat(violatedProperty(
+                        Flaw.SERVES_AFTER_RESIGNATION,
+                        TWO_CANDIDATES.with(Fault.MESSAGE_LOSS, 1).with(Fault.SWITCHOVER, 1)))
+                .isEqualTo(SafetyProperty.S3);
     }
 
     @Test
-    void aVoterThatForgetsAPauseAtARestart() {
-        assertThat(found(
-                        Flaw.PAUSE_FORGOTTEN_AT_A_RESTART,
-                        LEADS.with(Fault.LOSS, 1).with(Fault.OPERATOR_PAUSE, 1).with(Fault.CRASH, 2)))
-                .isIn(Promised.S2, Promised.S3);
+    void detectsVoterThatLosesPauseInRestart() {
+        assertThat(violatedProperty(
+                        Flaw.PAUSE_LOST_IN_RESTART,
+                        TWO_CANDIDATES
+                                .with(Fault.MESSAGE_LOSS, 1)
+                                .with(Fault.OPERATOR_PAUSE, 1)
+                                .with(Fault.CRASH, 2)))
+                .isIn(SafetyProperty.S2, SafetyProperty.S3);
     }
 
     @Test
-    void aVoterThatHoldsStillTooShortly() {
-        assertThat(found(
-                        Flaw.HOLD_TOO_SHORT,
-                        LEADS.with(Fault.LOSS, 1).with(Fault.OPERATOR_PAUSE, 1).with(Fault.PAUSE, 1)))
-                .isIn(Promised.S2, Promised.S3);
+    void detectsVoterPauseThatIsTooShort() {
+        assertThat(violatedProperty(
+                        Flaw.VOTER_PAUSE_TOO_SHORT,
+                        TWO_CANDIDATES
+                                .with(Fault.MESSAGE_LOSS, 1)
+                                .with(Fault.OPERATOR_PAUSE, 1)
+                                .with(Fault.STALL, 1)))
+                .isIn(SafetyProperty.S2, SafetyProperty.S3);
     }
 
     @Test
-    void aDeadMansSwitchThatKeepsTheLongerLease() {
-        assertThat(found(
-                        Flaw.GUARD_KEEPS_THE_LONGER_LEASE,
-                        LEADS.with(Fault.LOSS, 1)
+    void detectsGuardThatIgnoresShortenedLease() {
+        assertThat(violatedProperty(
+                        Flaw.GUARD_IGNORES_SHORTENED_LEASE,
+                        TWO_CANDIDATES
+                                .with(Fault.MESSAGE_LOSS, 1)
                                 .with(Fault.OPERATOR_PAUSE, 1)
                                 .with(Fault.OPERATOR_RESUME, 1)
-                                .with(Fault.PAUSE, 1)))
-                .isIn(Promised.S2, Promised.S3);
+                                .with(Fault.STALL, 1)))
+                .isIn(SafetyProperty.S2, SafetyProperty.S3);
     }
 
     @Test
-    void aVoterThatForgetsWhoHasWhatTheLeaderHas() {
-        assertThat(found(
-                        Flaw.IN_SYNC_FORGOTTEN,
-                        THREE.with(Fault.PAUSE, 1).with(Fault.CRASH, 1).with(Fault.CHANGE, 1)))
-                .isEqualTo(Promised.S6);
-    }
-
-    @Test
-    void aStandbyThatIsLeftOutBeforeAMajorityKnows() {
-        assertThat(found(
-                        Flaw.STANDBY_LEFT_OUT_AT_ONCE,
-                        LEADS.upToEpoch(2)
-                                .with(Fault.LOSS, 2)
-                                .with(Fault.STANDBY, 1)
+    void detectsVoterThatLosesInSyncSet() {
+        assertThat(violatedProperty(
+                        Flaw.IN_SYNC_SET_LOST,
+                        THREE_CANDIDATES
+                                .with(Fault.STALL, 1)
                                 .with(Fault.CRASH, 1)
-                                .with(Fault.CHANGE, 1)))
-                .isEqualTo(Promised.S6_COMPLETE);
+                                .with(Fault.WRITE, 1)))
+                .isEqualTo(SafetyProperty.S6);
     }
 
-    private static Promised found(Flaw flaw, Scenario scenario) {
-        Counterexample found =
-                new Search(scenario.with(flaw)).run(ENOUGH).broken().orElseThrow();
+    @Test
+    void detectsSyncStandbyExcludedBeforeQuorumKnows() {
+        assertThat(violatedProperty(
+                        Flaw.STANDBY_EXCLUDED_TOO_EARLY,
+                        TWO_CANDIDATES
+                                .upToEpoch(2)
+                                .with(Fault.MESSAGE_LOSS, 2)
+                                .with(Fault.SYNC_STANDBY, 1)
+                                .with(Fault.CRASH, 1)
+                                .with(Fault.WRITE, 1)))
+                .isEqualTo(SafetyProperty.S6_COMPLETE);
+    }
+
+    private static SafetyProperty violatedProperty(Flaw flaw, Scenario scenario) {
+        Counterexample counterexample =
+                new Search(scenario.with(flaw)).run(MAX_STATES).violation().orElseThrow();
         System.getLogger(FlawsAreFoundTest.class.getName())
                 .log(
                         System.Logger.Level.INFO,
-                        flaw + " breaks " + found.promise() + ":\n" + String.join("\n", found.story()));
-        return found.promise();
+                        flaw + " violates " + counterexample.property() + ":\n"
+                                + String.join("\n", counterexample.trace()));
+        return counterexample.property();
     }
 }

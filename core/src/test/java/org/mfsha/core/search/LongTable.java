@@ -2,9 +2,12 @@ package org.mfsha.core.search;
 
 import java.util.Arrays;
 
-/** Positive numbers by positive long keys: open addressing, no boxes. Not thread-safe. */
+/**
+ * A hash map from positive {@code long} keys to positive {@code int} values, with open addressing and without boxing.
+ * Not thread-safe.
+ */
 final class LongTable {
-    /** What {@link #get} returns for a key that is not there. */
+    /** The value that {@link #get} returns for a missing key. */
     static final int NONE = 0;
 
     private long[] keys = new long[1 << 16];

@@ -1,28 +1,28 @@
 package org.mfsha.core.search;
 
 import java.util.List;
-import org.mfsha.core.election.Mind.Rounds;
+import org.mfsha.core.election.NormalizedState.RoundShift;
 import org.mfsha.core.protocol.Action;
 
 /**
- * What one event does to one mind.
+ * The result of handling one event in one node state.
  *
- * @param mind number of the mind afterwards
- * @param effects in order
- * @param idle whether nothing happens at all
+ * @param state the ID of the node's next state
+ * @param effects the effects, in order
+ * @param idle whether the event changes nothing and has no effects
  */
-record Outcome(int mind, List<Effect> effects, Rounds rounds, boolean idle) {
-    /** What others notice of a decision. */
+record Outcome(int state, List<Effect> effects, RoundShift roundShift, boolean idle) {
+    /** An externally visible result of a decision. */
     sealed interface Effect {
-        /** A letter is sent. */
-        record Sent(int letter) implements Effect {}
+        /** A message is sent. */
+        record Sent(int envelope) implements Effect {}
 
-        /** Something else is done. */
-        record Did(Action action) implements Effect {}
+        /** Any other action is executed. */
+        record Executed(Action action) implements Effect {}
     }
 
-    /** Whether the effect at an index is a write that a crash can prevent. */
+    /** Returns whether the effect at the given index is a disk write, which a crash can prevent. */
     boolean writes(int index) {
-        return effects.get(index) instanceof Effect.Did(Action.Persist _);
+        return effects.get(index) instanceof Effect.Executed(Action.Persist _);
     }
 }

@@ -3,39 +3,45 @@ package org.mfsha.core.search;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import org.mfsha.core.MemberSet;
+import org.mfsha.core.MemberSet.Member;
 import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
-import org.mfsha.core.Roster;
-import org.mfsha.core.Roster.Member;
 import org.mfsha.core.Timing;
 import org.mfsha.core.election.Flaw;
-import org.mfsha.core.election.Mind.Setting;
+import org.mfsha.core.election.NormalizedState.NodeSettings;
 
 /**
- * What is searched: candidates a and b, what may go wrong how often, and how far.
+ * The parameters of a search: the nodes a, b and c, the faults that may occur, and the bounds. Nodes a and b are always
+ * candidates.
  *
- * @param candidates 2 when node c is a witness, 3 when it is a candidate
- * @param budgets how often each fault may happen; not at all when absent, except for messages, which are then lost as often as they like
- * @param epochs the highest epoch anybody may bid for
- * @param timing in units of {@link Flaw#ONE_UNIT}
- * @param free whether messages of one unit of time may arrive in every order, between any two events; otherwise each node's
- *     turn is over, with all answers, before the next one's, unless a message is kept back
- * @param fromNothing whether the search begins with three new nodes; otherwise where a leads epoch 1
+ * @param candidates 2 if node c is a witness, 3 if it is a candidate
+ * @param budgets how often each fault may occur; a fault without a budget never occurs, except for message loss, which
+ *     is then unlimited
+ * @param maxEpoch the highest epoch that a node may campaign for
+ * @param timing the timeouts, in multiples of {@link Flaw#ONE_UNIT}
+ * @param anyOrder whether the messages of one time unit may arrive in any order and between any two events; otherwise each
+ *     node's turn, including all replies, completes before the next turn starts, unless a message is delayed
+ * @param fromFirstStart whether the search starts with three new nodes; otherwise it starts with a as the leader of epoch
+ *     1
  */
 record Scenario(
         int candidates,
         Map<Fault, Integer> budgets,
-        int epochs,
+        int maxEpoch,
         Timing timing,
-        boolean free,
-        boolean fromNothing,
+        boolean anyOrder,
+        boolean fromFirstStart,
         Flaw flaw) {
     static final int NODES = 3;
 
-    /** How long a pause is, in nanoseconds: longer than a lease. */
-    static final long LEAVE = 5 * Flaw.ONE_UNIT;
+    /** The duration of a pause, in nanoseconds. Longer than a lease. */
+    static final long PAUSE_NANOS = 5 * Flaw.ONE_UNIT;
 
-    /** A lease of three renewals; detection is shorter, so that a bidder has to wait for the end of an older lease. */
+    /**
+     * A lease of three renewal intervals. The detection timeout is shorter, so that a campaigning node has to wait for
+     * the previous lease to expire.
+     */
     static final Timing SMALL = units(3, 1, 2, 1, 0, 1, 2, 5, 4);
 
     private static final List<NodeId> NAMES = List.of(new NodeId("a"), new NodeId("b"), new NodeId("c"));
@@ -44,7 +50,7 @@ record Scenario(
         budgets = Map.copyOf(budgets);
     }
 
-    static Scenario whereALeads() {
+    static Scenario withLeaderA() {
         return new Scenario(2, Map.of(), 3, SMALL, false, false, Flaw.NONE);
     }
 
@@ -52,7 +58,7 @@ record Scenario(
         return new Scenario(3, Map.of(), 3, SMALL, false, false, Flaw.NONE);
     }
 
-    static Scenario fromNothingAtAll() {
+    static Scenario firstStart() {
         return new Scenario(2, Map.of(), 2, SMALL, false, true, Flaw.NONE);
     }
 
@@ -63,9 +69,9 @@ record Scenario(
             long margin,
             long stagger,
             long retry,
-            long bid,
+            long electionTimeout,
             long catchUp,
-            long handover) {
+            long switchover) {
         long unit = Flaw.ONE_UNIT;
         return new Timing(
                 lease * unit,
@@ -74,29 +80,29 @@ record Scenario(
                 margin * unit,
                 stagger * unit,
                 retry * unit,
-                bid * unit,
-                bid * unit, // No backoff: the search bounds the number of timeouts, not their length.
+                electionTimeout * unit,
+                electionTimeout * unit, // No backoff: the search bounds the number of timeouts, not their length.
                 catchUp * unit,
-                handover * unit);
+                switchover * unit);
     }
 
     Scenario with(Fault fault, int times) {
-        Map<Fault, Integer> more = new EnumMap<>(Fault.class);
-        more.putAll(budgets);
-        more.put(fault, times);
-        return new Scenario(candidates, more, epochs, timing, free, fromNothing, flaw);
+        Map<Fault, Integer> updated = new EnumMap<>(Fault.class);
+        updated.putAll(budgets);
+        updated.put(fault, times);
+        return new Scenario(candidates, updated, maxEpoch, timing, anyOrder, fromFirstStart, flaw);
     }
 
     Scenario upToEpoch(int highest) {
-        return new Scenario(candidates, budgets, highest, timing, free, fromNothing, flaw);
+        return new Scenario(candidates, budgets, highest, timing, anyOrder, fromFirstStart, flaw);
     }
 
-    Scenario inEveryOrder() {
-        return new Scenario(candidates, budgets, epochs, timing, true, fromNothing, flaw);
+    Scenario inAnyOrder() {
+        return new Scenario(candidates, budgets, maxEpoch, timing, true, fromFirstStart, flaw);
     }
 
     Scenario with(Flaw other) {
-        return new Scenario(candidates, budgets, epochs, timing, free, fromNothing, other);
+        return new Scenario(candidates, budgets, maxEpoch, timing, anyOrder, fromFirstStart, other);
     }
 
     boolean isCandidate(int node) {
@@ -104,29 +110,30 @@ record Scenario(
     }
 
     boolean isSynchronous() {
-        return budgets.containsKey(Fault.STANDBY);
+        return budgets.containsKey(Fault.SYNC_STANDBY);
     }
 
     int budget(Fault fault) {
         return budgets.getOrDefault(fault, 0);
     }
 
-    Setting setting(int node) {
+    NodeSettings nodeSettings(int node) {
         var members = new Membership(NAMES.get(node), NAMES.subList(0, candidates), NAMES.subList(candidates, NODES));
-        return new Setting(members, timing, budget(Fault.SWITCHOVER) > 0 || isSynchronous(), isSynchronous(), flaw);
+        return new NodeSettings(
+                members, timing, budget(Fault.SWITCHOVER) > 0 || isSynchronous(), isSynchronous(), flaw);
     }
 
-    /** All nodes. */
-    Roster roster() {
-        return new Roster(NAMES.stream().map(this::member).toList());
+    /** Returns the membership with all three nodes. */
+    MemberSet memberSet() {
+        return new MemberSet(NAMES.stream().map(this::member).toList());
     }
 
-    /** A list without a node that is on it, or with one that is not. */
-    Roster changed(Roster roster, int node) {
-        return new Roster(NAMES.stream()
+    /** Returns the membership with the given node removed if it is a member, and added otherwise. */
+    MemberSet toggleMember(MemberSet memberSet, int node) {
+        return new MemberSet(NAMES.stream()
                 .map(this::member)
                 .filter(member ->
-                        roster.members().contains(member) != member.id().equals(name(node)))
+                        memberSet.members().contains(member) != member.id().equals(name(node)))
                 .toList());
     }
 

@@ -8,147 +8,153 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 
-/** Visits every state that a scenario can reach, breadth first: the first broken promise found is a shortest one. */
+/**
+ * Visits every reachable state of a scenario in breadth-first order, so the first violation found has a shortest trace.
+ */
 final class Search {
     private final Scenario scenario;
-    private final Minds minds;
-    private final Hosts hosts;
-    private final Laws laws;
-    private final Moves moves;
-    private final Seen seen = new Seen();
+    private final TransitionCache cache;
+    private final HostModel hosts;
+    private final SafetyChecker checker;
+    private final Transitions transitions;
+    private final VisitedStates visited = new VisitedStates();
     private final Queue<World> frontier = new ArrayDeque<>();
-    private final Map<Sight, Long> sights = new EnumMap<>(Sight.class);
+    private final Map<CoverageGoal, Long> coverage = new EnumMap<>(CoverageGoal.class);
     private int[] parents = new int[1 << 16];
-    private short[] ways = new short[1 << 16];
-    private Optional<Integer> broken = Optional.empty();
+    private short[] choices = new short[1 << 16];
+    private Optional<Integer> violation = Optional.empty();
     private int parent;
-    private short way;
+    private short choice;
     private long steps;
-    private long beyond;
+    private long prunedSteps;
 
     /**
-     * What a search found.
+     * The result of a search.
      *
-     * @param states different states visited
-     * @param complete whether there are no more; otherwise the search ended at its limit or at a broken promise
-     * @param steps from state to state
-     * @param depth steps to the farthest state
-     * @param beyond steps not followed, because somebody bids for a higher epoch than the scenario has
-     * @param sights how many states of each kind were met
-     * @param broken the story of a shortest broken promise
+     * @param states the number of distinct states visited
+     * @param complete whether all reachable states were visited; otherwise the search stopped at the maximum number of
+     *     states or at a violation
+     * @param steps the number of transitions
+     * @param depth the number of transitions to the most distant state
+     * @param prunedSteps the number of transitions not followed because a node campaigns for an epoch above the scenario's
+     *     maximum
+     * @param coverage for each coverage goal, the number of states that reach it
+     * @param violation a shortest counterexample, if a safety property is violated
      */
     record Result(
             long states,
             boolean complete,
             long steps,
             int depth,
-            long beyond,
+            long prunedSteps,
             long millis,
-            String asked,
-            Map<Sight, Long> sights,
-            Optional<Counterexample> broken) {
+            String cacheStatistics,
+            Map<CoverageGoal, Long> coverage,
+            Optional<Counterexample> violation) {
         @Override
         public String toString() {
-            return "%,d states%s, %,d steps, depth %d, %.1f steps per state, %,d steps into epochs beyond; %.1f s, %,d states/s; %s%n  %s"
+            return "%,d states%s, %,d steps, depth %d, %.1f steps per state, %,d steps pruned at the maximum epoch; %.1f s, %,d states/s; %s%n  %s"
                     .formatted(
                             states,
-                            complete ? ", all" : ", not all",
+                            complete ? ", complete" : ", incomplete",
                             steps,
                             depth,
                             (double) steps / states,
-                            beyond,
+                            prunedSteps,
                             millis / 1000.0,
                             states * 1000 / Math.max(1, millis),
-                            asked,
-                            sights);
+                            cacheStatistics,
+                            coverage);
         }
     }
 
-    /** How a promise is broken. */
-    record Counterexample(Promised promise, List<String> story) {}
+    /** A violated safety property and the trace that leads to the violation. */
+    record Counterexample(SafetyProperty property, List<String> trace) {}
 
     Search(Scenario scenario) {
-        var silence = new Story(false);
+        var disabledTrace = new SearchTrace(false);
         this.scenario = scenario;
-        this.minds = new Minds(scenario);
-        this.hosts = new Hosts(scenario, minds, silence);
-        this.laws = new Laws(minds);
-        this.moves = new Moves(scenario, minds, hosts, silence);
+        this.cache = new TransitionCache(scenario);
+        this.hosts = new HostModel(scenario, cache, disabledTrace);
+        this.checker = new SafetyChecker(cache);
+        this.transitions = new Transitions(scenario, cache, hosts, disabledTrace);
     }
 
-    /** Visits everything, or as many states as are allowed. */
-    Result run(long limit) {
+    /**
+     * Runs the search until all states are visited, a property is violated, or the given number of states is reached.
+     */
+    Result run(long maxStates) {
         long start = System.nanoTime();
-        visit(Beginning.of(scenario, minds, hosts));
+        visit(InitialState.of(scenario, cache, hosts));
         int depth = 0;
         int levelEnds = 1;
-        for (int number = 0; !frontier.isEmpty() && broken.isEmpty() && seen.size() < limit; number++) {
-            if (number == levelEnds) {
+        for (int index = 0; !frontier.isEmpty() && violation.isEmpty() && visited.size() < maxStates; index++) {
+            if (index == levelEnds) {
                 depth++;
-                levelEnds = (int) seen.size();
+                levelEnds = (int) visited.size();
             }
-            parent = number;
-            way = 0;
-            moves.each(frontier.remove(), this::visit);
+            parent = index;
+            choice = 0;
+            transitions.forEachSuccessor(frontier.remove(), this::visit);
         }
         long millis = (System.nanoTime() - start) / 1_000_000;
         return new Result(
-                seen.size(),
+                visited.size(),
                 frontier.isEmpty(),
                 steps,
                 depth,
-                beyond,
+                prunedSteps,
                 millis,
-                minds.size(),
-                sights,
-                broken.map(this::counterexample));
+                cache.statistics(),
+                coverage,
+                violation.map(this::counterexample));
     }
 
     private void visit(World world) {
-        short taken = way++;
+        short chosen = choice++;
         steps++;
-        if (isBeyond(world)) {
-            beyond++;
+        if (exceedsMaxEpoch(world)) {
+            prunedSteps++;
             return;
         }
-        laws.check(world);
-        hosts.tidy(world);
-        if (!seen.add(world.content())) {
+        checker.check(world);
+        hosts.finishStep(world);
+        if (!visited.add(world.content())) {
             return;
         }
-        int number = (int) seen.size() - 1;
-        if (number >= parents.length) {
-            parents = Arrays.copyOf(parents, number * 2);
-            ways = Arrays.copyOf(ways, number * 2);
+        int index = (int) visited.size() - 1;
+        if (index >= parents.length) {
+            parents = Arrays.copyOf(parents, index * 2);
+            choices = Arrays.copyOf(choices, index * 2);
         }
-        parents[number] = parent;
-        ways[number] = taken;
-        for (Sight sight : Sight.values()) {
-            if (sight.isIn(minds, world)) {
-                sights.merge(sight, 1L, Long::sum);
+        parents[index] = parent;
+        choices[index] = chosen;
+        for (CoverageGoal goal : CoverageGoal.values()) {
+            if (goal.isReachedIn(cache, world)) {
+                coverage.merge(goal, 1L, Long::sum);
             }
         }
-        if (world.get(World.BROKEN) != 0 && broken.isEmpty()) {
-            broken = Optional.of(number);
+        if (world.get(World.VIOLATION) != 0 && violation.isEmpty()) {
+            violation = Optional.of(index);
         }
         frontier.add(world);
     }
 
-    private boolean isBeyond(World world) {
+    private boolean exceedsMaxEpoch(World world) {
         for (int node = 0; node < Scenario.NODES; node++) {
             if (world.isUp(node)
-                    && minds.facts(node, world.get(World.MIND, node)).highestEpoch() > scenario.epochs()) {
+                    && cache.facts(node, world.get(World.NODE_STATE, node)).highestEpoch() > scenario.maxEpoch()) {
                 return true;
             }
         }
         return false;
     }
 
-    private Counterexample counterexample(int number) {
+    private Counterexample counterexample(int index) {
         var path = new ArrayDeque<Short>();
-        for (int at = number; at != 0; at = parents[at]) {
-            path.push(ways[at]);
+        for (int current = index; current != 0; current = parents[current]) {
+            path.push(choices[current]);
         }
-        return new Retold(scenario).along(path);
+        return new TraceReplay(scenario).replay(path);
     }
 }

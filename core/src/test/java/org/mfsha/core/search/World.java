@@ -3,84 +3,87 @@ package org.mfsha.core.search;
 import java.util.Arrays;
 
 /**
- * Three nodes and the messages between them at one moment, as numbers of catalogues. No time is part of it: everything
- * counts from now. Mutable only until it is handed on.
+ * The global state of the search: three nodes and the messages between them, encoded as {@link Interner} IDs in an
+ * array of cells. It contains no absolute time; all times are relative to now. An instance must not be modified after
+ * it has been passed on.
  */
 final class World {
-    /** One cell for each node: number of its mind; 0 when its agent is down. */
-    static final int MIND = 0;
+    /** Per node: the ID of its state, or 0 if its agent is down. */
+    static final int NODE_STATE = 0;
 
-    /** One for each node: what it wrote last, and before that. */
+    /** Per node: the voter state that it persisted last. {@link #PREVIOUS_DISK} holds the previous one. */
     static final int DISK = 3;
 
-    static final int DISK_BEFORE = 6;
+    static final int PREVIOUS_DISK = 6;
 
-    /** One for each node: who was in sync as far as it knew when its agent ended. */
+    /** Per node: the in-sync set that it knew when its agent crashed. */
     static final int IN_SYNC = 9;
 
-    /** One for each candidate: its data. */
+    /** Per candidate: its replica. */
     static final int DATA = 12;
 
-    /** How long the guard lets it serve, in nanoseconds; 0 when it does not. */
+    /** Per candidate: the remaining time for which the guard lets it serve, in nanoseconds; 0 if it is not serving. */
     static final int GUARD = 15;
 
-    /** In which epoch it serves. */
-    static final int SERVICE = 18;
+    /** Per candidate: the epoch in which it serves. */
+    static final int SERVING_EPOCH = 18;
 
-    /** Whom it follows, and in which epoch. */
+    /** Per candidate: the leader that it follows, and that leader's epoch. */
     static final int FOLLOWS = 21;
 
-    /** Which changes it is fetching; 0 for none. */
+    /** Per candidate: the fetch in progress; 0 for none. */
     static final int FETCH = 24;
 
-    /** What was said to it in promises; 0 for nothing. */
+    /** Per candidate: the log positions reported in the promises that it has received; 0 for none. */
     static final int VOTES = 27;
 
-    /** Which standbys must have a change before its clients are told; 0 for none. */
-    static final int AWAITS = 30;
+    /** Per candidate: the standbys that must have an entry before it is acknowledged to clients; 0 for none. */
+    static final int SYNC_STANDBYS = 30;
 
-    /** What clients were told. */
-    static final int TOLD = 33;
+    /** The entries that have been acknowledged to clients. */
+    static final int ACKED = 33;
 
-    /** What they were told that is promised to stay. */
-    static final int KEPT = 34;
+    /** The acknowledged entries that are guaranteed to survive a takeover. */
+    static final int GUARANTEED = 34;
 
-    /** A bit for each node whose agent stands still; from bit 4 on one for each whose clock must still wake it. */
-    static final int PAUSED = 35;
+    /** One bit per node whose agent is stalled and, from bit 4 on, one bit per node whose timer is due. */
+    static final int STALLED = 35;
 
-    /** How often each fault happened, four bits each, eight in each of two cells. */
-    static final int SPENT = 36;
+    /** The number of occurrences of each fault: two cells, each with eight counters of four bits. */
+    static final int FAULT_COUNTS = 36;
 
-    /** Two bits for each epoch that served: its leader; from bit 16 on one for each in which a change was made. */
+    /**
+     * Two bits per served epoch for its leader and, from bit 16 on, one bit per epoch in which an entry was written.
+     */
     static final int SERVED = 38;
 
-    /** Number of the promise that was broken; 0 while none is. */
-    static final int BROKEN = 39;
+    /** The ID of the violated safety property; 0 for none. */
+    static final int VIOLATION = 39;
 
-    /** Where the bits of nodes that must be woken begin. */
+    /** The offset of the timer bits in the cell {@link #STALLED}. */
     static final int DUE = 4;
 
     private static final int CELLS = 40;
-    private static final int SPENT_BITS = 4;
-    private static final int SPENT_IN_A_CELL = 8;
-    private static final int SPENT_MASK = (1 << SPENT_BITS) - 1;
+    private static final int COUNTER_BITS = 4;
+    private static final int COUNTERS_PER_CELL = 8;
+    private static final int COUNTER_MASK = (1 << COUNTER_BITS) - 1;
 
     private final int[] cells;
-    private int[] fresh;
-    private int[] kept;
+    private int[] inFlight;
+    private int[] delayed;
 
     World() {
         this(new int[CELLS], new int[0], new int[0]);
     }
 
-    private World(int[] cells, int[] fresh, int[] kept) {
+    private World(int[] cells, int[] inFlight, int[] delayed) {
         this.cells = cells;
-        this.fresh = fresh;
-        this.kept = kept;
+        this.inFlight = inFlight;
+        this.delayed = delayed;
     }
 
     World copy() {
-        return new World(cells.clone(), fresh, kept);
+        return new World(cells.clone(), inFlight, delayed);
     }
 
     int get(int cell) {
@@ -100,15 +103,15 @@ final class World {
     }
 
     boolean isUp(int node) {
-        return cells[MIND + node] != 0;
+        return cells[NODE_STATE + node] != 0;
     }
 
-    /** Whether its agent is there and moves. */
-    boolean isAwake(int node) {
-        return isUp(node) && !bit(PAUSED, node);
+    /** Returns whether the node's agent is up and not stalled. */
+    boolean isRunning(int node) {
+        return isUp(node) && !bit(STALLED, node);
     }
 
-    boolean serves(int node) {
+    boolean isServing(int node) {
         return cells[GUARD + node] > 0;
     }
 
@@ -120,69 +123,69 @@ final class World {
         cells[cell] = value ? cells[cell] | (1 << bit) : cells[cell] & ~(1 << bit);
     }
 
-    int spent(Fault fault) {
-        return (cells[SPENT + fault.place() / SPENT_IN_A_CELL] >> shift(fault)) & SPENT_MASK;
+    int faultCount(Fault fault) {
+        return (cells[FAULT_COUNTS + fault.index() / COUNTERS_PER_CELL] >> shift(fault)) & COUNTER_MASK;
     }
 
-    void spend(Fault fault) {
-        cells[SPENT + fault.place() / SPENT_IN_A_CELL] += 1 << shift(fault);
+    void countFault(Fault fault) {
+        cells[FAULT_COUNTS + fault.index() / COUNTERS_PER_CELL] += 1 << shift(fault);
     }
 
     private static int shift(Fault fault) {
-        return SPENT_BITS * (fault.place() % SPENT_IN_A_CELL);
+        return COUNTER_BITS * (fault.index() % COUNTERS_PER_CELL);
     }
 
-    /** Letters that are lost if they do not arrive within this unit of time, as they were sent. */
-    int[] fresh() {
-        return fresh;
+    /** Returns the messages that are lost unless they arrive within the current time unit, in the order of sending. */
+    int[] inFlight() {
+        return inFlight;
     }
 
-    /** Letters that were kept back; ascending. */
-    int[] kept() {
-        return kept;
+    /** Returns the delayed messages, sorted by ID. */
+    int[] delayed() {
+        return delayed;
     }
 
-    void setFresh(int[] letters) {
-        fresh = letters;
+    void setInFlight(int[] envelopes) {
+        inFlight = envelopes;
     }
 
-    void setKept(int[] letters) {
-        kept = letters;
+    void setDelayed(int[] envelopes) {
+        delayed = envelopes;
     }
 
-    /** Everything that decides how this world goes on. */
+    /** Returns the complete encoding of this state, which determines all its successors. */
     int[] content() {
-        int[] all = Arrays.copyOf(cells, CELLS + 1 + fresh.length + kept.length);
-        all[CELLS] = fresh.length;
-        System.arraycopy(fresh, 0, all, CELLS + 1, fresh.length);
-        System.arraycopy(kept, 0, all, CELLS + 1 + fresh.length, kept.length);
+        int[] all = Arrays.copyOf(cells, CELLS + 1 + inFlight.length + delayed.length);
+        all[CELLS] = inFlight.length;
+        System.arraycopy(inFlight, 0, all, CELLS + 1, inFlight.length);
+        System.arraycopy(delayed, 0, all, CELLS + 1 + inFlight.length, delayed.length);
         return all;
     }
 
-    /** A sorted set of numbers with one more. */
-    static int[] with(int[] sorted, int number) {
-        int at = Arrays.binarySearch(sorted, number);
-        if (at >= 0) {
+    /** Returns a sorted set of IDs with the given ID added. */
+    static int[] with(int[] sorted, int id) {
+        int index = Arrays.binarySearch(sorted, id);
+        if (index >= 0) {
             return sorted;
         }
-        int[] more = new int[sorted.length + 1];
-        System.arraycopy(sorted, 0, more, 0, -at - 1);
-        more[-at - 1] = number;
-        System.arraycopy(sorted, -at - 1, more, -at, sorted.length + at + 1);
-        return more;
+        int[] extended = new int[sorted.length + 1];
+        System.arraycopy(sorted, 0, extended, 0, -index - 1);
+        extended[-index - 1] = id;
+        System.arraycopy(sorted, -index - 1, extended, -index, sorted.length + index + 1);
+        return extended;
     }
 
-    /** A sequence of different numbers with one more at its end. */
-    static int[] followedBy(int[] sequence, int number) {
-        if (Arrays.stream(sequence).anyMatch(other -> other == number)) {
+    /** Returns a sequence of distinct IDs with the given ID appended, unless it is already present. */
+    static int[] followedBy(int[] sequence, int id) {
+        if (Arrays.stream(sequence).anyMatch(other -> other == id)) {
             return sequence;
         }
-        int[] more = Arrays.copyOf(sequence, sequence.length + 1);
-        more[sequence.length] = number;
-        return more;
+        int[] extended = Arrays.copyOf(sequence, sequence.length + 1);
+        extended[sequence.length] = id;
+        return extended;
     }
 
-    static int[] without(int[] sorted, int number) {
-        return Arrays.stream(sorted).filter(other -> other != number).toArray();
+    static int[] without(int[] sorted, int id) {
+        return Arrays.stream(sorted).filter(other -> other != id).toArray();
     }
 }

@@ -1,32 +1,36 @@
 /**
- * Every way that three nodes can go, searched with the production {@link org.mfsha.core.election.Coordinator}.
+ * An explicit-state model checker that explores all executions of a three-node cluster with the production
+ * {@link org.mfsha.core.election.Coordinator}.
  *
- * <p>A {@code Scenario} says what may go wrong and how often; {@code Search} visits breadth first every state that can be
- * reached, so the first broken promise it finds is told by a shortest story. {@code Moves} and {@code Post} say what may
- * happen next, {@code Hosts} what it does, {@code Laws} which promises must hold.
+ * <p>A {@code Scenario} defines which faults may occur and how often. {@code Search} visits every reachable state in
+ * breadth-first order, so the first violation it finds has a shortest trace. {@code Transitions} and
+ * {@code NetworkModel} enumerate the possible next steps, {@code HostModel} applies their effects, and
+ * {@code SafetyChecker} checks the safety properties.
  *
- * <p><b>Why it ends.</b> A {@code World} knows no absolute time: all that a node remembers is counted from now, and what is
- * long past is just that ({@code org.mfsha.core.election.Folding}). So a leader that renews its lease for ever comes back
- * to the same state, and the search holds for runs of any length. {@code FoldedMindsDecideLikeRealOnesTest} compares folded
- * nodes with coordinators that keep everything. What an event does to a node is asked of the production code once and
- * then looked up ({@code Minds}).
+ * <p><b>Termination.</b> A global state ({@code World}) contains no absolute time. All timestamps in a node's state are
+ * relative to now, and very old ones are clamped ({@code org.mfsha.core.election.StateNormalizer}). A leader that
+ * renews its lease forever therefore returns to the same state, and the result holds for executions of any length.
+ * {@code StateNormalizerTest} compares normalized nodes with unmodified coordinators. The production code computes the
+ * outcome of an event in a node state once; {@code TransitionCache} stores the result.
  *
- * <p><b>Time</b> goes in units of a third of a lease. In each unit the nodes whose clock wakes them take their turns in every
- * order. A clock may slip by a unit against the others, an agent may stand still or end for any time, between any two
- * turns or just before it writes.
+ * <p><b>Time.</b> Time advances in units of a third of a lease. In each unit, the nodes whose timers are due take their
+ * turns in every possible order. A clock may drift by one unit relative to the others. An agent may stall or crash, for
+ * any length of time, between any two turns or just before a disk write.
  *
- * <p><b>Messages.</b> During a turn each link works or does not; what is sent over one that works is read in the order of
- * sending, with all that follows from it, unless it is kept back: then it arrives before or after any later turn, any number
- * of times, or never. So a turn is one step, and messages that overtake each other are those that were kept back.
- * {@code Scenario.inEveryOrder} does without this: every message of a unit arrives before or after every other event of it,
- * or is lost; only answers arrive at once, as answering changes nobody but the one who asked.
+ * <p><b>Messages.</b> During a turn, each link either works or fails. Messages on a working link are handled in the
+ * order of sending, together with all messages that they trigger, unless they are delayed. A delayed message arrives
+ * before or after any later turn, any number of times, or never. A turn is therefore a single step, and only delayed
+ * messages are reordered. {@code Scenario.inAnyOrder} removes this simplification: every message of a time unit arrives
+ * before or after every other event of that unit, or is lost. Only replies arrive immediately, because a reply affects
+ * only the requester.
  *
- * <p><b>Synchronous replication.</b> In a scenario with a budget for {@code Fault.STANDBY} node b has every change before clients are
- * told, and {@code Clients} remembers what they were told, and what is promised to stay.
+ * <p><b>Synchronous replication.</b> In a scenario with a budget for {@code Fault.SYNC_STANDBY}, node b has every entry
+ * before it is acknowledged to clients. {@code ClientModel} tracks which entries were acknowledged and which of them
+ * are guaranteed to survive.
  *
- * <p><b>What is left out.</b> {@code Timing.settledNanos} is never reached within one search, and without synchronous replication nobody
- * hears who is in sync: standbys that fell behind are left to {@code org.mfsha.core.simulation}. mfsmaster starts at once and never
- * fails to. A node finds on its disk what it heard last of who is in sync, and a leader does not learn from a grant of a request many
- * rounds ago that a voter knows it too.
+ * <p><b>Not modelled.</b> A search never reaches {@code Timing.graceNanos}, and without synchronous replication the
+ * nodes ignore the in-sync set; lagging standbys are covered by {@code org.mfsha.core.simulation}. mfsmaster always
+ * starts immediately and successfully. A restarted node always finds on its disk the last in-sync set that it received.
+ * A grant for a request from many rounds ago does not count as proof that the voter knows the in-sync set.
  */
 package org.mfsha.core.search;

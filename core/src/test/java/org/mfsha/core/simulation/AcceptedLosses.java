@@ -6,32 +6,35 @@ import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 
 /**
- * After which histories an administrator has a node lead in spite of a loss. That holds until something is served again, for others
- * with the same data, too: a master that does not start leaves everything as it was, what the administrator wants included.
+ * Tracks the lineages for which an operator has accepted data loss by forcing a failover. The acceptance lasts until an
+ * epoch serves clients, and also covers other nodes with the same data: if mfsmaster fails to start, nothing has
+ * changed, including the operator's decision.
  */
 final class AcceptedLosses {
     private final Set<Lineage> accepted = new HashSet<>();
     private Set<Lineage> beforeLastStart = Set.of();
 
-    /** A node wrote down a log of its own that begins now. */
-    void committed(SimNode node) {
-        Lineage history = node.ballot().accepted();
-        if (history.last().orElseThrow().reason() == EpochRecord.Reason.FORCED) {
-            accepted.add(history.withoutLast());
+    /** Records that a node has persisted its own epoch, which starts a new log. */
+    void onEpochCommitted(SimNode node) {
+        Lineage lineage = node.voterState().accepted();
+        if (lineage.last().orElseThrow().reason() == EpochRecord.Reason.FORCED) {
+            accepted.add(lineage.withoutLast());
         }
     }
 
-    void epochBegins() {
+    void onEpochStarted() {
         beforeLastStart = Set.copyOf(accepted);
         accepted.clear();
     }
 
-    void epochFails() {
+    void onEpochFailed() {
         accepted.addAll(beforeLastStart);
     }
 
-    /** Whether an administrator gave up what is not to be had when that history goes on. */
-    boolean cover(Lineage history) {
-        return accepted.contains(history);
+    /**
+     * Returns whether an operator has accepted the loss of unreachable entries for an epoch that follows this lineage.
+     */
+    boolean isAcceptedFor(Lineage lineage) {
+        return accepted.contains(lineage);
     }
 }

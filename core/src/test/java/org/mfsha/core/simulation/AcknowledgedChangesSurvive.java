@@ -12,38 +12,39 @@ import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.Message.Promise;
-import org.mfsha.core.simulation.Ledger.Contract;
-import org.mfsha.core.simulation.Settings.Fault;
-import org.mfsha.core.simulation.Tally.Deed;
+import org.mfsha.core.simulation.Ledger.Durability;
+import org.mfsha.core.simulation.SimSettings.Fault;
+import org.mfsha.core.simulation.SimStats.ClusterEvent;
 
 /**
- * S6: the replication contract. Whoever begins to serve has every acknowledged change, except
+ * Checks S6, the replication guarantee: a node that starts serving has every acknowledged entry. An entry may be
+ * missing only if
  *
  * <ul>
- *   <li>a change that only nodes hold which a fault touched not long ago, or that the new leader may have overlooked
- *       because a fault touched itself, or that they had not got from such a node yet when they said what the new leader read
- *       last;
- *   <li>of those, a change acknowledged while a hot standby followed, and old enough to be there, only if faults touched
- *       more than one node.
+ *   <li>every node that holds it was recently affected by a fault, or obtained it from such a node only after sending
+ *       the last promise that the new leader processed; or the new leader may have missed it because the leader itself
+ *       was affected by a fault; and
+ *   <li>in case the entry was acknowledged while a hot standby was replicating, and is old enough to have reached that
+ *       standby, faults affected more than one node.
  * </ul>
  *
- * <p>And except what an administrator gave up.
+ * <p>Entries whose loss an operator has accepted are exempt.
  */
 final class AcknowledgedChangesSurvive implements Invariant {
-    /** Disks lose what they had, or an administrator wants a leader that is alone to go on. */
-    private static final Set<Fault> BEYOND_ANY_PROMISE =
-            EnumSet.of(Fault.WIPED_DISK, Fault.IMAGE_LOST, Fault.LOST_TAIL, Fault.FAILOVER, Fault.OPERATOR_PAUSE);
+    /** Faults that void the synchronous guarantee: a disk loses data, or an operator lets a leader continue alone. */
+    private static final Set<Fault> GUARANTEE_VOIDING_FAULTS = EnumSet.of(
+            Fault.WIPED_DISK, Fault.REPLICA_LOST, Fault.LOST_TAIL, Fault.FORCED_FAILOVER, Fault.OPERATOR_PAUSE);
 
     private final Simulation world;
     private final Ledger ledger;
     private final ServedTime served;
     private final Map<NodeId, Long> fetchedAt = new HashMap<>();
-    private final Map<Letter, Long> sentAt = new HashMap<>();
-    private final Map<Vote, Long> saidAt = new HashMap<>();
+    private final Map<SentPromise, Long> sentAt = new HashMap<>();
+    private final Map<Vote, Long> reportedAt = new HashMap<>();
 
-    private record Letter(Vote vote, Promise promise) {}
+    private record SentPromise(Vote vote, Promise promise) {}
 
-    private record Vote(NodeId voter, NodeId bidder) {}
+    private record Vote(NodeId voter, NodeId campaigner) {}
 
     AcknowledgedChangesSurvive(Simulation world, Ledger ledger, ServedTime served) {
         this.world = world;
@@ -52,123 +53,141 @@ final class AcknowledgedChangesSurvive implements Invariant {
     }
 
     @Override
-    public void caughtUp(SimNode node) {
+    public void onCaughtUp(SimNode node) {
         fetchedAt.put(node.id(), world.time().now());
     }
 
     @Override
-    public void promised(SimNode voter, NodeId bidder, Promise promise) {
+    public void onPromiseSent(SimNode voter, NodeId campaigner, Promise promise) {
         sentAt.put(
-                new Letter(new Vote(voter.id(), bidder), promise), world.time().now());
+                new SentPromise(new Vote(voter.id(), campaigner), promise),
+                world.time().now());
     }
 
     @Override
-    public void promiseArrived(SimNode voter, SimNode bidder, Promise promise) {
-        var vote = new Vote(voter.id(), bidder.id());
-        boolean undecided = bidder.ballot().accepted().epoch() < promise.epoch();
-        Long sent = sentAt.get(new Letter(vote, promise));
-        if (undecided && sent != null) { // Else it was tampered with.
-            saidAt.merge(vote, sent, Math::max);
+    public void onPromiseReceived(SimNode voter, SimNode campaigner, Promise promise) {
+        var vote = new Vote(voter.id(), campaigner.id());
+        boolean undecided = campaigner.voterState().accepted().epoch() < promise.epoch();
+        Long sent = sentAt.get(new SentPromise(vote, promise));
+        if (undecided && sent != null) { // The send time is unknown if a mutation altered the promise.
+            reportedAt.merge(vote, sent, Math::max);
         }
     }
 
-    /** When it is said: whoever stands still before it serves may lack what a later leader has acknowledged since. */
+    /**
+     * Checks the claim that no acknowledged entry is missing at the time the core makes it. A node that freezes before
+     * it serves may lack entries that a later leader has acknowledged since.
+     */
     @Override
-    public void handled(SimNode node, Event event, List<Action> actions) {
+    public void onEventHandled(SimNode node, Event event, List<Action> actions) {
         for (Action action : actions) {
             if (action instanceof Action.StartServing(var _, long _, boolean isComplete) && isComplete) {
-                int own = node.shell()
-                        .image()
-                        .map(image -> ledger.heldBy(image.log()))
+                int local = node.runtime()
+                        .replica()
+                        .map(replica -> ledger.heldBy(replica.log()))
                         .orElse(0);
-                if (own < ledger.size()) {
-                    throw new Violation("S6: " + node.id() + " has " + own + " of " + ledger.size()
-                            + " acknowledged changes, and says that nothing can be missing");
+                if (local < ledger.size()) {
+                    throw new Violation("S6: " + node.id() + " has " + local + " of " + ledger.size()
+                            + " acknowledged entries, but claims that none can be missing");
                 }
             }
         }
     }
 
     @Override
-    public void serviceBegan(SimNode node) {
+    public void onServiceStarted(SimNode node) {
         if (isForced(node)) {
-            world.tally().count(Deed.FORCED_TAKEOVER);
+            world.stats().count(ClusterEvent.FORCED_TAKEOVER);
         }
-        int own = ledger.heldBy(node.shell().image().orElseThrow().log());
-        if (own == ledger.size()) {
+        int local = ledger.heldBy(node.runtime().replica().orElseThrow().log());
+        if (local == ledger.size()) {
             return;
         }
-        List<SimNode> holders = world.everybody().stream()
-                .filter(other -> other.shell()
-                        .image()
-                        .filter(image -> ledger.heldBy(image.log()) > own)
+        List<SimNode> holders = world.allNodes().stream()
+                .filter(other -> other.runtime()
+                        .replica()
+                        .filter(replica -> ledger.heldBy(replica.log()) > local)
                         .isPresent())
                 .toList();
-        boolean excused = world.troubles().concern(node)
-                || wasTheLastMoment(own, holders)
-                || holders.stream().allMatch(holder -> world.troubles().concern(holder) || fetchedLater(holder, node));
-        String what =
-                node.id() + " leads with " + own + " of " + ledger.size() + " acknowledged changes; the others are on "
-                        + holders.stream().map(SimNode::id).toList();
+        boolean permitted = world.faultHistory().isImpaired(node)
+                || isLossWithinDriftMargin(local, holders)
+                || holders.stream()
+                        .allMatch(holder -> world.faultHistory().isImpaired(holder) || fetchedLater(holder, node));
+        String message = node.id() + " leads with " + local + " of " + ledger.size()
+                + " acknowledged entries; the missing ones are on "
+                + holders.stream().map(SimNode::id).toList();
         if (!isForced(node)) {
-            if (!excused) {
-                throw new Violation("S6: " + what);
+            if (!permitted) {
+                throw new Violation("S6: " + message);
             }
-            survivesASingleFault(own, what);
-            survivesWhileDisksKeepWhatTheyHave(own, what);
+            checkSingleFaultGuarantee(local, message);
+            checkSynchronousGuarantee(local, message);
         }
-        world.story().tell(node.id(), "leads without " + (ledger.size() - own) + " acknowledged changes, excused");
-        world.tally().count(Deed.LOST_CHANGE_ALONE, ledger.countBeyond(own, Contract.ALONE));
-        world.tally().count(Deed.LOST_CHANGE_FOLLOWED, ledger.countBeyond(own, Contract.FOLLOWED));
-        world.tally().count(Deed.LOST_CHANGE_SYNCHRONOUS, ledger.countBeyond(own, Contract.SYNCHRONOUS));
-        ledger.forgetBeyond(own);
-        world.watch().forgotten(own);
+        world.trace()
+                .log(node.id(), "leads without " + (ledger.size() - local) + " acknowledged entries (permitted loss)");
+        world.stats().count(ClusterEvent.LOST_ENTRY_LEADER_ONLY, ledger.countBeyond(local, Durability.LEADER_ONLY));
+        world.stats().count(ClusterEvent.LOST_ENTRY_WITH_STANDBY, ledger.countBeyond(local, Durability.WITH_STANDBY));
+        world.stats().count(ClusterEvent.LOST_ENTRY_SYNCHRONOUS, ledger.countBeyond(local, Durability.SYNCHRONOUS));
+        ledger.truncate(local);
+        world.invariants().onPermittedLoss(local);
     }
 
     /**
-     * Standbys say their last word half a margin before the longest lease may be over. With clocks that are as wrong as they may be a
-     * master without its agent acknowledges changes after that.
+     * Returns whether all missing entries were acknowledged within the last drift margin, and a node that holds them
+     * was affected by a fault. Standbys send their final position half a margin before the longest possible lease
+     * expires. At the maximum clock drift, an mfsmaster whose agent has failed can still acknowledge entries after
+     * that.
      */
-    private boolean wasTheLastMoment(int own, List<SimNode> holders) {
-        long before = ledger.lastAt() - world.settings().timing().marginNanos();
-        long earlier = Stream.of(Contract.values())
-                .mapToLong(contract -> ledger.countBeyond(own, contract, before))
+    private boolean isLossWithinDriftMargin(int local, List<SimNode> holders) {
+        long before = ledger.lastAcknowledgedAt() - world.settings().timing().marginNanos();
+        long earlier = Stream.of(Durability.values())
+                .mapToLong(durability -> ledger.countBeyond(local, durability, before))
                 .sum();
-        return earlier == 0 && holders.stream().anyMatch(world.troubles()::concern);
+        return earlier == 0 && holders.stream().anyMatch(world.faultHistory()::isImpaired);
     }
 
-    /** Whether a node bid too and fetched changes for that, or got an image, after it had said what the new leader read. */
+    /**
+     * Returns whether the holder fetched entries for its own campaign, or built a replica, after sending the last
+     * promise that the new leader processed.
+     */
     private boolean fetchedLater(SimNode holder, SimNode leader) {
         return fetchedAt.getOrDefault(holder.id(), 0L)
-                > saidAt.getOrDefault(new Vote(holder.id(), leader.id()), Long.MAX_VALUE);
+                > reportedAt.getOrDefault(new Vote(holder.id(), leader.id()), Long.MAX_VALUE);
     }
 
-    /** Whether an administrator gave up what nobody in reach had when the log was begun that is served now. */
+    /** Returns whether the log that the node serves was started by a forced failover. */
     private static boolean isForced(SimNode node) {
-        return node.ballot().accepted().records().reversed().stream()
+        return node.voterState().accepted().records().reversed().stream()
                 .filter(record -> record.firstVersion() != EpochRecord.SAME_LOG)
                 .findFirst()
                 .filter(record -> record.reason() == EpochRecord.Reason.FORCED)
                 .isPresent();
     }
 
-    /** What each synchronous standby had when clients were told of it no number of other faults takes away. */
-    private void survivesWhileDisksKeepWhatTheyHave(int own, String what) {
-        long promised = ledger.countBeyond(own, Contract.SYNCHRONOUS);
-        if (promised > 0 && Collections.disjoint(world.settings().faults(), BEYOND_ANY_PROMISE)) {
-            throw new Violation("S6: " + what + ", " + promised + " of them every synchronous standby had");
+    /**
+     * Checks that no synchronously acknowledged entry was lost, regardless of the number of faults, unless the run
+     * includes a fault that voids this guarantee.
+     */
+    private void checkSynchronousGuarantee(int local, String message) {
+        long guaranteed = ledger.countBeyond(local, Durability.SYNCHRONOUS);
+        if (guaranteed > 0 && Collections.disjoint(world.settings().faults(), GUARANTEE_VOIDING_FAULTS)) {
+            throw new Violation("S6: " + message + ", " + guaranteed + " of them were on every synchronous standby");
         }
     }
 
-    private void survivesASingleFault(int own, String what) {
-        long promised =
-                ledger.countBeyond(own, Contract.FOLLOWED, served.before(ledger.lastAt(), Ledger.FOLLOWS_WITHIN))
-                        + ledger.countBeyond(own, Contract.SYNCHRONOUS);
-        long touched =
-                world.everybody().stream().filter(world.troubles()::touch).count();
-        if (promised > 0 && touched <= 1) {
-            throw new Violation("S6: " + what + ", " + promised
-                    + " of them a hot standby followed, and faults touched only " + touched + " nodes");
+    private void checkSingleFaultGuarantee(int local, String message) {
+        long guaranteed = ledger.countBeyond(
+                        local,
+                        Durability.WITH_STANDBY,
+                        served.before(ledger.lastAcknowledgedAt(), Ledger.MAX_STANDBY_LAG))
+                + ledger.countBeyond(local, Durability.SYNCHRONOUS);
+        long affectedNodes = world.allNodes().stream()
+                .filter(world.faultHistory()::isAffected)
+                .count();
+        if (guaranteed > 0 && affectedNodes <= 1) {
+            throw new Violation("S6: " + message + ", " + guaranteed
+                    + " of them were acknowledged while a hot standby was replicating, and faults affected only "
+                    + affectedNodes + " nodes");
         }
     }
 }

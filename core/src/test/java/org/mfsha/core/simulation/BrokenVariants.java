@@ -2,77 +2,79 @@ package org.mfsha.core.simulation;
 
 import java.util.EnumSet;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.mfsha.core.MemberSet;
 import org.mfsha.core.NodeId;
-import org.mfsha.core.Roster;
-import org.mfsha.core.history.Lineage;
-import org.mfsha.core.protocol.Action.Ballot;
-import org.mfsha.core.protocol.InSync;
+import org.mfsha.core.protocol.Action.VoterState;
+import org.mfsha.core.protocol.InSyncSet;
 import org.mfsha.core.protocol.Message;
 import org.mfsha.core.protocol.Message.Grant;
 import org.mfsha.core.protocol.Message.LastGrant;
 import org.mfsha.core.protocol.Message.Promise;
 import org.mfsha.core.protocol.Message.Propose;
 import org.mfsha.core.protocol.Message.Renew;
-import org.mfsha.core.protocol.Pause;
-import org.mfsha.core.protocol.Report;
-import org.mfsha.core.simulation.Settings.Fault;
+import org.mfsha.core.protocol.ReplicaStatus;
+import org.mfsha.core.simulation.SimSettings.Fault;
 
-/** The protocol with one of its safeguards taken away, by changing what crosses the border of a coordinator. */
+/**
+ * Creates variants of the protocol that each lack one safeguard, by altering the inputs and outputs of a coordinator.
+ * {@link BrokenPauseVariants} and {@link BrokenExternalVariants} do the same for pauses and for external election.
+ */
 final class BrokenVariants {
-    private static final long AN_HOUR = 3_600_000L * Dice.MILLI;
+    private static final long ONE_HOUR = 3_600_000L * SeededRandom.MILLI;
 
-    private static final Set<Fault> HOSTS_COME_AND_GO =
-            EnumSet.of(Fault.HOST_CRASH, Fault.ISOLATION, Fault.CUT, Fault.STALE_STANDBY);
+    private static final Set<Fault> HOST_FAULTS =
+            EnumSet.of(Fault.HOST_CRASH, Fault.ISOLATION, Fault.LINK_CUT, Fault.STALE_STANDBY);
 
-    private static final Set<Fault> LEADERS_COME_AND_GO =
-            EnumSet.of(Fault.PAUSE, Fault.HOST_PAUSE, Fault.ONE_WAY_CUT, Fault.ISOLATION, Fault.SLOW_FETCH);
+    private static final Set<Fault> LEADER_CHANGE_FAULTS = EnumSet.of(
+            Fault.AGENT_FREEZE, Fault.HOST_FREEZE, Fault.ONE_WAY_LINK_CUT, Fault.ISOLATION, Fault.SLOW_FETCH);
 
-    private static final Set<Fault> MEMBERS_COME_AND_GO =
-            EnumSet.of(Fault.MEMBERS, Fault.CUT, Fault.ISOLATION, Fault.HOST_CRASH);
+    private static final Set<Fault> MEMBERSHIP_FAULTS =
+            EnumSet.of(Fault.MEMBERSHIP_CHANGE, Fault.LINK_CUT, Fault.ISOLATION, Fault.HOST_CRASH);
 
-    private static final Set<Fault> AGENTS_CRASH = EnumSet.of(
+    private static final Set<Fault> CRASH_FAULTS = EnumSet.of(
             Fault.AGENT_CRASH,
             Fault.HOST_CRASH,
             Fault.CRASH_BETWEEN_ACTIONS,
-            Fault.PAUSE,
-            Fault.ONE_WAY_CUT,
+            Fault.AGENT_FREEZE,
+            Fault.ONE_WAY_LINK_CUT,
             Fault.ISOLATION);
 
-    private static final Set<Fault> ANSWERS_COME_LATE =
-            EnumSet.of(Fault.DELAY, Fault.PAUSE, Fault.HOST_PAUSE, Fault.CUT, Fault.ISOLATION);
+    private static final Set<Fault> DELAY_FAULTS =
+            EnumSet.of(Fault.MESSAGE_DELAY, Fault.AGENT_FREEZE, Fault.HOST_FREEZE, Fault.LINK_CUT, Fault.ISOLATION);
 
-    private static final Set<Fault> STANDBYS_FALL_BEHIND = EnumSet.of(Fault.STALE_STANDBY, Fault.HOST_CRASH);
+    private static final Set<Fault> STANDBY_LAG_FAULTS = EnumSet.of(Fault.STALE_STANDBY, Fault.HOST_CRASH);
 
     private BrokenVariants() {}
 
-    /** A voter forgets at a crash what it promised last. */
-    static Tampering voterForgetsItsPromise() {
-        return new Tampering() {
+    /** A voter loses the last write of its voter state in a crash. */
+    static ProtocolMutation voterLosesPromiseOnCrash() {
+        return new ProtocolMutation() {
             @Override
-            public Settings settings(Settings drawn) {
-                return drawn.among(AGENTS_CRASH, 200);
+            public SimSettings settings(SimSettings generated) {
+                return generated.withFaults(CRASH_FAULTS, 200);
             }
 
             @Override
-            public Ballot found(Ballot written, Optional<Ballot> writtenBefore) {
+            public VoterState loadVoterState(VoterState written, Optional<VoterState> writtenBefore) {
                 return writtenBefore.orElse(written);
             }
         };
     }
 
-    /** A grant counts from when it is read: for the latest round sent, whichever round it answers. */
-    static Tampering leaseCountsFromTheAnswer() {
-        return new Tampering() {
+    /**
+     * The leader counts a grant for the latest round it has sent, regardless of the round that the grant replies to.
+     */
+    static ProtocolMutation leaseCountsFromReply() {
+        return new ProtocolMutation() {
             private final Map<NodeId, Renew> latest = new HashMap<>();
 
             @Override
-            public Settings settings(Settings drawn) {
-                return drawn.among(ANSWERS_COME_LATE, 400);
+            public SimSettings settings(SimSettings generated) {
+                return generated.withFaults(DELAY_FAULTS, 400);
             }
 
             @Override
@@ -96,120 +98,71 @@ final class BrokenVariants {
         };
     }
 
-    /** A voter forgets at a restart that it holds still for a paused leader. */
-    static Tampering voterForgetsThePause() {
-        return new AmongPauses(Fault.ISOLATION, Fault.HOST_CRASH) {
-            @Override
-            public Ballot found(Ballot written, Optional<Ballot> writtenBefore) {
-                return new Ballot(written.promised(), written.accepted());
-            }
-        };
-    }
-
-    /** A standby that got more of the lost leader's changes since its promise does not say so. */
-    static Tampering votersSayOnceWhatTheyHave() {
-        return new Tampering() {
+    /**
+     * A standby that receives more entries from the failed leader after its first promise does not report its new
+     * position.
+     */
+    static ProtocolMutation votersReportPositionOnlyOnce() {
+        return new ProtocolMutation() {
             private final Map<List<NodeId>, Promise> first = new HashMap<>();
 
             @Override
-            public Settings settings(Settings drawn) {
-                return drawn.among(EnumSet.of(Fault.PAUSE, Fault.ONE_WAY_CUT, Fault.ISOLATION), 300);
+            public SimSettings settings(SimSettings generated) {
+                return generated.withFaults(
+                        EnumSet.of(Fault.AGENT_FREEZE, Fault.ONE_WAY_LINK_CUT, Fault.ISOLATION), 300);
             }
 
             @Override
             public Message outgoing(NodeId from, NodeId to, Message message) {
-                return message instanceof Promise promise && !promise.rehearsal()
+                return message instanceof Promise promise && !promise.preVote()
                         ? first.merge(
-                                List.of(from, to), promise, (said, now) -> said.epoch() == now.epoch() ? said : now)
+                                List.of(from, to),
+                                promise,
+                                (earlier, later) -> earlier.epoch() == later.epoch() ? earlier : later)
                         : message;
             }
         };
     }
 
-    /** Voters hold still for less than the time the leader counts on. */
-    static Tampering votersHoldTooShort() {
-        return new AmongPauses(Fault.ISOLATION, Fault.PAUSE) {
-            @Override
-            public Message outgoing(NodeId from, NodeId to, Message message) {
-                return message
-                                instanceof
-                                Renew(long epoch, long round, boolean leased, var report, Pause pause, var word)
-                        ? new Renew(epoch, round, leased, report, shorter(pause), word)
-                        : message;
-            }
-
-            private static Pause shorter(Pause pause) {
-                return new Pause(pause.serial(), pause.holdNanos() / 2, pause.note());
-            }
-        };
-    }
-
-    /** A leader's pause counts from the answer that makes a majority, not from when it asked. */
-    static Tampering pauseCountsFromTheAnswer() {
-        return new AmongPauses(Fault.ISOLATION, Fault.SLOW_DISK) {
-            @Override
-            public boolean pausesCountFromTheAnswer() {
-                return true;
-            }
-        };
-    }
-
-    /** The voters are told to let go while the dead-man's switch still counts on them. */
-    static Tampering guardKeepsTheLongerLease() {
-        return new AmongPauses(Fault.PAUSE, Fault.OPERATOR_RESUME) {
-            @Override
-            public boolean guardKeepsTheLongerLease() {
-                return true;
-            }
-        };
-    }
-
-    /** Where administrators pause the cluster all the time. */
-    private abstract static class AmongPauses implements Tampering {
-        private final Set<Fault> faults;
-
-        AmongPauses(Fault... others) {
-            this.faults = EnumSet.of(Fault.OPERATOR_PAUSE, others);
-        }
-
-        @Override
-        public Settings settings(Settings drawn) {
-            return drawn.among(faults, 100);
-        }
-    }
-
-    /** Nobody waits for a lease that may still run. */
-    static Tampering nobodyWaitsForTheFence() {
-        return new Tampering() {
+    /** A campaigning node does not wait for the previous lease to expire. */
+    static ProtocolMutation campaignSkipsFence() {
+        return new ProtocolMutation() {
             @Override
             public Message incoming(NodeId from, NodeId to, Message message) {
                 return message
                                 instanceof
                                 Promise(
                                         long epoch,
-                                        boolean rehearsal,
+                                        boolean preVote,
                                         var _,
                                         var accepted,
-                                        var handback,
+                                        var resignation,
                                         var report,
-                                        var had,
-                                        var roster)
+                                        var inSync,
+                                        var memberSet)
                         ? new Promise(
-                                epoch, rehearsal, new LastGrant(0, AN_HOUR), accepted, handback, report, had, roster)
+                                epoch,
+                                preVote,
+                                new LastGrant(0, ONE_HOUR),
+                                accepted,
+                                resignation,
+                                report,
+                                inSync,
+                                memberSet)
                         : message;
             }
         };
     }
 
-    /** A voter only rehearses, and the bidder takes its answer for a promise. */
-    static Tampering rehearsalCountsAsPromise() {
-        return new Tampering() {
-            private final Map<NodeId, Long> asked = new HashMap<>();
+    /** Voters receive only pre-vote requests, and the campaigning node treats their replies as promises. */
+    static ProtocolMutation preVoteCountsAsPromise() {
+        return new ProtocolMutation() {
+            private final Map<NodeId, Long> requestedEpochs = new HashMap<>();
 
             @Override
             public Message outgoing(NodeId from, NodeId to, Message message) {
-                if (message instanceof Propose(long epoch, boolean rehearsal, var report) && !rehearsal) {
-                    asked.put(from, epoch);
+                if (message instanceof Propose(long epoch, boolean preVote, var report) && !preVote) {
+                    requestedEpochs.put(from, epoch);
                     return new Propose(epoch, true, report);
                 }
                 return message;
@@ -217,11 +170,11 @@ final class BrokenVariants {
 
             @Override
             public Message incoming(NodeId from, NodeId to, Message message) {
-                boolean meant = message instanceof Promise promise
-                        && Optional.ofNullable(asked.get(to))
+                boolean isRealVote = message instanceof Promise promise
+                        && Optional.ofNullable(requestedEpochs.get(to))
                                 .filter(epoch -> epoch == promise.epoch())
                                 .isPresent();
-                return meant
+                return isRealVote
                                 && message
                                         instanceof
                                         Promise(
@@ -229,22 +182,22 @@ final class BrokenVariants {
                                                 boolean _,
                                                 var last,
                                                 var accepted,
-                                                var back,
+                                                var resignation,
                                                 var report,
-                                                var had,
-                                                var roster)
-                        ? new Promise(epoch, false, last, accepted, back, report, had, roster)
+                                                var inSync,
+                                                var memberSet)
+                        ? new Promise(epoch, false, last, accepted, resignation, report, inSync, memberSet)
                         : message;
             }
         };
     }
 
-    /** Voters do not say what they remember of the lost leader. */
-    static Tampering votersForgetWhatTheLeaderHad() {
-        return new Tampering() {
+    /** Voters omit the failed leader's in-sync set from their promises. */
+    static ProtocolMutation votersOmitInSyncSet() {
+        return new ProtocolMutation() {
             @Override
-            public Settings settings(Settings drawn) {
-                return drawn.among(STANDBYS_FALL_BEHIND, 2500).withOneStandby(40_000);
+            public SimSettings settings(SimSettings generated) {
+                return generated.withFaults(STANDBY_LAG_FAULTS, 2500).withOneStandby(40_000);
             }
 
             @Override
@@ -253,131 +206,132 @@ final class BrokenVariants {
                                 instanceof
                                 Promise(
                                         long epoch,
-                                        boolean rehearsal,
+                                        boolean preVote,
                                         var last,
                                         var accepted,
-                                        var handback,
+                                        var resignation,
                                         var report,
                                         var _,
-                                        var roster)
-                        ? new Promise(epoch, rehearsal, last, accepted, handback, report, InSync.UNKNOWN, roster)
+                                        var memberSet)
+                        ? new Promise(epoch, preVote, last, accepted, resignation, report, InSyncSet.UNKNOWN, memberSet)
                         : message;
             }
         };
     }
 
-    /** Voters do not write down who was in sync, and a power cut takes their memory. */
-    static Tampering votersForgetWhoWasInSyncAtAPowerCut() {
-        return new Tampering() {
+    /** Voters do not persist the in-sync set, so they lose it in a power cut. */
+    static ProtocolMutation votersLoseInSyncSetOnPowerCut() {
+        return new ProtocolMutation() {
             @Override
-            public Settings settings(Settings drawn) {
-                return drawn.among(EnumSet.of(Fault.POWER_CUT, Fault.HOST_CRASH, Fault.STALE_STANDBY), 2500)
+            public SimSettings settings(SimSettings generated) {
+                return generated
+                        .withFaults(EnumSet.of(Fault.POWER_CUT, Fault.HOST_CRASH, Fault.STALE_STANDBY), 2500)
                         .withOneStandby(40_000);
             }
 
             @Override
-            public InSync found(InSync written) {
-                return InSync.UNKNOWN;
+            public InSyncSet loadInSync(InSyncSet written) {
+                return InSyncSet.UNKNOWN;
             }
         };
     }
 
-    /** Voters do not say which nodes belong to the epoch they accepted: a bidder goes by the list it knows. */
-    static Tampering votersKeepTheListToThemselves() {
-        return new Tampering() {
+    /** Voters omit the membership of their accepted epoch, so a campaigning node uses the membership it already has. */
+    static ProtocolMutation votersOmitMembership() {
+        return new ProtocolMutation() {
             @Override
-            public Settings settings(Settings drawn) {
-                return drawn.among(MEMBERS_COME_AND_GO, 200);
+            public SimSettings settings(SimSettings generated) {
+                return generated.withFaults(MEMBERSHIP_FAULTS, 200);
             }
 
             @Override
             public Message incoming(NodeId from, NodeId to, Message message) {
                 return message instanceof Promise promise
-                        ? with(promise, promise.inSync(), Roster.CONFIGURED)
+                        ? with(promise, promise.inSync(), MemberSet.CONFIGURED)
                         : message;
             }
         };
     }
 
-    /** A node whose disk was lost comes back blank under its old name. */
-    static Tampering wipedDiskKeepsItsName() {
-        return new Tampering() {
+    /** A node that has lost its disk restarts with an empty voter state under its old name. */
+    static ProtocolMutation wipedNodeKeepsName() {
+        return new ProtocolMutation() {
             @Override
-            public Settings settings(Settings drawn) {
-                return drawn.among(LEADERS_COME_AND_GO, 200);
+            public SimSettings settings(SimSettings generated) {
+                return generated.withFaults(LEADER_CHANGE_FAULTS, 200);
             }
 
             @Override
-            public boolean wipedDiskKeepsItsName() {
+            public boolean wipedNodeKeepsName() {
                 return true;
             }
         };
     }
 
-    /** A voter answers before its ballot is on disk, and a crash comes in between. */
-    static Tampering answersBeforeItsBallotIsOnDisk() {
-        return new Tampering() {
+    /** A voter replies before its voter state is on disk, and may crash before the write completes. */
+    static ProtocolMutation repliesBeforePersisting() {
+        return new ProtocolMutation() {
             @Override
-            public Settings settings(Settings drawn) {
-                return drawn.among(LEADERS_COME_AND_GO, 200);
+            public SimSettings settings(SimSettings generated) {
+                return generated.withFaults(LEADER_CHANGE_FAULTS, 200);
             }
 
             @Override
-            public boolean answersBeforeItsBallotIsOnDisk() {
+            public boolean repliesBeforePersisting() {
                 return true;
             }
         };
     }
 
-    /** A leader serves on at the end of its lease until its agent notices. */
-    static Tampering guardSleeps() {
-        return new Tampering() {
+    /** The guard does not act, so a leader keeps serving after its lease expires until its agent notices. */
+    static ProtocolMutation guardIgnoresLeaseExpiry() {
+        return new ProtocolMutation() {
             @Override
-            public boolean guardSleeps() {
+            public boolean guardIgnoresLeaseExpiry() {
                 return true;
             }
         };
     }
 
-    /** Nobody waits for the mfsmaster of a former leader that is still ending. */
-    static Tampering handsBackTooEarly() {
-        return new Tampering() {
+    /** A leader announces its resignation while its mfsmaster is still stopping. */
+    static ProtocolMutation resignsBeforeMasterStops() {
+        return new ProtocolMutation() {
             @Override
-            public Settings settings(Settings drawn) {
-                return drawn.among(EnumSet.of(Fault.SWITCHOVER, Fault.MASTER_FAILS_TO_START), 300);
+            public SimSettings settings(SimSettings generated) {
+                return generated.withFaults(EnumSet.of(Fault.SWITCHOVER, Fault.MASTER_FAILS_TO_START), 300);
             }
 
             @Override
-            public boolean handsBackTooEarly() {
+            public boolean resignsBeforeMasterStops() {
                 return true;
             }
         };
     }
 
     /** A node reports itself as hot although the given fault excludes it: maintenance, or a wrong wall clock. */
-    static Tampering exclusionIsForgotten(Fault exclusion) {
-        return new Tampering() {
+    static ProtocolMutation ignoresExclusion(Fault exclusion) {
+        return new ProtocolMutation() {
             @Override
-            public Settings settings(Settings drawn) {
-                return drawn.among(EnumSet.of(exclusion, Fault.HOST_CRASH), 400);
+            public SimSettings settings(SimSettings generated) {
+                return generated.withFaults(EnumSet.of(exclusion, Fault.HOST_CRASH), 400);
             }
 
             @Override
-            public boolean exclusionIsForgotten() {
+            public boolean ignoresExclusion() {
                 return true;
             }
         };
     }
 
-    /** A bidder takes a voter's data to reach no further than its own. */
-    static Tampering bidderIgnoresFresherPositions() {
-        return new Tampering() {
-            private final Map<NodeId, Report> own = new HashMap<>();
+    /** A campaigning node treats each voter's log position as no later than its own. */
+    static ProtocolMutation campaignIgnoresNewerPositions() {
+        return new ProtocolMutation() {
+            private final Map<NodeId, ReplicaStatus> campaignerStatuses = new HashMap<>();
 
             @Override
             public Message outgoing(NodeId from, NodeId to, Message message) {
                 if (message instanceof Propose propose) {
-                    own.put(from, propose.report());
+                    campaignerStatuses.put(from, propose.status());
                 }
                 return message;
             }
@@ -388,157 +342,84 @@ final class BrokenVariants {
                                         instanceof
                                         Promise(
                                                 long epoch,
-                                                boolean rehearsal,
+                                                boolean preVote,
                                                 var last,
                                                 var accepted,
-                                                var back,
+                                                var resignation,
                                                 var report,
-                                                var had,
-                                                var roster)
+                                                var inSync,
+                                                var memberSet)
                                 && report.metadataId() != 0
-                                && own.containsKey(to)
+                                && campaignerStatuses.containsKey(to)
                         ? new Promise(
-                                epoch, rehearsal, last, accepted, back, noFurther(report, own.get(to)), had, roster)
+                                epoch,
+                                preVote,
+                                last,
+                                accepted,
+                                resignation,
+                                capPosition(report, campaignerStatuses.get(to)),
+                                inSync,
+                                memberSet)
                         : message;
             }
 
-            private static Report noFurther(Report report, Report limit) {
-                boolean further = report.position().version() > limit.position().version();
-                return further ? new Report(limit.position(), report.metadataId(), report.hot()) : report;
+            private static ReplicaStatus capPosition(ReplicaStatus report, ReplicaStatus limit) {
+                boolean isAhead = report.position().version() > limit.position().version();
+                return isAhead ? new ReplicaStatus(limit.position(), report.metadataId(), report.hot()) : report;
             }
         };
     }
 
-    /** A standby takes lines as they come, though some before them are missing. */
-    static Tampering overlooksGaps() {
-        return new Tampering() {
+    /** A standby appends entries as they arrive, even if earlier entries are missing. */
+    static ProtocolMutation ignoresLogGaps() {
+        return new ProtocolMutation() {
             @Override
-            public boolean overlooksGaps() {
+            public boolean ignoresLogGaps() {
                 return true;
             }
         };
     }
 
-    /** Clients are told what a late standby lacks before a majority knows that it is late. */
-    static Tampering letsGoBeforeAMajorityKnows() {
-        return new Tampering() {
+    /**
+     * The leader acknowledges entries that a lagging standby lacks before a quorum has learned that the standby is no
+     * longer synchronous.
+     */
+    static ProtocolMutation dropsSyncStandbyBeforeQuorum() {
+        return new ProtocolMutation() {
             @Override
-            public boolean letsGoBeforeAMajorityKnows() {
+            public boolean dropsSyncStandbyBeforeQuorum() {
                 return true;
             }
         };
     }
 
-    /** Whoever bids does not hear that clients were told of nothing that some nodes lack, and so waits for none of them. */
-    static Tampering bidderIgnoresWhoConfirmed() {
-        return new Tampering() {
+    /** A campaigning node does not learn which standbys were synchronous, and therefore waits for none of them. */
+    static ProtocolMutation campaignIgnoresSynchronousStandbys() {
+        return new ProtocolMutation() {
             @Override
-            public Settings settings(Settings drawn) {
-                return drawn.among(HOSTS_COME_AND_GO, 300);
+            public SimSettings settings(SimSettings generated) {
+                return generated.withFaults(HOST_FAULTS, 300);
             }
 
             @Override
             public Message incoming(NodeId from, NodeId to, Message message) {
-                return message instanceof Promise promise ? with(promise, InSync.UNKNOWN, promise.roster()) : message;
-            }
-        };
-    }
-
-    /** Where another program elects: an answer counts for the latest question, whichever it was given to. */
-    static Tampering lateAnswersCount() {
-        return new Tampering() {
-            private final Map<NodeId, Long> asked = new HashMap<>();
-
-            @Override
-            public Settings settings(Settings drawn) {
-                return drawn.among(EnumSet.of(Fault.DELAY, Fault.SWITCHOVER, Fault.ELECTORS_DEAF), 500);
-            }
-
-            @Override
-            public Message outgoing(NodeId from, NodeId to, Message message) {
-                if (message instanceof Propose question) {
-                    asked.put(from, question.epoch());
-                }
-                return message;
-            }
-
-            @Override
-            public Message incoming(NodeId from, NodeId to, Message message) {
-                return message
-                                        instanceof
-                                        Promise(
-                                                long _,
-                                                boolean rehearsal,
-                                                var last,
-                                                var accepted,
-                                                var back,
-                                                var report,
-                                                var had,
-                                                var roster)
-                                && asked.containsKey(to)
-                        ? new Promise(asked.get(to), rehearsal, last, accepted, back, report, had, roster)
+                return message instanceof Promise promise
+                        ? with(promise, InSyncSet.UNKNOWN, promise.memberSet())
                         : message;
             }
         };
     }
 
-    /** A master does not say that it is one when it is asked. */
-    static Tampering mastersDenyIt() {
-        return new Tampering() {
-            @Override
-            public Settings settings(Settings drawn) {
-                return drawn.among(EnumSet.of(Fault.ELECTORS_DEAF), 1_000);
-            }
-
-            @Override
-            public Message outgoing(NodeId from, NodeId to, Message message) {
-                return message instanceof Message.Rejection(long question, long _, boolean live, long _) && live
-                        ? new Promise(
-                                question, true, new LastGrant(0, 0), Lineage.EMPTY, Optional.empty(), Report.EMPTY)
-                        : message;
-            }
-        };
-    }
-
-    /** A master does not hear that somebody else is one, too. */
-    static Tampering mastersDoNotListen() {
-        return new Tampering() {
-            private final Set<NodeId> masters = new HashSet<>();
-
-            @Override
-            public Settings settings(Settings drawn) {
-                return drawn.among(EnumSet.of(Fault.CUT, Fault.ISOLATION), 1_000);
-            }
-
-            @Override
-            public Message outgoing(NodeId from, NodeId to, Message message) {
-                if (message instanceof Message.Accept) {
-                    masters.add(from);
-                } else if (message instanceof Promise) {
-                    masters.remove(from);
-                }
-                return message;
-            }
-
-            @Override
-            public Message incoming(NodeId from, NodeId to, Message message) {
-                return message instanceof Message.Accept accept && masters.contains(to)
-                        ? new Grant(accept.epoch(), accept.round(), accept.epoch(), accept.report())
-                        : message;
-            }
-        };
-    }
-
-    /** The same promise with another word on who is in sync, or another list of nodes. */
-    private static Promise with(Promise promise, InSync inSync, Roster roster) {
+    /** Returns a copy of the promise with the given in-sync set and membership. */
+    private static Promise with(Promise promise, InSyncSet inSync, MemberSet memberSet) {
         return new Promise(
                 promise.epoch(),
-                promise.rehearsal(),
+                promise.preVote(),
                 promise.lastGrant(),
                 promise.accepted(),
-                promise.handback(),
-                promise.report(),
+                promise.resignation(),
+                promise.status(),
                 inSync,
-                roster);
+                memberSet);
     }
 }

@@ -9,185 +9,191 @@ import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.mfsha.core.simulation.Election.Kind;
-import org.mfsha.core.simulation.Settings.Fault;
+import org.mfsha.core.simulation.ElectionModel.Kind;
+import org.mfsha.core.simulation.SimSettings.Fault;
 
-/** The simulation would notice if one of the protocol's safeguards were missing. */
+/** Verifies that the simulation detects the removal of each safeguard of the protocol. */
 @Tag("long")
 final class BrokenVariantsTest {
     private static final int SEEDS = 3_000;
     private static final String TWO_MASTERS = "S[123].*";
 
-    /** Of variants that seldom matter. Whoever changes what is drawn makes these tests search for longer, and may look for others. */
-    private static final List<Long> SEEDS_THAT_SHOWED_ONE =
+    /**
+     * Seeds, tried first, that exposed variants which rarely cause a violation. A change to the random choices of the
+     * simulation makes these tests search for longer; the list can then be updated.
+     */
+    private static final List<Long> KNOWN_VIOLATING_SEEDS =
             List.of(755L, 823L, 853L, 873L, 1_502L, 1_509L, 1_542L, 1_552L, 1_573L, 1_625L, 1_660L, 3_294L);
 
-    private static final String ACTS_IN_A_PAUSE = "(S[123]|L2).*";
+    private static final String PAUSE_VIOLATED = "(S[123]|L2).*";
 
     @Test
-    void aVoterThatForgetsItsPromiseAtACrashIsNoticed() {
-        assertThat(firstViolation(BrokenVariants::voterForgetsItsPromise)).isPresent();
+    void detectsVoterThatLosesPromiseOnCrash() {
+        assertThat(firstViolation(BrokenVariants::voterLosesPromiseOnCrash)).isPresent();
     }
 
     @Test
-    void aLeaseThatCountsFromTheAnswerIsNoticed() {
-        assertThat(firstViolation(BrokenVariants::leaseCountsFromTheAnswer)).isPresent();
+    void detectsLeaseCountedFromReply() {
+        assertThat(firstViolation(BrokenVariants::leaseCountsFromReply)).isPresent();
     }
 
     @Test
-    void aBidderThatDoesNotWaitForTheFenceIsNoticed() {
-        assertThat(firstViolation(BrokenVariants::nobodyWaitsForTheFence)).isPresent();
+    void detectsCampaignThatSkipsFence() {
+        assertThat(firstViolation(BrokenVariants::campaignSkipsFence)).isPresent();
     }
 
     @Test
-    void aRehearsalThatCountsAsAPromiseIsNoticed() {
-        assertThat(firstViolation(BrokenVariants::rehearsalCountsAsPromise)).isPresent();
+    void detectsPreVoteCountedAsPromise() {
+        assertThat(firstViolation(BrokenVariants::preVoteCountsAsPromise)).isPresent();
     }
 
     @Test
-    void aVoterThatForgetsWhatTheLeaderHadIsNoticed() {
-        assertThat(firstViolation(BrokenVariants::votersForgetWhatTheLeaderHad, "S9.*"))
+    void detectsVoterThatOmitsInSyncSet() {
+        assertThat(firstViolation(BrokenVariants::votersOmitInSyncSet, "S9.*")).isPresent();
+    }
+
+    @Test
+    void detectsVoterThatLosesInSyncSetOnPowerCut() {
+        assertThat(firstViolation(BrokenVariants::votersLoseInSyncSetOnPowerCut, "S9.*"))
                 .isPresent();
     }
 
     @Test
-    void aVoterThatForgetsWhoWasInSyncAtAPowerCutIsNoticed() {
-        assertThat(firstViolation(BrokenVariants::votersForgetWhoWasInSyncAtAPowerCut, "S9.*"))
+    void detectsWipedNodeThatRejoinsUnderOldName() {
+        assertThat(firstViolation(BrokenVariants::wipedNodeKeepsName, TWO_MASTERS))
                 .isPresent();
     }
 
     @Test
-    void aLostDiskThatComesBackBlankUnderItsOldNameIsNoticed() {
-        assertThat(firstViolation(BrokenVariants::wipedDiskKeepsItsName, TWO_MASTERS))
+    void detectsVoterThatRepliesBeforePersistingVoterState() {
+        assertThat(firstViolation(BrokenVariants::repliesBeforePersisting, TWO_MASTERS))
                 .isPresent();
     }
 
     @Test
-    void aVoterThatAnswersBeforeItsBallotIsOnDiskIsNoticed() {
-        assertThat(firstViolation(BrokenVariants::answersBeforeItsBallotIsOnDisk, TWO_MASTERS))
+    void detectsLeaderThatServesAfterLeaseExpiry() {
+        assertThat(firstViolation(BrokenVariants::guardIgnoresLeaseExpiry, "S1.*"))
                 .isPresent();
     }
 
     @Test
-    void aLeaderThatServesOnAtTheEndOfItsLeaseIsNoticed() {
-        assertThat(firstViolation(BrokenVariants::guardSleeps, "S1.*")).isPresent();
-    }
-
-    @Test
-    void aLeaderThatHandsBackBeforeItsMasterHasEndedIsNoticed() {
-        assertThat(firstViolation(BrokenVariants::handsBackTooEarly, TWO_MASTERS))
+    void detectsLeaderThatResignsBeforeMasterHasStopped() {
+        assertThat(firstViolation(BrokenVariants::resignsBeforeMasterStops, TWO_MASTERS))
                 .isPresent();
     }
 
     @Test
-    void aNodeThatForgetsItsMaintenanceIsNoticed() {
-        assertThat(firstViolation(() -> BrokenVariants.exclusionIsForgotten(Fault.MAINTENANCE), "S11.*"))
+    void detectsTakeoverInMaintenanceMode() {
+        assertThat(firstViolation(() -> BrokenVariants.ignoresExclusion(Fault.MAINTENANCE), "S11.*"))
                 .isPresent();
     }
 
     @Test
-    void detectsATakeoverWithAWrongWallClock() {
-        assertThat(firstViolation(() -> BrokenVariants.exclusionIsForgotten(Fault.WALL_CLOCK_STEP), "S11.*"))
+    void detectsTakeoverWithWrongWallClock() {
+        assertThat(firstViolation(() -> BrokenVariants.ignoresExclusion(Fault.WALL_CLOCK_STEP), "S11.*"))
                 .isPresent();
     }
 
     @Test
-    void aBidderThatIgnoresThatAVoterHasMoreIsNoticed() {
-        assertThat(firstViolation(BrokenVariants::bidderIgnoresFresherPositions, "S4.*"))
+    void detectsCampaignThatIgnoresNewerVoterPosition() {
+        assertThat(firstViolation(BrokenVariants::campaignIgnoresNewerPositions, "S4.*"))
                 .isPresent();
     }
 
     @Test
-    void aVoterThatDoesNotSayWhatItGotSinceItsPromiseIsNoticed() {
-        assertThat(firstViolation(BrokenVariants::votersSayOnceWhatTheyHave, "S6.*"))
+    void detectsVoterThatOmitsEntriesReceivedAfterPromise() {
+        assertThat(firstViolation(BrokenVariants::votersReportPositionOnlyOnce, "S6.*"))
                 .isPresent();
     }
 
     @Test
-    void aStandbyThatOverlooksAGapIsNoticed() {
-        assertThat(firstViolation(BrokenVariants::overlooksGaps, "S5.*")).isPresent();
+    void detectsStandbyThatIgnoresLogGap() {
+        assertThat(firstViolation(BrokenVariants::ignoresLogGaps, "S5.*")).isPresent();
     }
 
     @Test
-    void aVoterThatForgetsAPauseAtARestartIsNoticed() {
-        assertThat(firstViolation(BrokenVariants::voterForgetsThePause, ACTS_IN_A_PAUSE))
+    void detectsVoterThatLosesPauseOnRestart() {
+        assertThat(firstViolation(BrokenPauseVariants::voterLosesPauseOnRestart, PAUSE_VIOLATED))
                 .isPresent();
     }
 
     @Test
-    void aVoterThatHoldsStillForLessThanTheLeaderCountsOnIsNoticed() {
-        assertThat(firstViolation(BrokenVariants::votersHoldTooShort, ACTS_IN_A_PAUSE))
+    void detectsVoterThatEndsPauseBeforeLeader() {
+        assertThat(firstViolation(BrokenPauseVariants::votersEndPauseEarly, PAUSE_VIOLATED))
                 .isPresent();
     }
 
     @Test
-    void aPauseThatCountsFromTheAnswerIsNoticed() {
-        assertThat(firstViolation(BrokenVariants::pauseCountsFromTheAnswer, TWO_MASTERS))
+    void detectsPauseCountedFromReply() {
+        assertThat(firstViolation(BrokenPauseVariants::pauseCountsFromReply, TWO_MASTERS))
                 .isPresent();
     }
 
     @Test
-    void aDeadMansSwitchThatKeepsTheLongerLeaseIsNoticed() {
-        assertThat(firstViolation(BrokenVariants::guardKeepsTheLongerLease, TWO_MASTERS))
+    void detectsGuardThatKeepsExtendedLeaseAfterResume() {
+        assertThat(firstViolation(BrokenPauseVariants::guardKeepsExtendedLease, TWO_MASTERS))
                 .isPresent();
     }
 
     @Test
-    void aLeaderThatTellsWhatALateStandbyLacksTooEarlyIsNoticed() {
-        assertThat(firstViolation(Kind.SYNCHRONOUS, BrokenVariants::letsGoBeforeAMajorityKnows, "S6.*"))
+    void detectsLeaderThatDropsSynchronousStandbyBeforeQuorumAgrees() {
+        assertThat(firstViolation(Kind.SYNCHRONOUS, BrokenVariants::dropsSyncStandbyBeforeQuorum, "S6.*"))
                 .isPresent();
     }
 
     @Test
-    void aBidderThatDoesNotAskWhoHasEverythingIsNoticed() {
-        assertThat(firstViolation(Kind.SYNCHRONOUS, BrokenVariants::bidderIgnoresWhoConfirmed, "S6.*"))
+    void detectsCampaignThatIgnoresSynchronousStandbys() {
+        assertThat(firstViolation(Kind.SYNCHRONOUS, BrokenVariants::campaignIgnoresSynchronousStandbys, "S6.*"))
                 .isPresent();
     }
 
     @Test
-    void aBidderThatGoesByAnOldListOfNodesIsNoticed() {
-        assertThat(firstViolation(Kind.CHANGING, BrokenVariants::votersKeepTheListToThemselves, TWO_MASTERS))
+    void detectsCampaignWithOutdatedMembership() {
+        assertThat(firstViolation(Kind.CHANGING, BrokenVariants::votersOmitMembership, TWO_MASTERS))
                 .isPresent();
     }
 
     @Test
-    void aLateAnswerThatCountsIsNoticedWhereAnotherProgramElects() {
-        assertThat(firstViolation(Kind.EXTERNAL, BrokenVariants::lateAnswersCount, "S[14].*"))
+    void detectsAcceptedStaleResponseInExternalElection() {
+        assertThat(firstViolation(Kind.EXTERNAL, BrokenExternalVariants::staleResponsesCount, "S[14].*"))
                 .isPresent();
     }
 
     @Test
-    void aMasterThatDeniesItIsNoticedWhereAnotherProgramElects() {
-        assertThat(firstViolation(Kind.EXTERNAL, BrokenVariants::mastersDenyIt, "S[14].*"))
+    void detectsMasterThatHidesThatItServesInExternalElection() {
+        assertThat(firstViolation(Kind.EXTERNAL, BrokenExternalVariants::mastersHideThatTheyServe, "S[14].*"))
                 .isPresent();
     }
 
     @Test
-    void mastersThatDoNotListenToEachOtherAreNoticedWhereAnotherProgramElects() {
-        assertThat(firstViolation(Kind.EXTERNAL, BrokenVariants::mastersDoNotListen, "S1.*"))
+    void detectsMastersThatIgnoreEachOtherInExternalElection() {
+        assertThat(firstViolation(Kind.EXTERNAL, BrokenExternalVariants::mastersIgnoreEachOther, "S1.*"))
                 .isPresent();
     }
 
     @Test
-    void aNodeThatIgnoresThatAnotherHasMoreIsNoticedWhereAnotherProgramElects() {
-        assertThat(firstViolation(Kind.EXTERNAL, BrokenVariants::bidderIgnoresFresherPositions, "S4.*"))
+    void detectsIgnoredNewerPeerPositionInExternalElection() {
+        assertThat(firstViolation(Kind.EXTERNAL, BrokenVariants::campaignIgnoresNewerPositions, "S4.*"))
                 .isPresent();
     }
 
-    private static Optional<String> firstViolation(Supplier<Tampering> variant) {
+    private static Optional<String> firstViolation(Supplier<ProtocolMutation> variant) {
         return firstViolation(variant, "S.*");
     }
 
-    /** Only broken safety counts: a variant that merely gets stuck, or trips over an assertion, proves nothing. */
-    private static Optional<String> firstViolation(Supplier<Tampering> variant, String promise) {
-        return firstViolation(Kind.INTERNAL, variant, promise);
+    /**
+     * Returns a violation whose message matches the pattern. Only safety violations count: a variant that merely stops
+     * making progress, or fails an assertion in the core, proves nothing.
+     */
+    private static Optional<String> firstViolation(Supplier<ProtocolMutation> variant, String pattern) {
+        return firstViolation(Kind.INTERNAL, variant, pattern);
     }
 
-    private static Optional<String> firstViolation(Kind kind, Supplier<Tampering> variant, String promise) {
+    private static Optional<String> firstViolation(Kind kind, Supplier<ProtocolMutation> variant, String pattern) {
         LongFunction<Optional<String>> violation =
-                seed -> Campaign.violation(new Simulation(kind, seed, variant.get(), false))
-                        .filter(what -> what.matches("(?s)" + promise));
-        return SEEDS_THAT_SHOWED_ONE.stream()
+                seed -> SeedRunner.findViolation(new Simulation(kind, seed, variant.get(), false))
+                        .filter(message -> message.matches("(?s)" + pattern));
+        return KNOWN_VIOLATING_SEEDS.stream()
                 .map(violation::apply)
                 .flatMap(Optional::stream)
                 .findFirst()

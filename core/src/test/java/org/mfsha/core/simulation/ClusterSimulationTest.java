@@ -11,37 +11,37 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.mfsha.core.simulation.Election.Kind;
+import org.mfsha.core.simulation.ElectionModel.Kind;
 
 /**
- * Whole clusters under faults. The seeds follow from what is committed of the core ({@code -Dmfsha.simulation.first=N}, see
- * the Makefile): each change of it tries others, and what passes here passes everywhere. {@code make simulate} tries fresh
- * ones for as long as you like.
+ * Simulates whole clusters under faults. The seeds are derived from the committed sources of the core
+ * ({@code -Dmfsha.simulation.first=N}, see the Makefile), so each change to the core tests new seeds, and the result is
+ * the same on every machine. {@code make simulate} runs new seeds for any duration.
  */
 final class ClusterSimulationTest {
     private static final int SEEDS = 150;
 
     @ParameterizedTest
     @EnumSource
-    void everyPromiseHoldsUnderSeedsThatNobodyChose(Kind kind) throws InterruptedException {
-        Campaign campaign = Campaign.ofSeeds(kind, Long.getLong("mfsha.simulation.first", 0), SEEDS);
+    void invariantsHoldForArbitrarySeeds(Kind kind) throws InterruptedException {
+        SeedRunner runner = SeedRunner.runSeeds(kind, Long.getLong("mfsha.simulation.first", 0), SEEDS);
 
         System.getLogger(ClusterSimulationTest.class.getName())
-                .log(System.Logger.Level.INFO, "simulated " + campaign.total().summary());
-        assertThat(campaign.failure().map(Campaign.Failure::text)).isEmpty();
-        assertThat(campaign.total().runs()).isEqualTo(SEEDS);
+                .log(System.Logger.Level.INFO, "simulated " + runner.total().summary());
+        assertThat(runner.failure().map(SeedRunner.Failure::format)).isEmpty();
+        assertThat(runner.total().runs()).isEqualTo(SEEDS);
     }
 
     @ParameterizedTest
-    @MethodSource("seedsThatOnceFailed")
-    void everyPromiseHoldsUnderSeedsThatOnceFailed(Kind kind, long seed) {
-        assertThat(Campaign.run(kind, seed).map(Campaign.Failure::text)).isEmpty();
+    @MethodSource("regressionSeeds")
+    void invariantsHoldForRegressionSeeds(Kind kind, long seed) {
+        assertThat(SeedRunner.run(kind, seed).map(SeedRunner.Failure::format)).isEmpty();
     }
 
-    static Stream<Arguments> seedsThatOnceFailed() {
+    static Stream<Arguments> regressionSeeds() {
         return Stream.concat(
                 seeds(Kind.INTERNAL, "seeds-that-once-failed.txt"),
-                seeds(Kind.EXTERNAL, "seeds-that-once-failed-with-an-elector.txt"));
+                seeds(Kind.EXTERNAL, "seeds-that-once-failed-external.txt"));
     }
 
     private static Stream<Arguments> seeds(Kind kind, String file) {

@@ -1,40 +1,43 @@
 package org.mfsha.core.simulation;
 
 import java.util.Optional;
-import org.mfsha.core.protocol.Action.Ballot;
-import org.mfsha.core.protocol.InSync;
+import org.mfsha.core.protocol.Action.VoterState;
+import org.mfsha.core.protocol.InSyncSet;
 
-/** Where a host keeps its ballot: old or new, never half, like the agent's {@code DurableFile}. */
+/**
+ * Stores a node's voter state and in-sync set. Like the agent's {@code DurableFile}, it holds either the old or the new
+ * value, never a partial write.
+ */
 final class Disk {
-    private Ballot ballot = Ballot.BLANK;
-    private Optional<Ballot> before = Optional.empty();
-    private InSync inSync = InSync.UNKNOWN;
+    private VoterState voterState = VoterState.INITIAL;
+    private Optional<VoterState> previous = Optional.empty();
+    private InSyncSet inSync = InSyncSet.UNKNOWN;
 
-    void write(Ballot written) {
-        before = Optional.of(ballot);
-        ballot = written;
+    void write(VoterState written) {
+        previous = Optional.of(voterState);
+        voterState = written;
     }
 
     void wipe() {
-        ballot = Ballot.BLANK;
-        before = Optional.empty();
-        inSync = InSync.UNKNOWN;
+        voterState = VoterState.INITIAL;
+        previous = Optional.empty();
+        inSync = InSyncSet.UNKNOWN;
     }
 
-    /** Written in its own time: nothing waits for it. */
-    void remember(InSync word) {
-        inSync = word;
+    /** Stores the in-sync set. The agent writes it in the background, without waiting for the write. */
+    void writeInSync(InSyncSet written) {
+        inSync = written;
     }
 
-    InSync inSync() {
+    InSyncSet inSync() {
         return inSync;
     }
 
-    Ballot ballot() {
-        return ballot;
+    VoterState voterState() {
+        return voterState;
     }
 
-    Ballot found(Tampering tampering) {
-        return tampering.found(ballot, before);
+    VoterState load(ProtocolMutation mutation) {
+        return mutation.loadVoterState(voterState, previous);
     }
 }

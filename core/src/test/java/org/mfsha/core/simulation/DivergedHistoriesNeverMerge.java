@@ -2,14 +2,17 @@ package org.mfsha.core.simulation;
 
 import org.mfsha.core.NodeId;
 
-/** S7: who goes on from its own data with another's changes has a prefix of the other's history. */
+/**
+ * Checks S7: when a node extends its log with the entries of another node, one of the two logs is a prefix of the
+ * other.
+ */
 final class DivergedHistoriesNeverMerge implements Invariant {
     @Override
-    public void joined(NodeId node, Log own, NodeId other, Log theirs) {
-        int common = own.commonWith(theirs);
-        if (common < Math.min(own.size(), theirs.size())) {
-            throw new Violation("S7: " + node + " (" + own.size() + " changes) joins " + other + " (" + theirs.size()
-                    + "), but they differ from " + common + " on");
+    public void onReplicationStarted(NodeId node, SimChangelog local, NodeId other, SimChangelog remote) {
+        int common = local.commonPrefixLength(remote);
+        if (common < Math.min(local.size(), remote.size())) {
+            throw new Violation("S7: " + node + " (" + local.size() + " entries) replicates from " + other + " ("
+                    + remote.size() + " entries), but their logs diverge at index " + common);
         }
     }
 }

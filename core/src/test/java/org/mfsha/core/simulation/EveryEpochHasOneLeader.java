@@ -4,16 +4,20 @@ import java.util.HashMap;
 import java.util.Map;
 import org.mfsha.core.history.EpochRecord;
 
-/** No epoch is used by two nodes, nor twice by one: changes of two logs would have the same names. */
+/**
+ * Checks that no epoch is used by two nodes, or twice by one node. Otherwise entries of different logs would have the
+ * same log position.
+ */
 final class EveryEpochHasOneLeader implements Invariant {
     private final Map<Long, EpochRecord> known = new HashMap<>();
 
     @Override
-    public void persisted(SimNode node) {
-        node.ballot().accepted().records().forEach(record -> {
+    public void onVoterStatePersisted(SimNode node) {
+        node.voterState().accepted().records().forEach(record -> {
             EpochRecord first = known.putIfAbsent(record.epoch(), record);
             if (first != null && !first.equals(record)) {
-                throw new Violation("S7: epoch " + record.epoch() + " is known as " + first + " and as " + record);
+                throw new Violation(
+                        "S7: epoch " + record.epoch() + " has two different records: " + first + " and " + record);
             }
         });
     }

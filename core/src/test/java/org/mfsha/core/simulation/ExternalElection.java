@@ -3,137 +3,139 @@ package org.mfsha.core.simulation;
 import java.util.List;
 import java.util.Optional;
 import org.mfsha.core.Membership;
-import org.mfsha.core.election.Decider;
+import org.mfsha.core.election.ElectionStateMachine;
 import org.mfsha.core.external.ExternalCoordinator;
-import org.mfsha.core.protocol.Action.Ballot;
+import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.Event;
-import org.mfsha.core.protocol.InSync;
+import org.mfsha.core.protocol.InSyncSet;
 
 /**
- * Another program elects, and mfsha does the rest. In a divided network there may be two masters, and the changes of one of
- * them are lost; what holds while nodes reach each other is promised.
+ * Models external election: a failover manager chooses the leader, and mfsha does the rest. During a network partition
+ * there may be two masters, and the entries of one of them are lost. The invariants therefore apply only among nodes
+ * that can reach each other.
  */
-final class ExternalElection implements Election {
-    private static final long LOOK_FOR_ADDRESS = 200 * Dice.MILLI;
+final class ExternalElection implements ElectionModel {
+    private static final long VIRTUAL_IP_POLL_INTERVAL = 200 * SeededRandom.MILLI;
 
     private final Simulation world;
-    private final Electors electors;
+    private final FailoverManagerGroup managers;
     private final long settleNanos;
 
     ExternalElection(Simulation world) {
         this.world = world;
-        this.electors = new Electors(world, Habits.drawnFrom(world.dice()));
-        this.settleNanos = world.dice().oneOf(List.of(0, 600, 1_200, 1_200, 1_200, 3_000)) * Dice.MILLI;
+        this.managers = new FailoverManagerGroup(world, FailoverManagerProfile.generate(world.random()));
+        this.settleNanos = world.random().oneOf(List.of(0, 600, 1_200, 1_200, 1_200, 3_000)) * SeededRandom.MILLI;
     }
 
     @Override
-    public Decider decider(Membership members, Ballot found, InSync inSync, long now) {
-        return new ExternalCoordinator(members, world.settings().timing(), settleNanos, found, now);
+    public ElectionStateMachine createStateMachine(
+            Membership members, VoterState voterState, InSyncSet inSync, long now) {
+        return new ExternalCoordinator(members, world.settings().timing(), settleNanos, voterState, now);
     }
 
     @Override
-    public Decider fork(Decider node) {
+    public ElectionStateMachine fork(ElectionStateMachine node) {
         return ((ExternalCoordinator) node).fork();
     }
 
     @Override
-    public List<Invariant> promises() {
+    public List<Invariant> invariants() {
         return List.of(
-                new MastersThatMeetEndAsOne(world),
-                new NobodyBeginsBesideAMaster(world),
-                new NobodyInReachHasMore(world),
-                new OnlyALaterMasterDeposes(world.tally()),
+                new OneMasterAmongConnectedNodes(world),
+                new NoTakeoverWhilePeerServes(world),
+                new NoReachablePeerIsAhead(world),
+                new OnlyLaterEpochDeposesMaster(world.stats()),
                 new EveryEpochHasOneLeader(),
-                new NobodyKeepsTheAddressInVain(world),
+                new IdleVirtualIpHolderFailsCheck(world),
                 new NoGapInAnyLog(),
                 new DivergedHistoriesNeverMerge(),
-                new EveryCommandIsAnsweredOnce());
+                new EveryCommandGetsOneReply());
     }
 
     @Override
-    public void acknowledge(SimNode master) {
-        master.shell().image().orElseThrow().log().append(world.newChange());
+    public void serveClientRequest(SimNode master) {
+        master.runtime().replica().orElseThrow().log().append(world.newEntryId());
     }
 
     @Override
     public boolean switchover() {
-        Optional<Elector> master = electors.all().stream()
-                .filter(elector -> elector.state() == Elector.State.MASTER)
+        Optional<SimFailoverManager> master = managers.all().stream()
+                .filter(manager -> manager.state() == SimFailoverManager.State.MASTER)
                 .findFirst();
-        return master.filter(Elector::stepBack).isPresent();
+        return master.filter(SimFailoverManager::stepDown).isPresent();
     }
 
     @Override
-    public boolean crashElector(SimNode host) {
-        Elector elector = electors.on(host);
-        boolean possible = elector.crash();
-        world.time().in(world.dice().millis(10, 3_000), () -> {
-            if (elector.state() == Elector.State.OFF && host.isHostAwake()) {
-                elector.start();
+    public boolean crashFailoverManager(SimNode host) {
+        SimFailoverManager manager = managers.forHost(host);
+        boolean wasRunning = manager.crash();
+        world.time().schedule(world.random().millis(10, 3_000), () -> {
+            if (manager.state() == SimFailoverManager.State.OFF && host.isHostRunning()) {
+                manager.start();
             }
         });
-        return possible;
+        return wasRunning;
     }
 
     @Override
-    public boolean deafenElectors() {
-        electors.deafen(world.dice().millis(100, 6_000));
+    public boolean partitionFailoverManagers() {
+        managers.partition(world.random().millis(100, 6_000));
         return true;
     }
 
-    /** Nobody can say what is spare where two histories may be served. */
+    /** Returns false: when two histories may be served, it cannot be determined whose data is redundant. */
     @Override
-    public boolean canSpare(SimNode node) {
+    public boolean canLoseDataOf(SimNode node) {
         return false;
     }
 
     @Override
     public void heal() {
-        electors.start();
+        managers.start();
     }
 
     @Override
     public void awaitFirstLeader() {
-        world.runUntilSettled(settlingNanos());
+        world.runUntilConverged(convergenceBoundNanos());
     }
 
-    /** A late hook that says "demote" would end any service. */
+    /** Returns the maximum delay of a hook, because a delayed demote hook would stop any serving master. */
     @Override
-    public long echoNanos() {
-        return Hooks.LATEST_MILLIS * Dice.MILLI;
+    public long residualEffectNanos() {
+        return FailoverManagerHooks.MAX_DELAY_MILLIS * SeededRandom.MILLI;
     }
 
     @Override
     public boolean isStable() {
-        return electors.areStable();
+        return managers.areStable();
     }
 
     @Override
-    public long settlingNanos() {
-        return new ElectorsBound(world.settings(), electors.habits(), settleNanos).nanos();
+    public long convergenceBoundNanos() {
+        return new ExternalConvergenceBound(world.settings(), managers.profile(), settleNanos).nanos();
     }
 
     @Override
-    public void powerOn(SimNode host) {
-        electors.on(host).start();
+    public void onPowerOn(SimNode host) {
+        managers.forHost(host).start();
     }
 
     @Override
-    public void powerOff(SimNode host) {
-        electors.on(host).powerOff();
+    public void onPowerOff(SimNode host) {
+        managers.forHost(host).powerOff();
     }
 
     @Override
-    public void takesPart(SimNode node) {
-        lookForAddress(node, node.incarnation());
+    public void onAgentStarted(SimNode node) {
+        pollVirtualIp(node, node.incarnation());
     }
 
-    private void lookForAddress(SimNode node, int incarnation) {
+    private void pollVirtualIp(SimNode node, int incarnation) {
         if (node.incarnation() == incarnation) {
             if (node.isResponsive()) {
-                node.deliver(new Event.AddressSeen(node.service().hasAddress()));
+                node.deliver(new Event.VirtualIpObserved(node.service().hasVirtualIp()));
             }
-            world.time().in(LOOK_FOR_ADDRESS, () -> lookForAddress(node, incarnation));
+            world.time().schedule(VIRTUAL_IP_POLL_INTERVAL, () -> pollVirtualIp(node, incarnation));
         }
     }
 }

@@ -3,15 +3,18 @@ package org.mfsha.core.simulation;
 import java.util.List;
 import org.mfsha.core.Membership;
 import org.mfsha.core.election.Coordinator;
-import org.mfsha.core.election.Decider;
-import org.mfsha.core.protocol.Action.Ballot;
-import org.mfsha.core.protocol.InSync;
+import org.mfsha.core.election.ElectionStateMachine;
+import org.mfsha.core.protocol.Action.VoterState;
+import org.mfsha.core.protocol.InSyncSet;
 import org.mfsha.core.replica.SynchronousStandbys;
-import org.mfsha.core.simulation.Ledger.Contract;
+import org.mfsha.core.simulation.Ledger.Durability;
 
-/** The agents elect by majority: there is one history, and clients are promised that what they were told stays. */
-final class InternalElection implements Election {
-    private static final long FIRST_START = 4_000 * Dice.MILLI;
+/**
+ * Models internal election: the agents elect the leader by quorum. There is a single history, and the acknowledged
+ * entries are recorded so that the invariants can check that they survive.
+ */
+final class InternalElection implements ElectionModel {
+    private static final long FIRST_ELECTION_TIMEOUT = 4_000 * SeededRandom.MILLI;
 
     private final Simulation world;
     private final SynchronousStandbys.Mode synchronous;
@@ -24,17 +27,18 @@ final class InternalElection implements Election {
     }
 
     @Override
-    public Decider decider(Membership members, Ballot found, InSync inSync, long now) {
-        return new Coordinator(members, world.settings().timing(), found, inSync, now);
+    public ElectionStateMachine createStateMachine(
+            Membership members, VoterState voterState, InSyncSet inSync, long now) {
+        return new Coordinator(members, world.settings().timing(), voterState, inSync, now);
     }
 
     @Override
-    public Decider fork(Decider node) {
+    public ElectionStateMachine fork(ElectionStateMachine node) {
         return ((Coordinator) node).fork();
     }
 
     @Override
-    public List<Invariant> promises() {
+    public List<Invariant> invariants() {
         var served = new ServedTime();
         return List.of(
                 new OneReachableMaster(),
@@ -44,114 +48,115 @@ final class InternalElection implements Election {
                 new NoGapInAnyLog(),
                 new AcknowledgedChangesSurvive(world, ledger, served),
                 new DivergedHistoriesNeverMerge(),
-                new FollowersHaveWhatClientsWereTold(ledger),
-                new NobodyFarBehindLeads(world, ledger, served),
-                new ServedEpochsStayHistory(),
-                new PausedMeansNoAction(world),
-                new NobodyInMaintenanceBeginsToLead(world.tally()),
-                new EveryCommandIsAnsweredOnce());
+                new StandbysMatchAcknowledgedHistory(ledger),
+                new NoStaleLeader(world, ledger, served),
+                new ServedEpochsStayInLineage(),
+                new NoActionDuringPause(world),
+                new NoTakeoverInMaintenance(world.stats()),
+                new EveryCommandGetsOneReply());
     }
 
     @Override
-    public void founded(Log data) {
-        ledger.acknowledge(data, Contract.ALONE);
+    public void onInitialData(SimChangelog data) {
+        ledger.acknowledge(data, Durability.LEADER_ONLY);
     }
 
     @Override
-    public void acknowledge(SimNode master) {
-        Log log = master.shell().image().orElseThrow().log();
-        Contract contract = contractOf(master);
-        log.append(world.newChange());
-        tell(master, contract);
+    public void serveClientRequest(SimNode master) {
+        SimChangelog log = master.runtime().replica().orElseThrow().log();
+        Durability durability = currentDurability(master);
+        log.append(world.newEntryId());
+        acknowledgePending(master, durability);
     }
 
     @Override
-    public SynchronousStandbys.Mode synchronous() {
+    public SynchronousStandbys.Mode synchronousMode() {
         return synchronous;
     }
 
     @Override
-    public void tell(SimNode master) {
-        tell(master, contractOf(master));
+    public void acknowledgePending(SimNode master) {
+        acknowledgePending(master, currentDurability(master));
     }
 
-    private void tell(SimNode master, Contract otherwise) {
-        Log log = master.shell().image().orElseThrow().log();
-        long limit = master.shell().leading().limit();
-        Contract contract = master.shell().leading().isSynchronous() ? Contract.SYNCHRONOUS : otherwise;
+    private void acknowledgePending(SimNode master, Durability asyncDurability) {
+        SimChangelog log = master.runtime().replica().orElseThrow().log();
+        long limit = master.runtime().leaderController().acknowledgeLimit();
+        Durability durability =
+                master.runtime().leaderController().isSynchronous() ? Durability.SYNCHRONOUS : asyncDurability;
         int before = ledger.size();
-        ledger.acknowledge(log, (int) Math.min(limit - 1, log.size()), contract);
+        ledger.acknowledge(log, (int) Math.min(limit - 1, log.size()), durability);
         for (int i = before; i < ledger.size(); i++) {
-            world.tally().acknowledged(contract);
+            world.stats().countAcknowledged(durability);
         }
     }
 
-    private Contract contractOf(SimNode leader) {
+    private Durability currentDurability(SimNode leader) {
         for (SimNode node : world.nodes()) {
             if (node != leader
                     && node.isResponsive()
-                    && node.shell().isHot()
-                    && node.shell().replication().isConnectedTo(leader)
-                    && world.isWith(node, leader)
-                    && ledger.isFollowedBy(node.shell().image().orElseThrow().log())) {
-                return Contract.FOLLOWED;
+                    && node.runtime().isHot()
+                    && node.runtime().replication().isConnectedTo(leader)
+                    && world.isMember(node, leader)
+                    && ledger.isWithinMaxLag(
+                            node.runtime().replica().orElseThrow().log())) {
+                return Durability.WITH_STANDBY;
             }
         }
-        return Contract.ALONE;
+        return Durability.LEADER_ONLY;
     }
 
     @Override
     public boolean switchover() {
-        return world.administrator().switchover();
+        return world.operator().switchover();
     }
 
     /**
-     * Whether somebody serves the latest epoch that anybody accepted, and another node has its changes. Nobody promises
-     * anything when the only copy is lost.
+     * Returns whether a leader serves the latest epoch that any node has accepted, and another node has that leader's
+     * entries. There are no guarantees if the only copy is lost.
      */
     @Override
-    public boolean canSpare(SimNode node) {
-        return !world.administrator().isReplacing()
+    public boolean canLoseDataOf(SimNode node) {
+        return !world.operator().isReplacing()
                 && world.leader()
-                        .filter(this::servesTheLatestEpoch)
+                        .filter(this::servesLatestEpoch)
                         .filter(leader -> !node.isCandidate()
-                                || world.nodes().stream()
-                                        .anyMatch(other -> other != node && hasEverything(other, leader)))
+                                || world.nodes().stream().anyMatch(other -> other != node && isUpToDate(other, leader)))
                         .isPresent();
     }
 
-    private boolean servesTheLatestEpoch(SimNode leader) {
+    private boolean servesLatestEpoch(SimNode leader) {
         return world.nodes().stream()
                 .allMatch(node ->
-                        node.ballot().accepted().epoch() <= leader.service().epoch()
+                        node.voterState().accepted().epoch() <= leader.service().epoch()
                                 && node.view()
-                                        .flatMap(view -> view.bidStage())
-                                        .filter("Committing"::equals)
+                                        .flatMap(view -> view.campaignStage())
+                                        .filter("Accept"::equals)
                                         .isEmpty());
     }
 
-    private boolean hasEverything(SimNode node, SimNode leader) {
+    private boolean isUpToDate(SimNode node, SimNode leader) {
         return node == leader
                 || (node.isResponsive()
-                        && node.shell().replication().isConnectedTo(leader)
-                        && ledger.isFollowedBy(
-                                node.shell().image().orElseThrow().log()));
+                        && node.runtime().replication().isConnectedTo(leader)
+                        && ledger.isWithinMaxLag(
+                                node.runtime().replica().orElseThrow().log()));
     }
 
     @Override
     public void awaitFirstLeader() {
-        world.runUntilSettled(FIRST_START);
+        world.runUntilConverged(FIRST_ELECTION_TIMEOUT);
     }
 
     @Override
-    public long settlingNanos() {
+    public long convergenceBoundNanos() {
         int candidates =
                 (int) world.nodes().stream().filter(SimNode::isCandidate).count();
         long electionTimeout = world.nodes().stream()
                 .mapToLong(SimNode::electionTimeoutNanos)
                 .max()
                 .orElseThrow();
-        return new SettlingBound(world.settings(), candidates, electionTimeout)
-                .nanos(world.administrator().isReplacing());
+        return new ConvergenceBound(world.settings(), candidates, electionTimeout)
+                .nanos(world.operator().isReplacing());
     }
 }

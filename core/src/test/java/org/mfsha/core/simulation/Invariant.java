@@ -8,50 +8,53 @@ import org.mfsha.core.protocol.Message.Grant;
 import org.mfsha.core.protocol.Message.Promise;
 import org.mfsha.core.protocol.Message.Renew;
 
-/** One promise of the design; each method is a moment at which it may be found broken. */
+/**
+ * A guarantee of the design that is checked during a simulation. Each method is a callback for an event at which the
+ * guarantee can be checked; an implementation throws a {@link Violation} if it does not hold.
+ */
 interface Invariant {
-    /** A lease, a service or the clients' world changed, or some time passed. */
-    default void serviceChanged(List<SimNode> nodes) {}
+    /** Called when a lease or the reachability of a master may have changed, and periodically. */
+    default void onServiceChanged(List<SimNode> nodes) {}
 
-    /** A master begins to be reachable. */
-    default void serviceBegan(SimNode node) {}
+    /** Called when the mfsmaster of a new leader starts listening. */
+    default void onServiceStarted(SimNode node) {}
 
-    /** A master acknowledges a change. */
-    default void acknowledges(SimNode node) {}
+    /** Called before a master serves a client request that creates an entry. */
+    default void onClientRequest(SimNode node) {}
 
-    /** A node sends a promise that is meant. */
-    default void promised(SimNode voter, NodeId bidder, Promise promise) {}
+    /** Called when a voter sends a promise, except in a pre-vote. */
+    default void onPromiseSent(SimNode voter, NodeId campaigner, Promise promise) {}
 
-    /** Such a promise is read. */
-    default void promiseArrived(SimNode voter, SimNode bidder, Promise promise) {}
+    /** Called when a campaigning node processes a promise, except in a pre-vote. */
+    default void onPromiseReceived(SimNode voter, SimNode campaigner, Promise promise) {}
 
-    /** A leader's request is read. */
-    default void renewArrived(SimNode voter, Renew renew) {}
+    /** Called when a voter processes a lease renewal request. */
+    default void onRenewReceived(SimNode voter, Renew renew) {}
 
-    /** A voter grants what it read last. */
-    default void granted(SimNode voter, Grant grant) {}
+    /** Called when a voter grants the request that it processed last. */
+    default void onGrantSent(SimNode voter, Grant grant) {}
 
-    /** A node gives its data the number of an epoch: from now on the epoch may have served. */
-    default void epochBegins(long epoch) {}
+    /** Called when a node records a new epoch in its replica. From then on, the epoch may have served clients. */
+    default void onEpochStarted(long epoch) {}
 
-    /** The master of an epoch did not start; nothing was served in it. */
-    default void epochFails(long epoch) {}
+    /** Called when the mfsmaster of an epoch has failed to start, so that the epoch served no clients. */
+    default void onEpochFailed(long epoch) {}
 
-    /** The last acknowledged changes beyond a size are lost, excused. */
-    default void forgotten(int size) {}
+    /** Called after a permitted loss of all acknowledged entries beyond the given log size. */
+    default void onPermittedLoss(int size) {}
 
-    /** A node wrote its ballot. */
-    default void persisted(SimNode node) {}
+    /** Called when a node has persisted its voter state. */
+    default void onVoterStatePersisted(SimNode node) {}
 
-    /** A node takes another's changes to go on from its own. */
-    default void joined(NodeId node, Log own, NodeId other, Log theirs) {}
+    /** Called before a node starts extending its log with the entries of another node. */
+    default void onReplicationStarted(NodeId node, SimChangelog local, NodeId other, SimChangelog remote) {}
 
-    /** A standby took changes of the serving leader it follows. */
-    default void follows(SimNode node) {}
+    /** Called when a standby has received entries from the serving leader. */
+    default void onReplicated(SimNode node) {}
 
-    /** A bidder fetched what it lacked. */
-    default void caughtUp(SimNode node) {}
+    /** Called when a node has fetched missing entries for a campaign, or has built a replica from the leader. */
+    default void onCaughtUp(SimNode node) {}
 
-    /** A node decided what to do about an event. */
-    default void handled(SimNode node, Event event, List<Action> actions) {}
+    /** Called when a node's core has handled an event, before the resulting actions are executed. */
+    default void onEventHandled(SimNode node, Event event, List<Action> actions) {}
 }

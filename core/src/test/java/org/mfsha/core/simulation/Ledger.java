@@ -4,82 +4,94 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What clients were told, and under which contract: the one history that should survive.
+ * Records the entries that were acknowledged to clients, and the durability of each. This is the history that should
+ * survive.
  *
- * <p>mfsmaster answers clients before it tells anybody else of a change (docs/decisions.md, the change log's mode). So what an acknowledgement is worth depends on who followed at that moment.
+ * <p>mfsmaster replies to a client before it sends the entry to any other node (see the changelog mode in
+ * docs/decisions.md). The durability of an entry therefore depends on which standbys were replicating when it was
+ * acknowledged.
  */
 final class Ledger {
-    /** A standby that lacks a change older than this does not follow. */
-    static final long FOLLOWS_WITHIN = 500 * Dice.MILLI;
+    /** A standby that lacks an entry older than this does not count as replicating. */
+    static final long MAX_STANDBY_LAG = 500 * SeededRandom.MILLI;
 
-    /** What an acknowledgement promises. */
-    enum Contract {
-        /** A hot standby followed: if the leader lives on until it has the change, no single fault loses it. */
-        FOLLOWED,
-        /** Nobody did: the change shares the fate of the leader's disk. */
-        ALONE,
-        /** Each synchronous standby had it before the client was told, and a majority knew them: no single fault loses it. */
+    /** The guarantee that applies to an acknowledged entry. */
+    enum Durability {
+        /**
+         * A hot standby was replicating. If the leader survives until the standby has the entry, no single fault loses
+         * it.
+         */
+        WITH_STANDBY,
+        /** No hot standby was replicating. The entry is only as durable as the leader's disk. */
+        LEADER_ONLY,
+        /**
+         * Every synchronous standby had the entry before it was acknowledged, and a quorum had been informed of these
+         * standbys. No single fault loses it.
+         */
         SYNCHRONOUS
     }
 
-    private record Acknowledgement(Contract contract, long at) {}
+    private record Acknowledgement(Durability durability, long at) {}
 
     private final VirtualTime time;
-    private final Log history = new Log();
+    private final SimChangelog history = new SimChangelog();
     private final List<Acknowledgement> acknowledgements = new ArrayList<>();
 
     Ledger(VirtualTime time) {
         this.time = time;
     }
 
-    /** A serving master acknowledged every change of its log that was not acknowledged yet. */
-    void acknowledge(Log log, Contract contract) {
-        acknowledge(log, log.size(), contract);
+    /** Records all entries of a serving master's log as acknowledged, unless they already are. */
+    void acknowledge(SimChangelog log, Durability durability) {
+        acknowledge(log, log.size(), durability);
     }
 
-    /** It acknowledged those up to a size. */
-    void acknowledge(Log log, int size, Contract contract) {
+    /** Records the entries of a log up to the given size as acknowledged, unless they already are. */
+    void acknowledge(SimChangelog log, int size, Durability durability) {
         history.extendFrom(log, size);
         while (acknowledgements.size() < history.size()) {
-            acknowledgements.add(new Acknowledgement(contract, time.now()));
+            acknowledgements.add(new Acknowledgement(durability, time.now()));
         }
     }
 
-    /** How many acknowledged changes a log has. */
-    int heldBy(Log log) {
-        return history.commonWith(log);
+    /** Returns the number of acknowledged entries that a log contains. */
+    int heldBy(SimChangelog log) {
+        return history.commonPrefixLength(log);
     }
 
-    /** Whether a log has every change acknowledged more than {@link #FOLLOWS_WITHIN} ago. */
-    boolean isFollowedBy(Log log) {
+    /** Returns whether a log contains every entry that was acknowledged more than {@link #MAX_STANDBY_LAG} ago. */
+    boolean isWithinMaxLag(SimChangelog log) {
         int held = heldBy(log);
-        return held == history.size() || time.now() - acknowledgements.get(held).at() < FOLLOWS_WITHIN;
+        return held == history.size() || time.now() - acknowledgements.get(held).at() < MAX_STANDBY_LAG;
     }
 
-    /** How many changes beyond a number were acknowledged under a contract up to a time. */
-    long countBeyond(int held, Contract contract, long until) {
+    /**
+     * Counts the entries after the first {@code held} that were acknowledged with the given durability up to the given
+     * time.
+     */
+    long countBeyond(int held, Durability durability, long until) {
         return acknowledgements.subList(held, acknowledgements.size()).stream()
-                .filter(one -> one.contract() == contract && one.at() <= until)
+                .filter(ack -> ack.durability() == durability && ack.at() <= until)
                 .count();
     }
 
-    /** How many changes beyond a number were acknowledged under a contract. */
-    long countBeyond(int held, Contract contract) {
-        return countBeyond(held, contract, lastAt());
+    /** Counts the entries after the first {@code held} that were acknowledged with the given durability. */
+    long countBeyond(int held, Durability durability) {
+        return countBeyond(held, durability, lastAcknowledgedAt());
     }
 
-    /** When the last one was acknowledged. */
-    long lastAt() {
+    /** Returns the time of the last acknowledgement. */
+    long lastAcknowledgedAt() {
         return acknowledgements.getLast().at();
     }
 
-    /** How many of them were acknowledged up to a time. */
-    int sizeAt(long then) {
+    /** Returns the number of entries that were acknowledged up to the given time. */
+    int sizeAt(long until) {
         int low = 0;
         int high = acknowledgements.size();
         while (low < high) {
             int middle = (low + high) >>> 1;
-            if (acknowledgements.get(middle).at() <= then) {
+            if (acknowledgements.get(middle).at() <= until) {
                 low = middle + 1;
             } else {
                 high = middle;
@@ -92,9 +104,12 @@ final class Ledger {
         return history.size();
     }
 
-    /** A leader went on without the last ones: they are gone, excused or not. */
-    void forgetBeyond(int size) {
-        history.cutTo(size);
+    /**
+     * Discards the entries beyond the given size after a leader has taken over without them, whether or not the loss
+     * was permitted.
+     */
+    void truncate(int size) {
+        history.truncate(size);
         acknowledgements.subList(size, acknowledgements.size()).clear();
     }
 }

@@ -6,75 +6,81 @@ import java.util.Map;
 import java.util.Set;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.protocol.Message;
-import org.mfsha.core.simulation.Settings.Fault;
-import org.mfsha.core.simulation.Tally.Deed;
+import org.mfsha.core.simulation.SimSettings.Fault;
+import org.mfsha.core.simulation.SimStats.ClusterEvent;
 
-/** Messages between agents: late, lost, doubled, out of order; links cut in one direction or both. */
+/**
+ * Models the network between agents. Messages can be delayed, lost, duplicated and reordered, and links can be cut in
+ * one or both directions.
+ */
 final class Network {
-    /** No message is under way for longer. */
-    static final int LONGEST_DELAY_MILLIS = 3_000;
+    /** Maximum delay of a message. */
+    static final int MAX_DELAY_MILLIS = 3_000;
 
-    /** A message arrived. */
+    /** Receives the messages that the network delivers. */
     interface Receiver {
-        void arrived(NodeId from, NodeId to, Message message);
+        void onMessage(NodeId from, NodeId to, Message message);
     }
 
     private record Link(NodeId from, NodeId to) {}
 
     private final VirtualTime time;
-    private final Dice dice;
+    private final SeededRandom random;
     private final Receiver receiver;
-    private final Tally tally;
+    private final SimStats stats;
     private final Map<Link, Long> latestArrived = new HashMap<>();
     private long sent;
     private final Set<Link> cut = new HashSet<>();
-    private final Map<Link, Long> disturbed = new HashMap<>();
-    private long allDisturbed;
+    private final Map<Link, Long> linkDisruptedAt = new HashMap<>();
+    private long allDisruptedAt;
     private double loss;
     private double duplication;
     private double longDelay;
 
-    Network(VirtualTime time, Dice dice, Tally tally, Receiver receiver) {
+    Network(VirtualTime time, SeededRandom random, SimStats stats, Receiver receiver) {
         this.time = time;
-        this.dice = dice;
-        this.tally = tally;
+        this.random = random;
+        this.stats = stats;
         this.receiver = receiver;
     }
 
     void send(NodeId from, NodeId to, Message message) {
-        carry(from, to, () -> receiver.arrived(from, to, message));
+        transmit(from, to, () -> receiver.onMessage(from, to, message));
     }
 
-    /** Something else than an agent's message, on the same way. */
-    void carry(NodeId from, NodeId to, Runnable arrival) {
+    /**
+     * Runs a task when a packet arrives, subject to the faults of the link. Also used for traffic other than election
+     * messages.
+     */
+    void transmit(NodeId from, NodeId to, Runnable arrival) {
         var link = new Link(from, to);
-        boolean doubled = dice.chance(duplication);
-        if (doubled) {
-            tally.count(Fault.DUPLICATION);
+        boolean duplicated = random.chance(duplication);
+        if (duplicated) {
+            stats.count(Fault.MESSAGE_DUPLICATION);
         }
-        long number = sent++;
-        for (int i = 0; i < (doubled ? 2 : 1); i++) {
+        long sequence = sent++;
+        for (int i = 0; i < (duplicated ? 2 : 1); i++) {
             if (cut.contains(link)) {
                 continue;
             }
-            if (dice.chance(loss)) {
-                tally.count(Fault.LOSS);
+            if (random.chance(loss)) {
+                stats.count(Fault.MESSAGE_LOSS);
                 continue;
             }
-            boolean late = dice.chance(longDelay);
+            boolean late = random.chance(longDelay);
             if (late) {
-                tally.count(Fault.DELAY);
+                stats.count(Fault.MESSAGE_DELAY);
             }
-            time.in(late ? dice.millis(1, LONGEST_DELAY_MILLIS) : dice.millis(0.05, 4), () -> {
-                countIfOvertaken(link, number);
+            time.schedule(late ? random.millis(1, MAX_DELAY_MILLIS) : random.millis(0.05, 4), () -> {
+                countIfReordered(link, sequence);
                 arrival.run();
             });
         }
     }
 
-    private void countIfOvertaken(Link link, long number) {
-        if (latestArrived.merge(link, number, Math::max) > number) {
-            tally.count(Deed.REORDERED_MESSAGE);
+    private void countIfReordered(Link link, long sequence) {
+        if (latestArrived.merge(link, sequence, Math::max) > sequence) {
+            stats.count(ClusterEvent.REORDERED_MESSAGE);
         }
     }
 
@@ -82,30 +88,32 @@ final class Network {
         cut.add(new Link(from, to));
     }
 
-    void mend(NodeId from, NodeId to) {
+    void restore(NodeId from, NodeId to) {
         if (cut.remove(new Link(from, to))) {
-            disturbed.put(new Link(from, to), time.now());
+            linkDisruptedAt.put(new Link(from, to), time.now());
         }
     }
 
-    /** Whether a connection between two nodes works. */
-    boolean connects(NodeId one, NodeId other) {
+    /** Returns whether the link between two nodes is up in both directions. */
+    boolean isConnected(NodeId one, NodeId other) {
         return !cut.contains(new Link(one, other)) && !cut.contains(new Link(other, one));
     }
 
-    /** Whether two nodes have heard everything the other said, soon, for so long. */
-    boolean isWhole(NodeId one, NodeId other, long nanos) {
-        return connects(one, other)
+    /**
+     * Returns whether the link between two nodes has been free of cuts, losses and long delays for the given duration.
+     */
+    boolean isHealthyFor(NodeId one, NodeId other, long nanos) {
+        return isConnected(one, other)
                 && loss == 0
                 && longDelay == 0
-                && time.now() - allDisturbed >= nanos
-                && time.now() - disturbed.getOrDefault(new Link(one, other), 0L) >= nanos
-                && time.now() - disturbed.getOrDefault(new Link(other, one), 0L) >= nanos;
+                && time.now() - allDisruptedAt >= nanos
+                && time.now() - linkDisruptedAt.getOrDefault(new Link(one, other), 0L) >= nanos
+                && time.now() - linkDisruptedAt.getOrDefault(new Link(other, one), 0L) >= nanos;
     }
 
     void setLoss(double probability) {
         loss = probability;
-        allDisturbed = time.now();
+        allDisruptedAt = time.now();
     }
 
     void setDuplication(double probability) {
@@ -114,12 +122,12 @@ final class Network {
 
     void setLongDelay(double probability) {
         longDelay = probability;
-        allDisturbed = time.now();
+        allDisruptedAt = time.now();
     }
 
     void heal() {
         cut.clear();
-        allDisturbed = time.now();
+        allDisruptedAt = time.now();
         loss = 0;
         duplication = 0;
         longDelay = 0;

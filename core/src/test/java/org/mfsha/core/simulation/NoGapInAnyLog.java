@@ -2,36 +2,39 @@ package org.mfsha.core.simulation;
 
 import org.mfsha.core.NodeId;
 
-/** S5: between base and tip no change is missing, whenever data is joined, caught up, promoted or acknowledged on. */
+/**
+ * Checks S5: no entry is missing between the checkpoint and the end of a log. The check runs whenever a node starts
+ * replicating, receives entries, catches up or starts serving.
+ */
 final class NoGapInAnyLog implements Invariant {
     @Override
-    public void joined(NodeId node, Log own, NodeId other, Log theirs) {
-        check(node, own, "joins " + other);
-        check(other, theirs, "is joined by " + node);
+    public void onReplicationStarted(NodeId node, SimChangelog local, NodeId other, SimChangelog remote) {
+        check(node, local, "starts replicating from " + other);
+        check(other, remote, "starts sending entries to " + node);
     }
 
     @Override
-    public void follows(SimNode node) {
-        check(node, "follows");
+    public void onReplicated(SimNode node) {
+        check(node, "receives entries from the leader");
     }
 
     @Override
-    public void caughtUp(SimNode node) {
+    public void onCaughtUp(SimNode node) {
         check(node, "has caught up");
     }
 
     @Override
-    public void serviceBegan(SimNode node) {
-        check(node, "begins to serve");
+    public void onServiceStarted(SimNode node) {
+        check(node, "starts serving");
     }
 
     private static void check(SimNode node, String when) {
-        node.shell().image().ifPresent(image -> check(node.id(), image.log(), when));
+        node.runtime().replica().ifPresent(replica -> check(node.id(), replica.log(), when));
     }
 
-    private static void check(NodeId node, Log log, String when) {
+    private static void check(NodeId node, SimChangelog log, String when) {
         if (log.hasGap()) {
-            throw new Violation("S5: a change is missing in the log of " + node + " when it " + when);
+            throw new Violation("S5: an entry is missing from the log of " + node + " when it " + when);
         }
     }
 }

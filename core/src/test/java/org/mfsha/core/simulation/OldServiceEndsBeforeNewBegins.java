@@ -1,34 +1,35 @@
 package org.mfsha.core.simulation;
 
-/** S3: once a later epoch serves, no earlier one ever does again. */
+/** Checks S3: once an epoch has served clients, no earlier epoch serves again. */
 final class OldServiceEndsBeforeNewBegins implements Invariant {
     private final Ledger ledger;
-    private long latest;
+    private long latestEpoch;
 
     OldServiceEndsBeforeNewBegins(Ledger ledger) {
         this.ledger = ledger;
     }
 
     @Override
-    public void serviceBegan(SimNode node) {
-        serves(node);
+    public void onServiceStarted(SimNode node) {
+        checkEpoch(node);
     }
 
     @Override
-    public void acknowledges(SimNode node) {
-        serves(node);
-        if (ledger.heldBy(node.shell().image().orElseThrow().log()) < ledger.size()) {
-            throw new Violation("S3: " + node.id() + " acknowledges on top of a history that is not the latest");
+    public void onClientRequest(SimNode node) {
+        checkEpoch(node);
+        if (ledger.heldBy(node.runtime().replica().orElseThrow().log()) < ledger.size()) {
+            throw new Violation(
+                    "S3: " + node.id() + " accepts a client request although its log lacks acknowledged entries");
         }
     }
 
-    private void serves(SimNode node) {
+    private void checkEpoch(SimNode node) {
         long epoch = node.service().epoch();
-        if (node.service().isReachable() && epoch < latest) {
-            throw new Violation("S3: " + node.id() + " serves epoch " + epoch + " after epoch " + latest);
+        if (node.service().isReachable() && epoch < latestEpoch) {
+            throw new Violation("S3: " + node.id() + " serves epoch " + epoch + " after epoch " + latestEpoch);
         }
         if (node.service().isReachable()) {
-            latest = epoch;
+            latestEpoch = epoch;
         }
     }
 }

@@ -3,16 +3,16 @@ package org.mfsha.core.simulation;
 import java.util.List;
 import org.mfsha.core.election.Coordinator;
 
-/** S2: at any instant at most one node believes that it holds a lease. */
+/** Checks S2: at any instant, at most one node considers its lease valid. */
 final class OneLeaseHolder implements Invariant {
     @Override
-    public void serviceChanged(List<SimNode> nodes) {
+    public void onServiceChanged(List<SimNode> nodes) {
         int holders = 0;
         for (SimNode node : nodes) {
             holders += holdsLease(node) ? 1 : 0;
         }
         if (holders > 1) {
-            throw new Violation("S2: leases at the same time: "
+            throw new Violation("S2: several nodes hold a lease at the same time: "
                     + nodes.stream()
                             .filter(OneLeaseHolder::holdsLease)
                             .map(node -> node.id() + " in epoch "

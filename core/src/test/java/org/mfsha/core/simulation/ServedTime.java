@@ -4,33 +4,36 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * When clients were served. Standbys copy, and a leader knows how far they are behind, only while it serves: nothing ages while nobody
- * does.
+ * Records the periods in which clients were served, to measure the age of entries in serving time. Standbys replicate,
+ * and a leader learns their lag, only while the leader serves, so other time does not count.
  */
 final class ServedTime {
-    private record Span(long begin, long end) {}
+    private record Span(long start, long end) {}
 
     private final Deque<Span> spans = new ArrayDeque<>();
     private boolean serving;
 
-    /** Says now and then whether somebody serves. */
-    void look(long now, boolean serves) {
+    /** Records whether any master is serving at this time. Must be called periodically. */
+    void sample(long now, boolean serves) {
         if (serves) {
-            long begin = serving ? spans.removeLast().begin() : now;
-            spans.addLast(new Span(begin, now));
+            long start = serving ? spans.removeLast().start() : now;
+            spans.addLast(new Span(start, now));
         }
         serving = serves;
     }
 
-    /** The moment since which, up to another one, clients were served for so long; before everything when that was less. */
-    long before(long moment, long served) {
-        long left = served;
+    /**
+     * Returns the time that lies the given amount of serving time before {@code moment}, or {@code Long.MIN_VALUE} if
+     * clients were served for less than that.
+     */
+    long before(long moment, long servedNanos) {
+        long remaining = servedNanos;
         for (Span span : (Iterable<Span>) spans::descendingIterator) {
-            long length = Math.min(span.end(), moment) - span.begin();
-            if (length >= left) {
-                return span.begin() + length - left;
+            long length = Math.min(span.end(), moment) - span.start();
+            if (length >= remaining) {
+                return span.start() + length - remaining;
             }
-            left -= Math.max(0, length);
+            remaining -= Math.max(0, length);
         }
         return Long.MIN_VALUE;
     }

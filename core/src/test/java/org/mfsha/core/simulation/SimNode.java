@@ -9,21 +9,21 @@ import java.util.function.Consumer;
 import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator;
-import org.mfsha.core.election.Decider;
+import org.mfsha.core.election.ElectionStateMachine;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.protocol.Action;
-import org.mfsha.core.protocol.Action.Ballot;
+import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.Event;
-import org.mfsha.core.protocol.InSync;
+import org.mfsha.core.protocol.InSyncSet;
 import org.mfsha.core.protocol.Message;
-import org.mfsha.core.protocol.Report;
+import org.mfsha.core.protocol.ReplicaStatus;
 import org.mfsha.core.replica.SynchronousStandbys;
-import org.mfsha.core.simulation.Settings.Fault;
-import org.mfsha.core.simulation.Tally.Deed;
+import org.mfsha.core.simulation.SimSettings.Fault;
+import org.mfsha.core.simulation.SimStats.ClusterEvent;
 
 /**
- * One host: stable storage, a clock, and an agent that may crash, freeze, or do either between two actions. Like the
- * production agent it does nothing more while its ballot is being written, and ends itself when that fails.
+ * Models one host: stable storage, a clock, and an agent that can crash or freeze, even between two actions. Like the
+ * real agent, the simulated one blocks while its voter state is being written, and exits if the write fails.
  */
 final class SimNode {
     private static final int IDLE_TICKS_ALLOWED = 3;
@@ -31,41 +31,38 @@ final class SimNode {
     private final Simulation world;
     private final NodeId id;
     private final VirtualTime time;
-    private final Dice dice;
-    private final Service service;
-    private final Shell shell;
+    private final SeededRandom random;
+    private final SimMasterService service;
+    private final SimRuntime runtime;
     private final Disk disk = new Disk();
+    private final SimStateWriter writer;
     private Clock clock;
 
-    /** What the configuration file says, and what the agent that runs has read of it. */
+    /** The membership in the configuration file. {@link #members} is the one that the running agent read at startup. */
     private Membership configured;
 
     private Membership members;
 
-    private Optional<Decider> decider = Optional.empty();
-    private final Deque<Arrival> inbox = new ArrayDeque<>();
+    private Optional<ElectionStateMachine> stateMachine = Optional.empty();
+    private final Deque<InboxEntry> inbox = new ArrayDeque<>();
     private final Deque<Action> pending = new ArrayDeque<>();
     private int incarnation;
     private boolean frozen;
-    private int freezes;
-    private boolean writing;
-    private long writeNanos;
-    private Optional<Ballot> inFlight = Optional.empty();
-    private InSync heardInSync = InSync.UNKNOWN;
-    private int wakes;
+    private int freezeGeneration;
+    private int wakeGeneration;
     private OptionalLong wakeAt = OptionalLong.empty();
     private int idleTicks;
-    private long pauseAskedAt;
+    private long pauseRequestedAt;
     private boolean powered;
-    private long worksSince;
+    private long responsiveSince;
 
-    /** On disk, beside the ballot. */
-    private boolean maintained;
+    /** Whether maintenance mode is on. Survives a crash, like the voter state. */
+    private boolean inMaintenance;
 
-    /** Something that happened, and who waits for an answer. */
-    private record Arrival(Event event, Consumer<Action.AnswerOperator> asker) {}
+    /** An event and the callback that receives its reply. */
+    private record InboxEntry(Event event, Consumer<Action.CommandResult> replyHandler) {}
 
-    private Consumer<Action.AnswerOperator> asker = _ -> {};
+    private Consumer<Action.CommandResult> replyHandler = _ -> {};
 
     SimNode(Simulation world, Membership members, Clock clock) {
         this.world = world;
@@ -73,14 +70,15 @@ final class SimNode {
         this.configured = members;
         this.members = members;
         this.time = world.time();
-        this.dice = world.dice();
+        this.random = world.random();
         this.clock = clock;
-        this.service = new Service(
-                time, world.settings().guardLatenessNanos(), world.tampering().guardSleeps());
-        this.shell = new Shell(world, this);
+        this.service = new SimMasterService(
+                time, world.settings().guardLatenessNanos(), world.mutation().guardIgnoresLeaseExpiry());
+        this.writer = new SimStateWriter(world, this, disk);
+        this.runtime = new SimRuntime(world, this);
     }
 
-    // ---------------------------------------------------------------- what others may ask
+    // ---------------------------------------------------------------- queries
 
     NodeId id() {
         return id;
@@ -90,28 +88,32 @@ final class SimNode {
         return members.isCandidate();
     }
 
-    Service service() {
+    SimMasterService service() {
         return service;
     }
 
-    Shell shell() {
-        return shell;
+    SimRuntime runtime() {
+        return runtime;
     }
 
     Clock clock() {
         return clock;
     }
 
-    Ballot ballot() {
-        return disk.ballot();
+    VoterState voterState() {
+        return disk.voterState();
     }
 
-    /** The epoch of its own, with a log of its own, that this node has just written down. */
-    Optional<EpochRecord> beginsLog() {
-        return ballot().accepted()
+    /**
+     * Returns the last accepted epoch if this node is its leader, has promised no later epoch, and the epoch starts a
+     * new log.
+     */
+    Optional<EpochRecord> ownNewLogEpoch() {
+        return voterState()
+                .accepted()
                 .last()
                 .filter(last -> last.leader().equals(id())
-                        && last.epoch() == ballot().promised()
+                        && last.epoch() == voterState().promised()
                         && last.firstVersion() != EpochRecord.SAME_LOG);
     }
 
@@ -125,19 +127,19 @@ final class SimNode {
     }
 
     boolean isInMaintenance() {
-        return maintained;
+        return inMaintenance;
     }
 
-    /** Whether maintenance or its wall clock keeps it from taking over. */
+    /** Returns whether maintenance mode or a wrong wall clock prevents this node from taking over. */
     boolean isExcluded() {
-        return maintained || world.wallClocks().excludes(this);
+        return inMaintenance || world.wallClocks().excludes(this);
     }
 
-    /** Takes it into maintenance, or out of it; false when it never leads anyway. */
-    boolean maintain(boolean now) {
-        if (maintained != now && isCandidate()) {
-            maintained = now;
-            shell.tell();
+    /** Turns maintenance mode on or off. Returns false if the mode is unchanged or the node is a witness. */
+    boolean setMaintenance(boolean enabled) {
+        if (inMaintenance != enabled && isCandidate()) {
+            inMaintenance = enabled;
+            runtime.reportStatus();
             return true;
         }
         return false;
@@ -148,36 +150,36 @@ final class SimNode {
     }
 
     boolean isUp() {
-        return decider.isPresent();
+        return stateMachine.isPresent();
     }
 
     boolean isResponsive() {
         return isUp() && !frozen;
     }
 
-    /** Whether its agent has done its work without a break for so long. */
-    boolean hasWorkedFor(long nanos) {
-        return isResponsive() && !writing && time.now() - worksSince >= nanos;
+    /** Returns whether the agent has been running without a freeze or a blocking write for the given duration. */
+    boolean isResponsiveFor(long nanos) {
+        return isResponsive() && !writer.isWriting() && time.now() - responsiveSince >= nanos;
     }
 
-    /** Whether the machine has power and does not stand still, whatever its agent does. */
-    boolean isHostAwake() {
-        return powered && !service.isPaused();
+    /** Returns whether the host has power and is not frozen, regardless of the state of its agent. */
+    boolean isHostRunning() {
+        return powered && !service.isHostFrozen();
     }
 
     Optional<Coordinator.View> view() {
-        return decider.map(node -> node.view(localNow()));
+        return stateMachine.map(node -> node.view(localNow()));
     }
 
     long electionTimeoutNanos() {
-        return decider.orElse(null) instanceof Coordinator node
+        return stateMachine.orElse(null) instanceof Coordinator node
                 ? node.electionTimeoutNanos()
-                : world.settings().timing().bidNanos();
+                : world.settings().timing().electionTimeoutNanos();
     }
 
-    /** From now on every write of the voter state takes this long. */
+    /** Sets the duration of all later writes of the voter state. */
     void slowDownDisk(long nanos) {
-        writeNanos = nanos;
+        writer.slowDown(nanos);
     }
 
     private long localNow() {
@@ -186,115 +188,115 @@ final class SimNode {
 
     // ---------------------------------------------------------------- faults
 
-    /** An agent looks at its data before it takes part; until then it is as good as down. */
+    /** Starts the agent. It inspects its data before it processes events, and counts as down until then. */
     void start() {
         incarnation++;
         if (!powered) {
             powered = true;
-            world.election().powerOn(this);
+            world.election().onPowerOn(this);
         }
-        // A new agent finds what an earlier one left behind, and ends it before anything else.
+        // A new agent first stops any mfsmaster that its predecessor left running.
         service.stop();
-        if (world.occurs(Fault.SLOW_START)) {
-            world.tally().count(Fault.SLOW_START);
+        if (world.isEnabled(Fault.SLOW_START)) {
+            world.stats().count(Fault.SLOW_START);
             int started = incarnation;
-            world.time().in(dice.millis(1, 2000), () -> {
+            world.time().schedule(random.millis(1, 2000), () -> {
                 if (!isUp() && incarnation == started) {
-                    takePart();
+                    finishStartup();
                 }
             });
         } else {
-            takePart();
+            finishStartup();
         }
     }
 
-    private void takePart() {
-        Ballot found = disk.found(world.tampering());
+    private void finishStartup() {
+        VoterState loaded = disk.load(world.mutation());
         members = configured;
-        heardInSync = world.tampering().found(disk.inSync());
-        decider = Optional.of(world.election().decider(members, found, heardInSync, localNow()));
-        worksSince = time.now();
-        world.story().tell(id, "starts with " + found);
-        shell.started();
-        world.election().takesPart(this);
+        InSyncSet inSync = writer.loadInSync();
+        stateMachine = Optional.of(world.election().createStateMachine(members, loaded, inSync, localNow()));
+        responsiveSince = time.now();
+        world.trace().log(id, "starts with " + loaded);
+        runtime.onAgentStarted();
+        world.election().onAgentStarted(this);
         process();
     }
 
-    void crashAgent(boolean guardActsAtOnce) {
+    void crashAgent(boolean guardStopsMasterImmediately) {
         if (isUp()) {
-            world.story().tell(id, "agent crashes");
-            forget();
-            if (guardActsAtOnce) {
+            world.trace().log(id, "agent crashes");
+            terminateAgent();
+            if (guardStopsMasterImmediately) {
                 service.stop();
             }
         }
     }
 
-    void crashHost(Clock clockAfterwards) {
+    void crashHost(Clock clockAfterReboot) {
         if (isUp()) {
-            world.story().tell(id, "host crashes");
-            forget();
+            world.trace().log(id, "host crashes");
+            terminateAgent();
             service.stop();
-            clock = clockAfterwards;
-            shell.powerCut();
+            clock = clockAfterReboot;
+            runtime.onPowerCut();
             powered = false;
-            world.election().powerOff(this);
+            world.election().onPowerOff(this);
         }
     }
 
-    /** Everything on its disk is gone. */
+    /** Erases all data on the host's disk. */
     void wipe() {
-        incarnation++; // Whoever was about to start here finds nothing any more.
-        forgetBallot();
-        shell.replication().wipe();
+        incarnation++; // Cancels any pending start.
+        wipeVoterState();
+        runtime.replication().wipe();
     }
 
-    void forgetBallot() {
+    void wipeVoterState() {
         disk.wipe();
     }
 
-    private void forget() {
-        decider = Optional.empty();
+    private void terminateAgent() {
+        stateMachine = Optional.empty();
         wakeAt = OptionalLong.empty();
         inbox.clear();
         pending.clear();
         frozen = false;
-        writing = false;
-        // A write that was cut short leaves the old ballot or the new one.
-        inFlight.filter(_ -> dice.chance(0.5)).ifPresent(disk::write);
-        inFlight = Optional.empty();
-        service.pause(false);
-        freezes++;
+        writer.interrupt();
+        service.setHostFrozen(false);
+        freezeGeneration++;
         incarnation++;
-        shell.crashed();
-        if (world.election().synchronous() != SynchronousStandbys.Mode.OFF) {
+        runtime.onAgentCrash();
+        if (world.election().synchronousMode() != SynchronousStandbys.Mode.OFF) {
             world.nodes().stream()
                     .filter(other -> other != this)
                     .forEach(other -> world.network()
-                            .carry(id, other.id(), () -> other.shell().leading().gone(id)));
+                            .transmit(
+                                    id,
+                                    other.id(),
+                                    () -> other.runtime().leaderController().onStandbyDisconnected(id)));
         }
     }
 
-    /** The whole machine stands still; its dead-man's switch acts before anything else when it goes on. */
+    /** Freezes the whole host. When the host resumes, its guard acts before anything else runs. */
     boolean freezeHost(long nanos) {
-        boolean possible = freeze(nanos);
-        if (possible) {
-            service.pause(true);
-            world.watch().serviceChanged(world.nodes());
+        boolean applied = freeze(nanos);
+        if (applied) {
+            service.setHostFrozen(true);
+            world.invariants().onServiceChanged(world.nodes());
         }
-        return possible;
+        return applied;
     }
 
     boolean freeze(long nanos) {
         if (!isResponsive()) {
             return false;
         }
-        world.story().tell(id, "freezes for " + nanos / Dice.MILLI + " ms");
-        world.troubles().strike(id);
+        world.trace().log(id, "freezes for " + nanos / SeededRandom.MILLI + " ms");
+        world.faultHistory().recordFault(id);
         frozen = true;
-        int current = ++freezes;
-        time.in(nanos, () -> {
-            if (freezes == current) {
+        int current = ++freezeGeneration;
+        time.schedule(nanos, () -> {
+            if (freezeGeneration == current) {
                 thaw();
             }
         });
@@ -303,121 +305,131 @@ final class SimNode {
 
     void thaw() {
         if (frozen) {
-            world.story().tell(id, "goes on");
-            world.troubles().strike(id);
+            world.trace().log(id, "resumes after a freeze");
+            world.faultHistory().recordFault(id);
             frozen = false;
-            service.pause(false);
-            freezes++;
-            worksSince = time.now();
+            service.setHostFrozen(false);
+            freezeGeneration++;
+            responsiveSince = time.now();
             process();
         }
     }
 
-    // ---------------------------------------------------------------- the agent's one thread
+    // ---------------------------------------------------------------- event loop
 
     void deliver(Event event) {
-        deliver(new Arrival(event, _ -> {}));
+        deliver(new InboxEntry(event, _ -> {}));
     }
 
-    /** Asks the agent; one that has ended, or ends before it answers, says nothing. */
-    void ask(Event.Command command, Consumer<Action.AnswerOperator> whoAsks) {
-        deliver(new Arrival(command, whoAsks));
+    /** Submits a command to the agent. The callback is not called if the agent is down or exits before it replies. */
+    void submit(Event.Command command, Consumer<Action.CommandResult> onReply) {
+        deliver(new InboxEntry(command, onReply));
     }
 
-    private void deliver(Arrival arrival) {
+    private void deliver(InboxEntry queued) {
         if (isUp()) {
-            inbox.add(arrival);
+            inbox.add(queued);
             process();
         }
+    }
+
+    /** Resumes the event loop after a blocking write of the voter state. */
+    void onWriteCompleted() {
+        responsiveSince = time.now();
+        world.faultHistory().recordFault(id);
+        process();
     }
 
     private void process() {
-        while (isResponsive() && !writing) {
+        while (isResponsive() && !writer.isWriting()) {
             if (!pending.isEmpty()) {
-                if (interrupted()) {
+                if (injectFaultBetweenActions()) {
                     return;
                 }
                 execute(pending.remove());
             } else if (!inbox.isEmpty()) {
-                Arrival next = inbox.remove();
-                asker = next.asker();
+                InboxEntry next = inbox.remove();
+                replyHandler = next.replyHandler();
                 handle(next.event());
             } else {
-                bookWake();
+                scheduleWakeUp();
                 return;
             }
         }
     }
 
-    private boolean interrupted() {
-        if (world.occurs(Fault.CRASH_BETWEEN_ACTIONS)
-                && dice.chance(pending.peek() instanceof Action.Persist ? 0.02 : 0.0005)) {
-            world.tally().count(Fault.CRASH_BETWEEN_ACTIONS);
-            world.chaos().crashAndRestart(this);
+    private boolean injectFaultBetweenActions() {
+        if (world.isEnabled(Fault.CRASH_BETWEEN_ACTIONS)
+                && random.chance(pending.peek() instanceof Action.Persist ? 0.02 : 0.0005)) {
+            world.stats().count(Fault.CRASH_BETWEEN_ACTIONS);
+            world.faultInjector().crashAndRestart(this);
             return true;
         }
-        if (world.occurs(Fault.PAUSE_BETWEEN_ACTIONS) && dice.chance(0.001)) {
-            world.tally().count(Fault.PAUSE_BETWEEN_ACTIONS);
-            freeze(dice.millis(1, 1500));
+        if (world.isEnabled(Fault.FREEZE_BETWEEN_ACTIONS) && random.chance(0.001)) {
+            world.stats().count(Fault.FREEZE_BETWEEN_ACTIONS);
+            freeze(random.millis(1, 1500));
             return true;
         }
         return false;
     }
 
     private void handle(Event event) {
-        Decider node = decider.orElseThrow();
+        ElectionStateMachine node = stateMachine.orElseThrow();
         long now = localNow();
         if (event instanceof Event.Received(NodeId from, Message message)) {
-            world.read(this, from, message);
+            world.onMessageProcessed(this, from, message);
         }
         if (event instanceof Event.PauseRequested) {
-            pauseAskedAt = now;
+            pauseRequestedAt = now;
         }
         List<Action> actions = node.handle(event, now);
-        if (world.story().isWanted() && !(event instanceof Event.Tick && actions.isEmpty())) {
-            world.story().tell(id, event + " -> " + actions);
+        if (world.trace().isEnabled() && !(event instanceof Event.Tick && actions.isEmpty())) {
+            world.trace().log(id, event + " -> " + actions);
         }
-        world.watch().handled(this, event, actions);
+        world.invariants().onEventHandled(this, event, actions);
         pending.addAll(actions);
         if (event instanceof Event.Received(NodeId _, Message.Renew _)) {
-            remember(node.view(now).inSync());
+            writer.persistInSync(node.view(now).inSync());
         }
-        noBusyLoop(event, actions, node, now);
+        checkNoBusyLoop(event, actions, node, now);
     }
 
-    /** The end of a pause, if it is one, as it would be if it were counted from now and not from when it was asked for. */
+    /**
+     * If the deadline belongs to a pause, returns it as if the pause counted from now instead of from its request.
+     * Returns other deadlines unchanged.
+     */
     long countedFromNow(long until) {
         boolean pause = until - localNow() > world.settings().timing().leaseNanos();
-        return pause ? until + localNow() - pauseAskedAt : until;
+        return pause ? until + localNow() - pauseRequestedAt : until;
     }
 
-    private void noBusyLoop(Event event, List<Action> actions, Decider node, long now) {
+    private void checkNoBusyLoop(Event event, List<Action> actions, ElectionStateMachine node, long now) {
         boolean idle = event instanceof Event.Tick
                 && actions.isEmpty()
                 && node.nextDeadline(now).orElse(Long.MAX_VALUE) <= now;
         idleTicks = idle ? idleTicks + 1 : 0;
         if (idleTicks > IDLE_TICKS_ALLOWED) {
-            throw new Violation(
-                    "busy loop: " + id() + " asks to be woken again at once and does nothing: " + view().orElseThrow());
+            throw new Violation("busy loop: " + id() + " repeatedly requests an immediate wake-up but takes no action: "
+                    + view().orElseThrow());
         }
     }
 
-    private void bookWake() {
-        Decider node = decider.orElseThrow();
+    private void scheduleWakeUp() {
+        ElectionStateMachine node = stateMachine.orElseThrow();
         long now = localNow();
         OptionalLong next = node.nextDeadline(now);
         if (next.equals(wakeAt)) {
             return;
         }
         wakeAt = next;
-        int current = ++wakes;
+        int current = ++wakeGeneration;
         if (next.isPresent()) {
             long due = next.getAsLong();
-            if (due > now + 1 && dice.chance(0.05)) {
-                nothingIsDueBefore(node, due);
+            if (due > now + 1 && random.chance(0.05)) {
+                checkNothingIsDueBefore(node, due);
             }
-            time.at(clock.reaches(due) + dice.millis(0, 1), () -> {
-                if (wakes == current) {
+            time.scheduleAt(clock.toVirtualTime(due) + random.millis(0, 1), () -> {
+                if (wakeGeneration == current) {
                     wakeAt = OptionalLong.empty();
                     deliver(new Event.Tick());
                 }
@@ -425,117 +437,30 @@ final class SimNode {
         }
     }
 
-    private void nothingIsDueBefore(Decider node, long due) {
+    private void checkNothingIsDueBefore(ElectionStateMachine node, long due) {
         List<Action> early = world.election().fork(node).handle(new Event.Tick(), due - 1);
         if (!early.isEmpty()) {
-            throw new Violation("missed wake-up: " + id() + " had " + early + " to do before its deadline");
+            throw new Violation("missed wake-up: " + id() + " had the actions " + early + " due before its deadline");
         }
     }
 
     private void execute(Action action) {
         switch (action) {
             case Action.Send(NodeId to, Message message)
-            when message.saysThatItStopped() && !world.tampering().handsBackTooEarly() ->
-                shell.leading().onceStopped(() -> world.send(id, to, message));
+            when message.announcesResignation() && !world.mutation().resignsBeforeMasterStops() ->
+                runtime.leaderController().onceStopped(() -> world.send(id, to, message));
             case Action.Send(NodeId to, Message message) -> world.send(id, to, message);
-            case Action.Persist(Ballot written) -> persist(written);
-            case Action.AnswerOperator answer -> {
-                world.tally().count(answer.accepted() ? Deed.COMMAND_ACCEPTED : Deed.COMMAND_REFUSED);
-                asker.accept(answer);
+            case Action.Persist(VoterState written) -> writer.persist(written);
+            case Action.CommandResult reply -> {
+                world.stats().count(reply.accepted() ? ClusterEvent.COMMAND_ACCEPTED : ClusterEvent.COMMAND_REJECTED);
+                replyHandler.accept(reply);
             }
-            case Action.Note _ -> {}
-            default -> shell.execute(action);
+            case Action.LogMessage _ -> {}
+            default -> runtime.execute(action);
         }
     }
 
-    // ---------------------------------------------------------------- stable storage
-
-    private void persist(Ballot ballot) {
-        if (ballot.accepted().last().filter(last -> last.leader().equals(id)).isPresent()) {
-            shell.image().ifPresent(Image::secure);
-        }
-        if (world.tampering().answersBeforeItsBallotIsOnDisk()) {
-            write(ballot, 50 * Dice.MILLI, () -> {});
-            strikeSoon(ballot, this::crashAndForgetWhatIsInFlight);
-        } else if (world.occurs(Fault.FAILING_DISK) && dice.chance(0.01)) {
-            failToWrite(ballot);
-        } else if (writeNanos > 0 || (world.occurs(Fault.SLOW_DISK) && dice.chance(0.3))) {
-            world.tally().count(Fault.SLOW_DISK);
-            world.troubles().strike(id);
-            writing = true;
-            long nanos = writeNanos > 0 ? writeNanos : dice.chance(0.1) ? dice.millis(500, 2500) : dice.millis(1, 800);
-            write(ballot, nanos, () -> {
-                writing = false;
-                worksSince = time.now();
-                world.troubles().strike(id);
-                process();
-            });
-        } else {
-            written(ballot);
-        }
-    }
-
-    private void write(Ballot ballot, long nanos, Runnable then) {
-        int current = incarnation;
-        inFlight = Optional.of(ballot);
-        time.in(nanos, () -> {
-            if (incarnation == current) {
-                inFlight = Optional.empty();
-                written(ballot);
-                then.run();
-            }
-        });
-    }
-
-    private void remember(InSync word) {
-        if (!word.equals(heardInSync)) {
-            heardInSync = word;
-            int current = incarnation;
-            time.in(NobodyFarBehindLeads.WRITTEN_WITHIN / 2, () -> {
-                if (incarnation == current) {
-                    disk.remember(word);
-                }
-            });
-        }
-    }
-
-    private void written(Ballot ballot) {
-        if (ballot.accepted().last().filter(last -> last.leader().equals(id)).isPresent()
-                && !ballot.roster().equals(disk.ballot().roster())) {
-            world.tally().count(Deed.MEMBERS_CHANGED);
-        }
-        disk.write(ballot);
-        world.watch().persisted(this);
-        if (world.tampering().wipedDiskKeepsItsName()) {
-            strikeSoon(ballot, () -> world.administrator().loseDisk(this));
-        }
-    }
-
-    private void crashAndForgetWhatIsInFlight() {
-        inFlight = Optional.empty();
-        crashAgent(true);
-        world.chaos().restart(this, dice.millis(1, 30));
-    }
-
-    /** A safeguard was taken away: let what it guards against happen when it hurts, just after a promise. */
-    private void strikeSoon(Ballot promise, Runnable fault) {
-        boolean promised = promise.promised() > promise.accepted().epoch();
-        if (world.isFaulty() && promised && dice.chance(0.3)) {
-            time.in(dice.millis(0.1, 40), fault);
-        }
-    }
-
-    /** Nobody knows whether the new ballot is there; the agent must not say a word more, and ends. */
-    private void failToWrite(Ballot ballot) {
-        world.tally().count(Fault.FAILING_DISK);
-        world.story().tell(id, "cannot write its ballot");
-        inFlight = Optional.of(ballot);
-        world.troubles().strike(id);
-        crashAgent(dice.chance(0.5));
-        world.chaos().restart(this, dice.millis(100, 4000));
-    }
-
-    Report report() {
-        return shell.report();
+    ReplicaStatus replicaStatus() {
+        return runtime.replicaStatus();
     }
 }

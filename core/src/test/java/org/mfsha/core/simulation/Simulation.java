@@ -16,44 +16,44 @@ import org.mfsha.core.protocol.Message;
 import org.mfsha.core.protocol.Message.Grant;
 import org.mfsha.core.protocol.Message.Promise;
 import org.mfsha.core.protocol.Message.Renew;
-import org.mfsha.core.simulation.Settings.Fault;
-import org.mfsha.core.simulation.Tally.Deed;
+import org.mfsha.core.simulation.SimSettings.Fault;
+import org.mfsha.core.simulation.SimStats.ClusterEvent;
 
-/** One run: a cluster, its clients, its faults, and the promises that must hold all the while. */
+/** Runs one simulation: a cluster, its clients, the injected faults, and the invariants that must hold throughout. */
 final class Simulation {
-    private static final long CALM = 3_000 * Dice.MILLI;
-    private static final long LOOK = 50 * Dice.MILLI;
-    private static final int INITIAL_CHANGES = 100;
+    private static final long STEADY_STATE_DURATION = 3_000 * SeededRandom.MILLI;
+    private static final long POLL_INTERVAL = 50 * SeededRandom.MILLI;
+    private static final int INITIAL_ENTRIES = 100;
 
-    private final Dice dice;
-    private final Settings settings;
-    private final Tampering tampering;
+    private final SeededRandom random;
+    private final SimSettings settings;
+    private final ProtocolMutation mutation;
     private final VirtualTime time = new VirtualTime();
-    private final Tally tally = new Tally();
-    private final Troubles troubles = new Troubles(time);
+    private final SimStats stats = new SimStats();
+    private final FaultHistory faultHistory = new FaultHistory(time);
     private final WallClocks wallClocks = new WallClocks(this);
-    private final Story story;
-    private final Watch watch;
+    private final SimTrace trace;
+    private final CompositeInvariant invariants;
     private final Network network;
-    private final Chaos chaos;
-    private final Administrator administrator;
-    private final Election election;
+    private final SimFaultInjector faultInjector;
+    private final SimOperator operator;
+    private final ElectionModel election;
     private final Map<NodeId, SimNode> nodes = new LinkedHashMap<>();
-    private List<SimNode> present = List.of();
+    private List<SimNode> activeNodes = List.of();
     private final Map<NodeId, SimNode> retired = new LinkedHashMap<>();
-    private boolean faulty;
-    private long nextChange = 1;
+    private boolean inFaultPhase;
+    private long nextEntryId = 1;
 
-    Simulation(Election.Kind kind, long seed, Tampering tampering, boolean telling) {
-        this.dice = new Dice(seed);
-        this.tampering = tampering;
-        this.settings = tampering.settings(kind.draw(dice, seed));
-        this.story = new Story(telling, time);
-        this.network = new Network(time, dice, tally, this::arrived);
-        this.chaos = new Chaos(this);
-        this.administrator = new Administrator(this);
-        this.election = kind.in(this);
-        this.watch = new Watch(election.promises());
+    Simulation(ElectionModel.Kind kind, long seed, ProtocolMutation mutation, boolean tracing) {
+        this.random = new SeededRandom(seed);
+        this.mutation = mutation;
+        this.settings = mutation.settings(kind.generateSettings(random, seed));
+        this.trace = new SimTrace(tracing, time);
+        this.network = new Network(time, random, stats, this::deliver);
+        this.faultInjector = new SimFaultInjector(this);
+        this.operator = new SimOperator(this);
+        this.election = kind.createModel(this);
+        this.invariants = new CompositeInvariant(election.invariants());
         build();
     }
 
@@ -62,137 +62,141 @@ final class Simulation {
         List<NodeId> witnesses = names("w", settings.witnesses());
         new Membership(candidates.getFirst(), candidates, witnesses)
                 .voters()
-                .forEach(id -> join(new Membership(id, candidates, witnesses)));
-        var data = new Log();
-        IntStream.range(0, INITIAL_CHANGES).forEach(_ -> data.append(newChange()));
-        election.founded(data);
-        node(candidates.getFirst()).shell().replication().startWith(new Image(Lineage.EMPTY, data));
-        if (dice.chance(0.3)) {
-            Log older = data.copy();
-            older.cutTo(INITIAL_CHANGES / 2);
-            node(candidates.get(1)).shell().replication().startWith(new Image(Lineage.EMPTY, older));
+                .forEach(id -> addNode(new Membership(id, candidates, witnesses)));
+        var data = new SimChangelog();
+        IntStream.range(0, INITIAL_ENTRIES).forEach(_ -> data.append(newEntryId()));
+        election.onInitialData(data);
+        node(candidates.getFirst()).runtime().replication().startWith(new SimReplica(Lineage.EMPTY, data));
+        if (random.chance(0.3)) {
+            SimChangelog older = data.copy();
+            older.truncate(INITIAL_ENTRIES / 2);
+            node(candidates.get(1)).runtime().replication().startWith(new SimReplica(Lineage.EMPTY, older));
         }
     }
 
-    private static List<NodeId> names(String kind, int number) {
-        return IntStream.range(0, number).mapToObj(i -> new NodeId(kind + i)).toList();
+    private static List<NodeId> names(String prefix, int count) {
+        return IntStream.range(0, count).mapToObj(i -> new NodeId(prefix + i)).toList();
     }
 
-    // ---------------------------------------------------------------- the run
+    // ---------------------------------------------------------------- running
 
-    /** Runs everything; throws a {@link Violation} when a promise is broken. */
+    /** Runs the whole simulation. Throws a {@link Violation} if an invariant is violated. */
     void run() {
-        nodes().forEach(node -> time.in(dice.millis(0, 200), () -> startIfDown(node)));
-        time.in(dice.millis(1, 10), this::clients);
-        if (settings.calmStart()) {
+        nodes().forEach(node -> time.schedule(random.millis(0, 200), () -> startIfDown(node)));
+        time.schedule(random.millis(1, 10), this::clients);
+        if (settings.faultFreeStart()) {
             election.awaitFirstLeader();
-            require(isSettled(), "L1: no leader after the first start");
+            require(isConverged(), "L1: no leader was elected after the first start");
         }
-        faulty = true;
-        chaos.start();
-        runFor(settings.chaosMillis() * Dice.MILLI);
+        inFaultPhase = true;
+        faultInjector.start();
+        runFor(settings.faultPhaseMillis() * SeededRandom.MILLI);
         heal();
-        settle();
-        // In a pause nobody replaces a master of whose fault its agent hears only now.
-        boolean settled = isSettled() && !isPaused();
-        runFor(CALM);
-        require(!settled || isSettled(), "L1: the leader was lost without a fault");
-        tally.ended(time);
+        awaitConvergence();
+        // During a pause, a master is not replaced, even if its agent learns of its failure only now.
+        boolean converged = isConverged() && !isPaused();
+        runFor(STEADY_STATE_DURATION);
+        require(!converged || isConverged(), "L1: the leader was lost without a fault");
+        stats.recordRun(time);
     }
 
     /**
-     * Loses the first leader's host in a cluster whose disks have become slow, and has no other fault.
+     * Crashes the first leader's host in a cluster whose disks have become slow. Injects no other fault.
      *
      * @param writeNanos the duration of a write of the voter state on each node; 0 for a fast disk
      * @return whether another leader serves within the timeout, and keeps serving
      */
     boolean failsOverWithSlowDisks(LongSupplier writeNanos, long timeoutNanos) {
         nodes().forEach(SimNode::start);
-        time.in(dice.millis(1, 10), this::clients);
+        time.schedule(random.millis(1, 10), this::clients);
         election.awaitFirstLeader();
-        runFor(CALM);
+        runFor(STEADY_STATE_DURATION);
         nodes().forEach(node -> node.slowDownDisk(writeNanos.getAsLong()));
         SimNode lost = leader().orElseThrow();
-        troubles.strike(lost.id());
-        lost.crashHost(drawClock());
+        faultHistory.recordFault(lost.id());
+        lost.crashHost(randomClock());
         for (long end = time.now() + timeoutNanos; time.now() < end && leader().isEmpty(); ) {
-            runFor(LOOK);
+            runFor(POLL_INTERVAL);
         }
         Optional<SimNode> successor = leader();
         runFor(timeoutNanos / 4);
         return successor.isPresent() && leader().isPresent();
     }
 
-    /** Lets time pass until a leader serves and everybody follows it, but no longer than this. */
-    void runUntilSettled(long nanos) {
+    /** Advances virtual time until a leader serves and all nodes follow it, for at most the given duration. */
+    void runUntilConverged(long nanos) {
         long end = time.now() + nanos;
-        while (time.now() < end && !isSettled()) {
-            runFor(LOOK);
+        while (time.now() < end && !isConverged()) {
+            runFor(POLL_INTERVAL);
         }
     }
 
-    /** Lets time pass. */
+    /** Advances virtual time by the given duration. */
     void runFor(long nanos) {
         long until = time.now() + nanos;
         while (time.step(until)) {
-            // Everything happens in the step.
+            // Each step runs one task.
         }
     }
 
     private void heal() {
-        chaos.stop();
-        faulty = false;
+        faultInjector.stop();
+        inFaultPhase = false;
         network.heal();
-        story.tell(nodes().getFirst().id(), "everything is healed");
+        trace.log(nodes().getFirst().id(), "all faults are healed");
         nodes().forEach(node -> {
-            troubles.strike(node.id());
+            faultHistory.recordFault(node.id());
             node.thaw();
-            node.maintain(false);
-            node.shell().replication().unstall();
-            node.shell().leading().unhang();
+            node.setMaintenance(false);
+            node.runtime().replication().unstall();
+            node.runtime().leaderController().endHang();
             startIfDown(node);
         });
         wallClocks.heal();
         election.heal();
     }
 
-    /** A fault may have started it already. */
+    /** Starts the node, unless the restart after a fault has already done so. */
     private static void startIfDown(SimNode node) {
         if (!node.isUp()) {
             node.start();
         }
     }
 
-    private void settle() {
-        runFor(election.echoNanos());
+    private void awaitConvergence() {
+        runFor(election.residualEffectNanos());
         awaitEndOfPauses();
-        long healed = time.now();
-        long bound = election.settlingNanos();
-        runUntilSettled(bound);
-        if (isSettled()) {
-            tally.settled((double) (time.now() - healed) / bound);
-        } else if (settings.promisesALeader()) {
-            throw new Violation("L1: no settled leader " + bound / Dice.MILLI + " ms after everything was healed");
+        long healedAt = time.now();
+        long bound = election.convergenceBoundNanos();
+        runUntilConverged(bound);
+        if (isConverged()) {
+            stats.recordConvergence((double) (time.now() - healedAt) / bound);
+        } else if (settings.guaranteesLeader()) {
+            throw new Violation("L1: the cluster has not converged on a leader " + bound / SeededRandom.MILLI
+                    + " ms after all faults were healed");
         } else {
-            tally.count(Deed.LEFT_TO_THE_ADMINISTRATOR);
-            if (administrator.failover()) {
-                runUntilSettled(bound);
+            stats.count(ClusterEvent.OPERATOR_ACTION_REQUIRED);
+            if (operator.forceFailover()) {
+                runUntilConverged(bound);
             }
         }
     }
 
-    /** L1 counts from the end of a pause. Each voter's hold ends by itself; a word that is under way may begin another one. */
+    /**
+     * Waits until no pause is in effect, because L1 counts from the end of a pause. Each voter's pause expires on its
+     * own, but a message in flight can start another.
+     */
     private void awaitEndOfPauses() {
-        if (!administrator.everPaused()) {
+        if (!operator.everPaused()) {
             return;
         }
-        long echo = Network.LONGEST_DELAY_MILLIS * Dice.MILLI;
-        long longest = 2 * echo + 2 * Administrator.LONGEST_PAUSE_MILLIS * Dice.MILLI;
-        long begin = time.now();
-        while (time.now() < begin + longest && !isSettled() && (time.now() < begin + echo || isPaused())) {
-            runFor(LOOK);
+        long maxDelay = Network.MAX_DELAY_MILLIS * SeededRandom.MILLI;
+        long timeout = 2 * maxDelay + 2 * SimOperator.MAX_PAUSE_MILLIS * SeededRandom.MILLI;
+        long start = time.now();
+        while (time.now() < start + timeout && !isConverged() && (time.now() < start + maxDelay || isPaused())) {
+            runFor(POLL_INTERVAL);
         }
-        require(isSettled() || !isPaused(), "L2: a pause does not end");
+        require(isConverged() || !isPaused(), "L2: a pause did not expire");
     }
 
     private boolean isPaused() {
@@ -200,19 +204,24 @@ final class Simulation {
                 .anyMatch(node -> node.view().flatMap(view -> view.pause()).isPresent());
     }
 
-    private boolean isSettled() {
-        return !administrator.isReplacing()
+    private boolean isConverged() {
+        return !operator.isReplacing()
                 && election.isStable()
                 && leader().filter(leader -> nodes().stream()
-                                .filter(node -> isWith(node, leader))
+                                .filter(node -> isMember(node, leader))
                                 .allMatch(node -> follows(node, leader)))
                         .isPresent();
     }
 
-    /** Whether a node belongs to a leader's cluster; one that was removed runs on, as one that was not admitted yet. */
-    boolean isWith(SimNode node, SimNode leader) {
-        return !settings.faults().contains(Fault.MEMBERS)
-                || leader.ballot().roster().seenFrom(leader.members()).contains(node.id());
+    /**
+     * Returns whether a node is in the leader's membership. Nodes that were removed, or not yet added, are running too.
+     */
+    boolean isMember(SimNode node, SimNode leader) {
+        return !settings.faults().contains(Fault.MEMBERSHIP_CHANGE)
+                || leader.voterState()
+                        .memberSet()
+                        .toMembership(leader.members())
+                        .contains(node.id());
     }
 
     private static boolean follows(SimNode node, SimNode leader) {
@@ -221,80 +230,80 @@ final class Simulation {
                 .isPresent();
     }
 
-    private static void require(boolean holds, String what) {
+    private static void require(boolean holds, String message) {
         if (!holds) {
-            throw new Violation(what);
+            throw new Violation(message);
         }
     }
 
     // ---------------------------------------------------------------- clients
 
     private void clients() {
-        watch.serviceChanged(nodes());
+        invariants.onServiceChanged(nodes());
         for (SimNode node : nodes()) {
-            if (node.service().acknowledges()) {
-                watch.acknowledges(node);
-                election.acknowledge(node);
+            if (node.service().acceptsRequests()) {
+                invariants.onClientRequest(node);
+                election.serveClientRequest(node);
             }
         }
-        time.in(dice.millis(1, 15), this::clients);
+        time.schedule(random.millis(1, 15), this::clients);
     }
 
-    /** The name of a change that was never made before. */
-    long newChange() {
-        return nextChange++;
+    /** Returns a new unique entry ID. */
+    long newEntryId() {
+        return nextEntryId++;
     }
 
-    // ---------------------------------------------------------------- what nodes do to each other
+    // ---------------------------------------------------------------- messages
 
     void send(NodeId from, NodeId to, Message message) {
-        if (message instanceof Promise promise && !promise.rehearsal()) {
-            watch.promised(node(from), to, promise);
+        if (message instanceof Promise promise && !promise.preVote()) {
+            invariants.onPromiseSent(node(from), to, promise);
         }
         if (message instanceof Grant grant) {
-            watch.granted(node(from), grant);
+            invariants.onGrantSent(node(from), grant);
         }
-        network.send(from, to, tampering.outgoing(from, to, message));
+        network.send(from, to, mutation.outgoing(from, to, message));
     }
 
-    private void arrived(NodeId from, NodeId to, Message message) {
-        Message changed = tampering.incoming(from, to, message);
+    private void deliver(NodeId from, NodeId to, Message message) {
+        Message changed = mutation.incoming(from, to, message);
         node(to).deliver(new Event.Received(from, changed));
     }
 
-    /** A node's agent gets to reading a message. */
-    void read(SimNode reader, NodeId from, Message message) {
-        if (message instanceof Promise promise && !promise.rehearsal()) {
-            watch.promiseArrived(node(from), reader, promise);
+    /** Notifies the invariants that an agent is about to process a message. */
+    void onMessageProcessed(SimNode receiver, NodeId from, Message message) {
+        if (message instanceof Promise promise && !promise.preVote()) {
+            invariants.onPromiseReceived(node(from), receiver, promise);
         }
         if (message instanceof Renew renew) {
-            watch.renewArrived(reader, renew);
+            invariants.onRenewReceived(receiver, renew);
         }
     }
 
-    // ---------------------------------------------------------------- who is there
+    // ---------------------------------------------------------------- nodes
 
-    /** A new member. */
-    SimNode join(Membership members) {
-        var node = new SimNode(this, members, drawClock());
+    /** Adds a node to the simulation, without starting it. */
+    SimNode addNode(Membership members) {
+        var node = new SimNode(this, members, randomClock());
         nodes.put(members.self(), node);
-        present = List.copyOf(nodes.values());
+        activeNodes = List.copyOf(nodes.values());
         return node;
     }
 
-    /** A member that never comes back. */
+    /** Removes a node from the simulation permanently. */
     void retire(SimNode node) {
         nodes.remove(node.id());
-        present = List.copyOf(nodes.values());
+        activeNodes = List.copyOf(nodes.values());
         retired.put(node.id(), node);
     }
 
     List<SimNode> nodes() {
-        return present;
+        return activeNodes;
     }
 
-    /** Members and former members. */
-    List<SimNode> everybody() {
+    /** Returns all nodes, including retired ones. */
+    List<SimNode> allNodes() {
         return Stream.concat(nodes.values().stream(), retired.values().stream()).toList();
     }
 
@@ -303,19 +312,21 @@ final class Simulation {
                 .orElseGet(() -> Optional.ofNullable(retired.get(id)).orElseThrow());
     }
 
-    /** Whether two agents have worked, and heard everything the other said, for so long. */
-    boolean haveMet(SimNode one, SimNode other, long nanos) {
-        return one.hasWorkedFor(nanos) && other.hasWorkedFor(nanos) && network.isWhole(one.id(), other.id(), nanos);
+    /** Returns whether both agents have been responsive, and the link between them healthy, for the given duration. */
+    boolean areConnectedFor(SimNode one, SimNode other, long nanos) {
+        return one.isResponsiveFor(nanos)
+                && other.isResponsiveFor(nanos)
+                && network.isHealthyFor(one.id(), other.id(), nanos);
     }
 
-    /** Whose mfsmaster runs and listens, reachable or not. */
-    Optional<SimNode> listening() {
+    /** Returns a node whose mfsmaster is running and listening, even if it is unreachable. */
+    Optional<SimNode> listeningNode() {
         return nodes.values().stream()
                 .filter(node -> node.service().isListening())
                 .findFirst();
     }
 
-    /** The one node that serves clients and knows it. */
+    /** Returns the leader, if exactly one master is reachable and the core of its node is in the serving stage. */
     Optional<SimNode> leader() {
         List<SimNode> serving = nodes.values().stream()
                 .filter(node -> node.service().isReachable())
@@ -328,52 +339,52 @@ final class Simulation {
                 .findFirst();
     }
 
-    /** Whether it is the time of faults. */
-    boolean isFaulty() {
-        return faulty;
+    /** Returns whether faults are currently being injected. */
+    boolean isInFaultPhase() {
+        return inFaultPhase;
     }
 
-    boolean occurs(Fault fault) {
-        return faulty && settings.faults().contains(fault);
+    boolean isEnabled(Fault fault) {
+        return inFaultPhase && settings.faults().contains(fault);
     }
 
-    Clock drawClock() {
+    Clock randomClock() {
         int drift = settings.driftPartsPerMillion();
-        int wrong = dice.chance(0.3) ? dice.oneOf(List.of(-drift, drift)) : dice.between(-drift, drift);
-        return new Clock(dice.millis(1_000, 1_000_000), wrong);
+        int actualDrift = random.chance(0.3) ? random.oneOf(List.of(-drift, drift)) : random.between(-drift, drift);
+        return new Clock(random.millis(1_000, 1_000_000), actualDrift);
     }
 
-    // ---------------------------------------------------------------- for everybody
+    // ---------------------------------------------------------------- accessors
 
     VirtualTime time() {
         return time;
     }
 
-    Dice dice() {
-        return dice;
+    SeededRandom random() {
+        return random;
     }
 
-    Settings settings() {
+    SimSettings settings() {
         return settings;
     }
 
-    Tampering tampering() {
-        return tampering;
+    ProtocolMutation mutation() {
+        return mutation;
     }
 
     Network network() {
         return network;
     }
 
-    Chaos chaos() {
-        return chaos;
+    SimFaultInjector faultInjector() {
+        return faultInjector;
     }
 
-    Administrator administrator() {
-        return administrator;
+    SimOperator operator() {
+        return operator;
     }
 
-    Election election() {
+    ElectionModel election() {
         return election;
     }
 
@@ -381,19 +392,19 @@ final class Simulation {
         return wallClocks;
     }
 
-    Troubles troubles() {
-        return troubles;
+    FaultHistory faultHistory() {
+        return faultHistory;
     }
 
-    Tally tally() {
-        return tally;
+    SimStats stats() {
+        return stats;
     }
 
-    Watch watch() {
-        return watch;
+    CompositeInvariant invariants() {
+        return invariants;
     }
 
-    Story story() {
-        return story;
+    SimTrace trace() {
+        return trace;
     }
 }

@@ -1,10 +1,10 @@
 package org.mfsha.core.simulation;
 
-/** A promise of the design was broken. */
+/** Thrown when an invariant is violated. */
 final class Violation extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    Violation(String what) {
-        super(what);
+    Violation(String message) {
+        super(message);
     }
 }

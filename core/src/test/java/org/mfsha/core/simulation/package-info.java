@@ -1,14 +1,17 @@
 /**
- * A whole cluster on virtual time, drawn from one seed.
+ * Deterministic simulation of whole clusters on virtual time. One seed determines the settings, the faults and the
+ * timing of a run.
  *
- * <p>The deciding code is the production {@link org.mfsha.core.election.Coordinator}; everything else is a model: the
- * network ({@code Network}), a host with its stable storage, clock, agent process and dead-man's switch ({@code
- * SimNode}, {@code Service}), what clients were told ({@code Ledger}), and the faults ({@code Chaos}). Each {@code
- * Invariant} is one promise of the design.
+ * <p>All decisions are made by the production {@link org.mfsha.core.election.Coordinator}. Everything else is a model:
+ * the network ({@code Network}); a host with its stable storage, clock and agent process ({@code SimNode}); mfsmaster
+ * and its guard ({@code SimMasterService}); the entries acknowledged to clients ({@code Ledger}); and the faults
+ * ({@code SimFaultInjector}). Each {@code Invariant} checks one guarantee of the design.
  *
- * <p>An {@code Election} says who elects. Where another program does, the deciding code is {@link
- * org.mfsha.core.external.ExternalCoordinator}, and {@code Elector} is a model of keepalived and ucarp with their {@code
- * Hooks}. A {@code Tampering} changes what crosses the border of a coordinator, so
- * that broken variants of the protocol can be shown to be caught.
+ * <p>An {@code ElectionModel} defines how the leader is elected. In external election, the decisions are made by
+ * {@link org.mfsha.core.external.ExternalCoordinator}, while {@code SimFailoverManager} and
+ * {@code FailoverManagerHooks} model keepalived and ucarp and their hooks.
+ *
+ * <p>A {@code ProtocolMutation} alters the inputs and outputs of a coordinator to remove a safeguard. Tests use this to
+ * show that the invariants detect broken variants of the protocol.
  */
 package org.mfsha.core.simulation;

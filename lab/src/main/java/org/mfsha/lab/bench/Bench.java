@@ -15,14 +15,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.Lab;
-import org.mfsha.lab.LabGuard;
+import org.mfsha.lab.LabCleanup;
 import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.RecoveryWait;
 import org.mfsha.lab.bench.Plan.Case;
 import org.mfsha.lab.bench.Plan.Tool;
 import org.mfsha.lab.bench.Plan.Trial;
 import org.mfsha.lab.bench.RecoveryPlan.Size;
-import org.mfsha.lab.control.Fields;
+import org.mfsha.lab.control.JsonFields;
 import org.mfsha.lab.experiment.Experiment;
 import org.mfsha.lab.system.Commands;
 import picocli.CommandLine;
@@ -30,40 +30,50 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
-/** {@code make bench}: see the package. Exit status 0 when everything that was planned is measured. */
+/**
+ * Implements {@code make bench}; see the package documentation. The exit status is 0 if every planned trial has a
+ * result.
+ */
 @Command(
         name = "bench",
         mixinStandardHelpOptions = true,
-        description = "Measures mfsha beside the tools that administrators use without it. Needs root and a quiet"
-                + " machine. Goes on where it was broken off.")
+        description =
+                "Compares mfsha with the failover tools that operators use without it. Needs root and an otherwise idle machine. Resumes an interrupted run.")
 public final class Bench extends Experiment {
-    private static final int BROKEN_IN_A_ROW_AT_MOST = 4;
-    static final Duration START_LIMIT = Duration.ofMinutes(4);
+    private static final int MAX_CONSECUTIVE_FAILURES = 4;
+    static final Duration START_TIMEOUT = Duration.ofMinutes(4);
 
-    /** Threads that work at once where the price of a copy is measured, and that of waiting for it. */
-    private static final List<Integer> COPYING = List.of(1, 4, 16);
+    /** The numbers of concurrent client threads for measuring the overhead of replication. */
+    private static final List<Integer> REPLICATION_THREAD_COUNTS = List.of(1, 4, 16);
 
-    private static final List<Integer> WAITING = List.of(1, 4, 16, 64);
+    /** The numbers of concurrent client threads for measuring the overhead of synchronous replication. */
+    private static final List<Integer> SYNCHRONOUS_THREAD_COUNTS = List.of(1, 4, 16, 64);
 
     @Option(
             names = "--runs",
             defaultValue = "5",
-            description = "how often each trial is made (default: ${DEFAULT-VALUE})")
+            description = "number of runs of each trial (default: ${DEFAULT-VALUE})")
     private int runs;
 
-    @Option(names = "--quick", description = "a few minutes: one run, two tools, two cases, small metadata")
+    @Option(names = "--quick", description = "finish in a few minutes: one run, two tools, two cases, little metadata")
     private boolean quick;
 
-    @Option(names = "--tools", split = ",", description = "only these: how-to, keepalived, mfsha-ucarp, mfsha")
+    @Option(
+            names = "--tools",
+            split = ",",
+            description = "measure only these tools: how-to, keepalived, mfsha-ucarp, mfsha")
     private List<Tool> tools = List.of();
 
-    @Option(names = "--cases", split = ",", description = "only these: host-loss, master-killed, master-hung, handover")
+    @Option(
+            names = "--cases",
+            split = ",",
+            description = "measure only these cases: host-loss, master-killed, master-hung, handover")
     private List<Case> cases = List.of();
 
     @Option(
             names = "--inodes",
             split = ",",
-            description = "only these numbers of files, for the trials under full load")
+            description = "use only these numbers of files in the trials under full load")
     private List<Long> inodes = List.of();
 
     @Option(
@@ -94,46 +104,46 @@ public final class Bench extends Experiment {
             description = "in the recovery benchmark, also write one file from two mounts and take snapshots of it")
     private boolean contended;
 
-    @Option(names = "--no-costs", description = "leave the price of being there out")
-    private boolean noCosts;
+    @Option(names = "--no-costs", description = "skip the overhead measurements")
+    private boolean noOverhead;
 
-    @Option(names = "--only-costs", description = "measure the price of being there anew, and keep the rest")
-    private boolean onlyCosts;
+    @Option(names = "--only-costs", description = "repeat only the overhead measurements and keep the other results")
+    private boolean onlyOverhead;
 
     @Option(
             names = "--compare-with",
             paramLabel = "CHECKOUT",
-            description = "measure only the steady state of this build beside that of another built checkout")
+            description = "only compare the steady state of this build with that of another built checkout")
     private Optional<Path> compareWith = Optional.empty();
 
-    @Option(names = "--fresh", description = "begin anew; earlier results are moved aside")
+    @Option(names = "--fresh", description = "start a new data set; earlier result files are renamed")
     private boolean fresh;
 
-    @Option(names = "--report", description = "measure nothing; make table, charts and document again")
+    @Option(names = "--report", description = "only regenerate the tables, charts and document")
     private boolean report;
 
     @Option(
             names = "--publish",
             paramLabel = "DIR",
-            description = "measure nothing; put document, charts and raw numbers into DIR")
+            description = "only write the document, charts and raw data to DIR")
     private Optional<Path> publish = Optional.empty();
 
     private final Path root = Path.of(System.getProperty("mfsha.root", "")).toAbsolutePath();
 
-    /** Runs the measurement and ends the process. */
+    /** Runs the benchmark and exits. */
     public static void main(String[] arguments) {
         CommandLine command = new CommandLine(new Bench())
-                .registerConverter(Tool.class, id -> named(Tool.class, id))
+                .registerConverter(Tool.class, id -> parseEnum(Tool.class, id))
                 .registerConverter(Size.class, Size::parse)
-                .registerConverter(Case.class, id -> named(Case.class, id));
+                .registerConverter(Case.class, id -> parseEnum(Case.class, id));
         run(command, arguments);
     }
 
-    private static <E extends Enum<E>> E named(Class<E> type, String id) {
+    private static <E extends Enum<E>> E parseEnum(Class<E> type, String id) {
         try {
             return Enum.valueOf(type, id.toUpperCase(Locale.ROOT).replace('-', '_'));
         } catch (IllegalArgumentException unknown) {
-            throw new TypeConversionException("\"" + id + "\" is not among them");
+            throw new TypeConversionException("\"" + id + "\" is not one of the supported values");
         }
     }
 
@@ -148,16 +158,16 @@ public final class Bench extends Experiment {
             return renderReport(output());
         }
         boolean complete = true;
-        if (!noRecovery && !onlyCosts) {
+        if (!noRecovery && !onlyOverhead) {
             complete = measureRecovery();
         }
         if (!onlyRecovery) {
             Plan plan = plan();
             complete &= measure(
                     plan.trials(),
-                    earlier(plan),
-                    file(),
-                    trial -> trial.fault() == Case.COSTS ? costs(trial) : List.of(fault(trial)));
+                    loadOrCreateResults(plan),
+                    resultsFile(),
+                    trial -> trial.fault() == Case.COSTS ? runOverheadTrial(trial) : List.of(runFaultTrial(trial)));
         }
         renderReport(output());
         return complete ? 0 : 1;
@@ -165,43 +175,43 @@ public final class Bench extends Experiment {
 
     /** Produces the result entries of a trial. */
     private interface Measurement {
-        List<Map<String, Object>> of(Trial trial) throws IOException, InterruptedException, TimeoutException;
+        List<Map<String, Object>> measure(Trial trial) throws IOException, InterruptedException, TimeoutException;
     }
 
-    /** Runs the trials that have no result, and repeats broken ones once. Returns whether all have a result. */
+    /** Runs the trials that have no result, and retries failed ones once. Returns whether all have a result. */
     private boolean measure(List<Trial> trials, Results earlier, Path file, Measurement measurement)
             throws IOException, InterruptedException {
-        Results results = pass(trials, pass(trials, earlier, file, measurement), file, measurement);
+        Results results = runRemaining(trials, runRemaining(trials, earlier, file, measurement), file, measurement);
         return results.remaining(trials).isEmpty();
     }
 
     /** Adds the selected trials to the data set, unless it was measured on another machine or build. */
     private boolean measureRecovery() throws IOException, InterruptedException {
         if (label.filter(name -> !name.matches("[a-z0-9-]+")).isPresent()) {
-            throw new IOException("--label takes lower-case letters, digits and hyphens, not " + label.get());
+            throw new IOException("--label may contain only lower-case letters, digits and hyphens: " + label.get());
         }
         Path file = output().resolve("recovery" + label.map(name -> "-" + name).orElse("") + ".json");
-        Map<String, String> about = About.machine(root);
+        Map<String, String> machineInfo = MachineInfo.describe(root);
         if (contended) {
-            about.put("additional load", "a contended file and snapshots");
+            machineInfo.put("additional load", "a contended file and snapshots");
         }
         Optional<Results> before = Results.read(file);
-        if (before.isPresent() && (fresh || !before.get().about().equals(about))) {
-            moveAside(file);
+        if (before.isPresent() && (fresh || !before.get().settings().equals(machineInfo))) {
+            renameToBackup(file);
             before = Optional.empty();
         }
         List<Size> selected = quick && sizes.isEmpty() ? List.of(RecoveryPlan.SMALL) : sizes;
         List<Trial> trials =
-                new RecoveryPlan(quick ? 1 : runs, tools, cases, selected, About.totalMebibytes()).trials();
-        Results earlier = before.orElse(Results.begin(about));
-        say(
+                new RecoveryPlan(quick ? 1 : runs, tools, cases, selected, MachineInfo.totalMebibytes()).trials();
+        Results earlier = before.orElse(Results.empty(machineInfo));
+        print(
                 "Recovery benchmark: %d of %d trials remain for %s.",
                 earlier.remaining(trials).size(), trials.size(), file);
         Path logs = output().resolve("logs").resolve(label.orElse("recovery"));
-        try (var series = new RecoverySeries(this::cluster, logs, contended)) {
+        try (var series = new RecoverySeries(this::clusterSpec, logs, contended)) {
             return measure(trials, earlier, file, trial -> {
                 Map<String, Object> result = series.run(trial);
-                say(
+                print(
                         "      %s; slowest ms %s; registered after %s ms; errors %s; %s unfinished; written chunks by copies %s",
                         result.get("outcome"),
                         result.get("slowest_ms"),
@@ -216,21 +226,21 @@ public final class Bench extends Experiment {
 
     /** Replaces {@code comparison.json}. Each run has new clusters, first without and then with synchronous replication. */
     private void compareBuilds(Path checkout) throws IOException, InterruptedException {
-        Map<String, String> about = About.machine(root);
-        about.put("baseline commit", Commands.run("git", "-C", checkout.toString(), "log", "-1", "--format=%h"));
+        Map<String, String> machineInfo = MachineInfo.describe(root);
+        machineInfo.put("baseline commit", Commands.run("git", "-C", checkout.toString(), "log", "-1", "--format=%h"));
         List<Map<String, Object>> entries = new ArrayList<>();
         for (int run = 1; run <= runs; run++) {
             for (boolean synchronous : List.of(false, true)) {
-                say("Run %d of %d, SYNCHRONOUS = %s.", run, runs, synchronous ? "on" : "off");
-                Lab.Preparation mode = synchronous ? lab -> replicateSynchronously(lab) : _ -> {};
+                print("Run %d of %d, SYNCHRONOUS = %s.", run, runs, synchronous ? "on" : "off");
+                Lab.Preparation mode = synchronous ? lab -> enableSynchronousReplication(lab) : _ -> {};
                 LabSpec other = nextCluster().withAgentProgram(checkout.resolve("bin/mfsha"));
-                try (LabGuard baseline = guard(Lab.up(other, mode), "baseline");
-                        LabGuard current = guard(Lab.up(nextCluster(), mode), "current")) {
+                try (LabCleanup baseline = guard(Lab.up(other, mode), "baseline");
+                        LabCleanup current = guard(Lab.up(nextCluster(), mode), "current")) {
                     entries.add(new BuildComparison(baseline.lab(), current.lab(), synchronous).run());
                 } catch (TimeoutException timeout) {
                     throw new IOException(timeout.getMessage(), timeout);
                 }
-                write(output().resolve("comparison.json"), Map.of("about", about, "runs", entries));
+                writeJson(output().resolve("comparison.json"), Map.of("about", machineInfo, "runs", entries));
             }
         }
     }
@@ -245,8 +255,8 @@ public final class Bench extends Experiment {
     }
 
     private Plan plan() throws IOException {
-        if (onlyCosts) {
-            return Plan.costs(runs);
+        if (onlyOverhead) {
+            return Plan.overheadOnly(runs);
         }
         Plan base = quick ? Plan.quick() : Plan.full(runs);
         return new Plan(
@@ -254,179 +264,186 @@ public final class Bench extends Experiment {
                 tools.isEmpty() ? base.tools() : tools,
                 cases.isEmpty() ? base.cases() : cases,
                 inodes.isEmpty() ? base.sizes() : inodes,
-                base.huge()
+                base.includeHuge()
                         && inodes.isEmpty()
                         && (cases.isEmpty() || cases.contains(Case.HOST_LOSS))
-                        && hasRoomForHuge(),
-                base.costs() && !noCosts);
+                        && hasMemoryForHugeTrial(),
+                base.includeOverhead() && !noOverhead);
     }
 
-    private boolean hasRoomForHuge() throws IOException {
-        long free = About.availableMebibytes();
+    private boolean hasMemoryForHugeTrial() throws IOException {
+        long free = MachineInfo.availableMebibytes();
         long needed = RecoveryPlan.PRODUCTION.mebibytes();
         if (free < needed) {
-            say("Ten million inodes are left out: they need %d MiB of memory, %d are available.", needed, free);
+            print(
+                    "Skipping the trials with ten million inodes: they need %d MiB of memory, but only %d MiB are available.",
+                    needed, free);
         }
         return free >= needed;
     }
 
-    private Path file() {
+    private Path resultsFile() {
         return output().resolve("results.json");
     }
 
-    /** What an earlier start has measured, if this one goes on with it. */
-    private Results earlier(Plan plan) throws IOException, InterruptedException {
-        Map<String, String> about = About.machine(root);
-        Map<String, String> settings = new LinkedHashMap<>(about);
-        settings.putAll(plan.about());
-        settings.put("load average at the start", About.load());
-        Optional<Results> before = Results.read(file());
+    /** Returns the results of an earlier invocation if this one resumes it, otherwise an empty data set. */
+    private Results loadOrCreateResults(Plan plan) throws IOException, InterruptedException {
+        Map<String, String> machineInfo = MachineInfo.describe(root);
+        Map<String, String> settings = new LinkedHashMap<>(machineInfo);
+        settings.putAll(plan.describe());
+        settings.put("load average at the start", MachineInfo.loadAverage());
+        Optional<Results> before = Results.read(resultsFile());
         if (before.isEmpty()) {
-            return Results.begin(settings);
+            return Results.empty(settings);
         }
-        if (onlyCosts) {
-            Map<String, String> kept = new LinkedHashMap<>(before.get().about());
-            kept.put("mfsha build for the price of being there", about.get("mfsha build"));
+        if (onlyOverhead) {
+            Map<String, String> kept = new LinkedHashMap<>(before.get().settings());
+            kept.put("mfsha build for the price of being there", machineInfo.get("mfsha build"));
             return new Results(kept, before.get().faults(), List.of());
         }
-        boolean comparable = before.get().about().entrySet().containsAll(about.entrySet());
+        boolean comparable = before.get().settings().entrySet().containsAll(machineInfo.entrySet());
         if (comparable && !fresh && !before.get().remaining(plan.trials()).isEmpty()) {
-            say("Going on with %s.", file());
-            return new Results(settings, before.get().faults(), before.get().costs());
+            print("Resuming the benchmark in %s.", resultsFile());
+            return new Results(settings, before.get().faults(), before.get().overhead());
         }
-        moveAside(file());
-        return Results.begin(settings);
+        renameToBackup(resultsFile());
+        return Results.empty(settings);
     }
 
-    private void moveAside(Path file) throws IOException {
-        Path aside = file.resolveSibling(now().replace(':', '-') + "-" + file.getFileName());
-        Files.move(file, aside);
-        say("Starting a new data set; the earlier results are in %s.", aside);
+    private void renameToBackup(Path file) throws IOException {
+        Path backup = file.resolveSibling(now().replace(':', '-') + "-" + file.getFileName());
+        Files.move(file, backup);
+        print("Starting a new data set; the earlier results are in %s.", backup);
     }
 
     private static String now() {
         return Instant.now().truncatedTo(ChronoUnit.SECONDS).toString();
     }
 
-    /** Makes every trial that earlier results lack. Too many that break in a row end it. */
-    private Results pass(List<Trial> trials, Results earlier, Path file, Measurement measurement)
+    /** Runs every trial that has no result yet. Aborts after too many consecutive failures. */
+    private Results runRemaining(List<Trial> trials, Results earlier, Path file, Measurement measurement)
             throws IOException, InterruptedException {
         Results results = earlier;
-        int brokenInARow = 0;
+        int consecutiveFailures = 0;
         for (Trial trial : earlier.remaining(trials)) {
-            say(
+            print(
                     "[%d left, %s]  %s",
-                    results.remaining(trials).size(), duration(results.remainingSeconds(trials)), trial);
-            long begun = System.nanoTime();
+                    results.remaining(trials).size(), formatDuration(results.remainingSeconds(trials)), trial);
+            long startNanos = System.nanoTime();
             List<Map<String, Object>> entries;
             try {
-                entries = measurement.of(trial);
-                brokenInARow = 0;
+                entries = measurement.measure(trial);
+                consecutiveFailures = 0;
             } catch (IOException | TimeoutException failure) {
-                say("      BROKEN: %s", failure.getMessage());
-                Map<String, Object> broken = new LinkedHashMap<>(Map.of("outcome", Results.BROKEN));
-                broken.put("note", String.valueOf(failure.getMessage()));
-                entries = trial.fault() == Case.COSTS ? List.of() : List.of(broken);
-                brokenInARow++;
+                print("      The trial could not be completed: %s", failure.getMessage());
+                Map<String, Object> failedEntry = new LinkedHashMap<>(Map.of("outcome", Results.BROKEN));
+                failedEntry.put("note", String.valueOf(failure.getMessage()));
+                entries = trial.fault() == Case.COSTS ? List.of() : List.of(failedEntry);
+                consecutiveFailures++;
             }
             for (Map<String, Object> entry : entries) {
-                entry.put("seconds", (System.nanoTime() - begun) / 1e9);
+                entry.put("seconds", (System.nanoTime() - startNanos) / 1e9);
                 entry.put("at", now());
             }
             results = results.with(trial, entries);
-            write(file, results.toJson());
-            if (brokenInARow == BROKEN_IN_A_ROW_AT_MOST) {
-                throw new IOException(
-                        brokenInARow + " trials in a row broke; their logs are in " + output().resolve("logs"));
+            writeJson(file, results.toJson());
+            if (consecutiveFailures == MAX_CONSECUTIVE_FAILURES) {
+                throw new IOException(consecutiveFailures + " consecutive trials failed; their logs are in "
+                        + output().resolve("logs"));
             }
         }
         return results;
     }
 
-    private Map<String, Object> fault(Trial trial) throws IOException, InterruptedException, TimeoutException {
-        Contender contender = Contender.prepare(trial.tool(), cluster(trial));
-        // Long enough for the slowest tool that does take over; the same for all tools.
-        Duration limit = Duration.ofSeconds(trial.inodes() > Plan.SMALL ? 60 : 40);
-        try (var _ = guard(contender.lab(), trial.toString())) {
-            contender.start(START_LIMIT);
-            RecoveryWait.awaitSteadyState(contender.lab(), START_LIMIT);
-            contender.awaitCalm(START_LIMIT);
-            Map<String, Object> result = new FaultTrial(contender, trial, limit).run();
-            Fields told = new Fields(result);
-            say(
-                    "      %s; ms: metadata %d, data %d; %s lost",
+    private Map<String, Object> runFaultTrial(Trial trial) throws IOException, InterruptedException, TimeoutException {
+        SystemUnderTest system = SystemUnderTest.prepare(trial.tool(), clusterSpec(trial));
+        // Long enough for the slowest tool that fails over at all. All tools get the same timeout.
+        Duration timeout = Duration.ofSeconds(trial.inodes() > Plan.SMALL ? 60 : 40);
+        try (var _ = guard(system.lab(), trial.toString())) {
+            system.start(START_TIMEOUT);
+            RecoveryWait.awaitSteadyState(system.lab(), START_TIMEOUT);
+            system.awaitReady(START_TIMEOUT);
+            Map<String, Object> result = new FaultTrial(system, trial, timeout).run();
+            JsonFields fields = new JsonFields(result);
+            print(
+                    "      %s; metadata stall %d ms, data stall %d ms; %s operations lost",
                     result.get("outcome"),
-                    told.object("metadata_stall").number("millis"),
-                    told.object("data_stall").number("millis"),
+                    fields.object("metadata_stall").number("millis"),
+                    fields.object("data_stall").number("millis"),
                     result.getOrDefault("missing", "?"));
             return result;
         }
     }
 
-    private LabSpec cluster(Trial trial) {
+    private LabSpec clusterSpec(Trial trial) {
         return nextCluster()
                 .withHosts(2, 1, trial.chunkservers(), trial.mounts())
                 .withFiles(trial.inodes());
     }
 
-    private LabGuard guard(Lab lab, String name) {
-        return LabGuard.over(lab, output().resolve("logs").resolve(name));
+    private LabCleanup guard(Lab lab, String name) {
+        return LabCleanup.register(lab, output().resolve("logs").resolve(name));
     }
 
-    private List<Map<String, Object>> costs(Trial trial) throws IOException, InterruptedException, TimeoutException {
-        Map<String, List<Map<String, Object>>> measured = new LinkedHashMap<>(yardstick(trial));
-        measured.putAll(synchronous(trial));
-        measured.putAll(copies(trial));
+    private List<Map<String, Object>> runOverheadTrial(Trial trial)
+            throws IOException, InterruptedException, TimeoutException {
+        Map<String, List<Map<String, Object>>> measured = new LinkedHashMap<>(measurePostgres(trial));
+        measured.putAll(measureSynchronous(trial));
+        measured.putAll(measureReplication(trial));
         List<Map<String, Object>> entries = new ArrayList<>();
-        measured.forEach((copy, loads) -> {
+        measured.forEach((replica, loads) -> {
             Map<String, Object> entry = new LinkedHashMap<>();
-            entry.put("replica", copy);
+            entry.put("replica", replica);
             entry.put("loads", loads);
             entries.add(entry);
         });
         return entries;
     }
 
-    private Map<String, List<Map<String, Object>>> yardstick(Trial trial) throws IOException, InterruptedException {
+    private Map<String, List<Map<String, Object>>> measurePostgres(Trial trial)
+            throws IOException, InterruptedException {
         LabSpec empty = nextCluster().asBare().withHosts(2, 0, 0, 1);
-        try (LabGuard hosts = guard(Lab.prepare(empty), trial + "-" + PostgresTrial.ASYNCHRONOUS)) {
-            return new PostgresTrial(hosts.lab(), WAITING).run();
+        try (LabCleanup hosts = guard(Lab.prepare(empty), trial + "-" + PostgresTrial.ASYNCHRONOUS)) {
+            return new PostgresTrial(hosts.lab(), SYNCHRONOUS_THREAD_COUNTS).run();
         }
     }
 
-    private Map<String, List<Map<String, Object>>> synchronous(Trial trial)
+    private Map<String, List<Map<String, Object>>> measureSynchronous(Trial trial)
             throws IOException, InterruptedException, TimeoutException {
-        try (LabGuard without = guard(Lab.up(cluster(trial)), trial + "-" + CostTrial.ASYNCHRONOUS);
-                LabGuard with = guard(
-                        Lab.up(cluster(trial), lab -> replicateSynchronously(lab)),
-                        trial + "-" + CostTrial.SYNCHRONOUS)) {
-            without.lab().awaitHot(without.lab().besides(Contender.FIRST), START_LIMIT);
-            with.lab().awaitSynchronous(START_LIMIT);
+        try (LabCleanup asyncCluster = guard(Lab.up(clusterSpec(trial)), trial + "-" + OverheadTrial.ASYNCHRONOUS);
+                LabCleanup syncCluster = guard(
+                        Lab.up(clusterSpec(trial), lab -> enableSynchronousReplication(lab)),
+                        trial + "-" + OverheadTrial.SYNCHRONOUS)) {
+            asyncCluster.lab().awaitHot(asyncCluster.lab().otherCandidate(SystemUnderTest.FIRST_LEADER), START_TIMEOUT);
+            syncCluster.lab().awaitSynchronous(START_TIMEOUT);
             Map<String, Lab> clusters = new LinkedHashMap<>();
-            clusters.put(CostTrial.ASYNCHRONOUS, without.lab());
-            clusters.put(CostTrial.SYNCHRONOUS, with.lab());
-            return new CostTrial(clusters, WAITING).run();
+            clusters.put(OverheadTrial.ASYNCHRONOUS, asyncCluster.lab());
+            clusters.put(OverheadTrial.SYNCHRONOUS, syncCluster.lab());
+            return new OverheadTrial(clusters, SYNCHRONOUS_THREAD_COUNTS).run();
         }
     }
 
-    private Map<String, List<Map<String, Object>>> copies(Trial trial)
+    private Map<String, List<Map<String, Object>>> measureReplication(Trial trial)
             throws IOException, InterruptedException, TimeoutException {
-        LabSpec stock = cluster(trial).asBare().withHosts(1, 0, 2, 2);
-        LabSpec logged = cluster(trial).asBare().withHosts(1, 0, 2, 2).withMetaloggers(1);
+        LabSpec stock = clusterSpec(trial).asBare().withHosts(1, 0, 2, 2);
+        LabSpec withMetalogger =
+                clusterSpec(trial).asBare().withHosts(1, 0, 2, 2).withMetaloggers(1);
         // mfsha sets this mode for its own mfsmaster. With the default, 0, the baselines would not be comparable.
-        Lab.Preparation install = lab -> {
-            Path configuration = lab.host(Contender.FIRST).etc("mfsmaster.cfg");
+        Lab.Preparation setSaveMode = lab -> {
+            Path configuration = lab.host(SystemUnderTest.FIRST_LEADER).etc("mfsmaster.cfg");
             Files.writeString(configuration, "CHANGELOG_SAVE_MODE = 1\n", StandardOpenOption.APPEND);
         };
-        try (LabGuard alone = guard(Lab.up(stock, install), trial + "-" + CostTrial.NOBODY);
-                LabGuard metalogger = guard(Lab.up(logged, install), trial + "-" + CostTrial.METALOGGER);
-                LabGuard standby = guard(Lab.up(cluster(trial), install), trial + "-" + CostTrial.MFSHA)) {
-            standby.lab().awaitHot(standby.lab().besides(Contender.FIRST), START_LIMIT);
+        try (LabCleanup standalone = guard(Lab.up(stock, setSaveMode), trial + "-" + OverheadTrial.NO_REPLICA);
+                LabCleanup metalogger =
+                        guard(Lab.up(withMetalogger, setSaveMode), trial + "-" + OverheadTrial.METALOGGER);
+                LabCleanup standby =
+                        guard(Lab.up(clusterSpec(trial), setSaveMode), trial + "-" + OverheadTrial.MFSHA)) {
+            standby.lab().awaitHot(standby.lab().otherCandidate(SystemUnderTest.FIRST_LEADER), START_TIMEOUT);
             Map<String, Lab> clusters = new LinkedHashMap<>();
-            clusters.put(CostTrial.NOBODY, alone.lab());
-            clusters.put(CostTrial.METALOGGER, metalogger.lab());
-            clusters.put(CostTrial.MFSHA, standby.lab());
-            return new CostTrial(clusters, COPYING).run();
+            clusters.put(OverheadTrial.NO_REPLICA, standalone.lab());
+            clusters.put(OverheadTrial.METALOGGER, metalogger.lab());
+            clusters.put(OverheadTrial.MFSHA, standby.lab());
+            return new OverheadTrial(clusters, REPLICATION_THREAD_COUNTS).run();
         }
     }
 }

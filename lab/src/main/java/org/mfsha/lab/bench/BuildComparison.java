@@ -11,7 +11,8 @@ import org.mfsha.lab.RecoveryWait;
 import org.mfsha.lab.experiment.Footprint;
 
 /**
- * Compares the steady state of two builds of mfsha. Both clusters run at the same time and work in turns ({@link CostTrial}).
+ * Compares the steady state of two builds of mfsha. Both clusters run at the same time, and the load alternates between
+ * them ({@link OverheadTrial}).
  *
  * @param baseline a running cluster of the other build
  * @param current a running cluster of this build, configured in the same way
@@ -28,15 +29,15 @@ record BuildComparison(Lab baseline, Lab current, boolean synchronous) {
         Map<String, Lab> clusters = new LinkedHashMap<>();
         clusters.put("baseline", baseline);
         clusters.put("current", current);
-        Map<String, List<Map<String, Object>>> loads = new CostTrial(clusters, THREADS).run();
+        Map<String, List<Map<String, Object>>> loads = new OverheadTrial(clusters, THREADS).run();
         Footprint baselineBefore = Footprint.of(baseline);
         Footprint currentBefore = Footprint.of(current);
         TimeUnit.SECONDS.sleep(IDLE_SECONDS);
-        loads.get("baseline").add(CostTrial.idleSince(baseline, baselineBefore));
-        loads.get("current").add(CostTrial.idleSince(current, currentBefore));
+        loads.get("baseline").add(OverheadTrial.idleUsageSince(baseline, baselineBefore));
+        loads.get("current").add(OverheadTrial.idleUsageSince(current, currentBefore));
         if (synchronous) {
-            CostTrial.requireSynchronous(baseline);
-            CostTrial.requireSynchronous(current);
+            OverheadTrial.requireSynchronous(baseline);
+            OverheadTrial.requireSynchronous(current);
         }
         Map<String, Object> entry = new LinkedHashMap<>(loads);
         entry.put("synchronous", synchronous);
@@ -44,10 +45,10 @@ record BuildComparison(Lab baseline, Lab current, boolean synchronous) {
     }
 
     private void awaitSteadyState(Lab lab) throws IOException, InterruptedException, TimeoutException {
-        lab.awaitHot(lab.besides(Contender.FIRST), Bench.START_LIMIT);
-        RecoveryWait.awaitAgent(lab, Bench.START_LIMIT);
+        lab.awaitHot(lab.otherCandidate(SystemUnderTest.FIRST_LEADER), Bench.START_TIMEOUT);
+        RecoveryWait.awaitAgent(lab, Bench.START_TIMEOUT);
         if (synchronous) {
-            lab.awaitSynchronous(Bench.START_LIMIT);
+            lab.awaitSynchronous(Bench.START_TIMEOUT);
         }
     }
 }

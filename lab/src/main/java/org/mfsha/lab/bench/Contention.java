@@ -59,9 +59,9 @@ final class Contention {
         Map<String, Object> result = new LinkedHashMap<>();
         for (Loop loop : loops) {
             Await.until(
-                    "the end of " + loop.name(),
+                    "exit of the loop " + loop.name(),
                     STOP_TIMEOUT,
-                    () -> HostProcess.look(loop.pid()).isEmpty());
+                    () -> HostProcess.read(loop.pid()).isEmpty());
             List<String> lines = Files.readAllLines(loop.log());
             result.put(loop.name(), lines.stream().filter(SUCCESS::equals).count());
             result.put(

@@ -10,38 +10,39 @@ import java.util.Map;
 import org.mfsha.lab.Installation;
 
 /**
- * What is measured.
+ * Selects the trials of the benchmark under full load.
  *
- * @param runs how often
- * @param tools who is compared
- * @param cases what happens to them
- * @param sizes how much metadata there is, in inodes
- * @param huge whether the loss of a host is also measured for mfsha at ten million inodes
- * @param costs whether the price of being there is measured
+ * @param runs the number of runs of each trial
+ * @param tools the tools to compare
+ * @param cases the faults to inject
+ * @param sizes the metadata sizes, in inodes
+ * @param includeHuge whether host loss is also measured for mfsha with ten million inodes
+ * @param includeOverhead whether the overhead is measured
  */
-record Plan(int runs, List<Tool> tools, List<Case> cases, List<Long> sizes, boolean huge, boolean costs) {
-    /** Next to nothing. */
+record Plan(
+        int runs, List<Tool> tools, List<Case> cases, List<Long> sizes, boolean includeHuge, boolean includeOverhead) {
+    /** A size at which the amount of metadata is negligible. */
     static final long SMALL = 10_000;
 
     static final long LARGE = 2_000_000;
     static final long HUGE = 10_000_000;
 
-    /** What is compared. */
+    /** A failover tool to compare. */
     enum Tool {
-        /** ucarp, metaloggers, scripts. */
+        /** ucarp with metaloggers and scripts. */
         HOW_TO,
-        /** keepalived, metaloggers, scripts. */
+        /** keepalived with metaloggers and scripts. */
         KEEPALIVED,
-        /** mfsha with ucarp as its elector. */
+        /** mfsha with ucarp as its external failover manager. */
         MFSHA_UCARP,
-        /** mfsha with its own election. */
+        /** mfsha with its built-in election. */
         MFSHA;
 
         /**
-         * Whether it is made to notice this. ucarp alone watches hosts, and keepalived's usual check looks for a process.
-         * That nothing happens otherwise is measured too, but once is enough.
+         * Returns whether the tool is designed to detect the fault. ucarp alone monitors only hosts, and keepalived's
+         * usual check only tests that a process exists. Undetected faults are measured too, but only once.
          */
-        boolean watchesFor(Case fault) {
+        boolean detects(Case fault) {
             return switch (this) {
                 case HOW_TO -> fault == Case.HOST_LOSS || fault == Case.HANDOVER;
                 case KEEPALIVED -> fault != Case.MASTER_HUNG;
@@ -50,20 +51,20 @@ record Plan(int runs, List<Tool> tools, List<Case> cases, List<Long> sizes, bool
         }
     }
 
-    /** What happens to the leading master. */
+    /** The fault that a trial injects on the leader. */
     enum Case {
         HOST_LOSS,
         MASTER_KILLED,
         MASTER_HUNG,
         HANDOVER,
-        /** Nothing: the price of being there is measured. */
+        /** No fault: the trial measures the overhead. */
         COSTS
     }
 
     /**
-     * One measurement.
+     * One measurement of one tool.
      *
-     * @param run which repetition, counted from 1
+     * @param run the number of the run, starting at 1
      * @param inodes the number of generated files
      */
     record Trial(int run, Tool tool, Case fault, long inodes, int chunkservers, int mounts) {
@@ -72,38 +73,38 @@ record Plan(int runs, List<Tool> tools, List<Case> cases, List<Long> sizes, bool
             this(run, tool, fault, inodes, 2, 2);
         }
 
-        /** Its name in logs and for people. */
+        /** Returns the name used in progress output and for log directories. */
         @Override
         public String toString() {
             return id(fault) + "-" + inodes + "-" + chunkservers + "cs-" + mounts + "mnt-" + id(tool) + "-" + run;
         }
     }
 
-    /** The name of a tool or case in files and options. */
+    /** Returns the name of a tool or case as used in result files and options. */
     static String id(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** Everything. */
+    /** Returns the plan that covers all tools, faults and sizes. */
     static Plan full(int runs) {
         List<Case> faults = List.of(Case.HOST_LOSS, Case.MASTER_KILLED, Case.MASTER_HUNG, Case.HANDOVER);
         return new Plan(runs, Arrays.asList(Tool.values()), faults, List.of(SMALL, LARGE), true, true);
     }
 
-    /** A few minutes: is all well with the measurement itself? */
+    /** Returns a plan that takes a few minutes, for testing the benchmark itself. */
     static Plan quick() {
         List<Case> faults = List.of(Case.HOST_LOSS, Case.HANDOVER);
         return new Plan(1, List.of(Tool.HOW_TO, Tool.MFSHA), faults, List.of(SMALL), false, true);
     }
 
-    /** What it costs to have mfsha, and nothing else. */
-    static Plan costs(int runs) {
+    /** Returns a plan that measures only the overhead of mfsha. */
+    static Plan overheadOnly(int runs) {
         return new Plan(runs, List.of(Tool.MFSHA), List.of(), List.of(SMALL), false, true);
     }
 
     /**
-     * All trials in their order. Tools alternate, and each run begins with another one. What a tool is not made to notice
-     * is part of the first run only.
+     * Returns all trials in execution order. The tools alternate, and each run starts with a different tool. A fault
+     * that a tool cannot detect is injected only in the first run.
      */
     List<Trial> trials() {
         List<Trial> trials = new ArrayList<>();
@@ -113,30 +114,32 @@ record Plan(int runs, List<Tool> tools, List<Case> cases, List<Long> sizes, bool
             for (long size : sizes) {
                 for (Case fault : cases) {
                     for (Tool tool : order) {
-                        if (run == 1 || tool.watchesFor(fault)) {
+                        if (run == 1 || tool.detects(fault)) {
                             trials.add(new Trial(run, tool, fault, size));
                         }
                     }
                 }
             }
-            if (costs) {
+            if (includeOverhead) {
                 trials.add(new Trial(run, Tool.MFSHA, Case.COSTS, SMALL));
             }
-            if (huge && tools.contains(Tool.MFSHA)) {
+            if (includeHuge && tools.contains(Tool.MFSHA)) {
                 trials.add(new Trial(run, Tool.MFSHA, Case.HOST_LOSS, HUGE));
             }
         }
         return trials;
     }
 
-    /** In words, for the settings in the results. */
-    Map<String, String> about() {
-        Map<String, String> about = new LinkedHashMap<>();
-        about.put("runs", Integer.toString(runs));
-        about.put("tools", String.join(" ", tools.stream().map(Plan::id).toList()));
-        about.put("cases", String.join(" ", cases.stream().map(Plan::id).toList()));
-        about.put("inodes", String.join(" ", sizes.stream().map(String::valueOf).toList()) + (huge ? " " + HUGE : ""));
-        about.put("registered chunk copies per file", Integer.toString(Installation.COPIES));
-        return about;
+    /** Returns the plan as named text values for the settings in the result file. */
+    Map<String, String> describe() {
+        Map<String, String> settings = new LinkedHashMap<>();
+        settings.put("runs", Integer.toString(runs));
+        settings.put("tools", String.join(" ", tools.stream().map(Plan::id).toList()));
+        settings.put("cases", String.join(" ", cases.stream().map(Plan::id).toList()));
+        settings.put(
+                "inodes",
+                String.join(" ", sizes.stream().map(String::valueOf).toList()) + (includeHuge ? " " + HUGE : ""));
+        settings.put("registered chunk copies per file", Integer.toString(Installation.COPIES));
+        return settings;
     }
 }

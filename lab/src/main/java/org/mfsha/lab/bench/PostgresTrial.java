@@ -19,26 +19,27 @@ import org.mfsha.lab.LabException;
 import org.mfsha.lab.system.Commands;
 
 /**
- * A yardstick: what synchronous replication costs PostgreSQL on this machine, with the same hosts on the same processors. In both cases
- * there is a standby; a transaction waits until that has written it, or does not. Nobody waits for a disk, as MooseFS does not.
+ * Measures the overhead of synchronous replication in PostgreSQL as a reference, using the same hosts and CPUs of this
+ * machine. Both modes have a standby; in synchronous mode a transaction waits until the standby has written it. Neither
+ * mode waits for fsync, because MooseFS does not either.
  *
- * @param lab two candidates and a client, on which nothing runs
- * @param threads how many clients work at once
+ * @param lab two candidates and a client, with no processes running
+ * @param threads the numbers of concurrent clients to measure
  */
 record PostgresTrial(Lab lab, List<Integer> threads) {
     static final String ASYNCHRONOUS = "postgresql";
     static final String SYNCHRONOUS = "postgresql-synchronous";
 
-    private static final Path VERSIONS = Path.of("/usr/lib/postgresql");
+    private static final Path VERSIONS_DIRECTORY = Path.of("/usr/lib/postgresql");
     private static final String USER = "postgres";
     private static final int SCALE = 5;
     private static final int TURNS = 7;
     private static final Pattern RATE = Pattern.compile("tps = ([0-9.]+)");
 
-    /** Transactions per second, by whether they wait for the standby; a list of loads for each. */
+    /** Runs the trial and returns the transactions per second for each replication mode and client count. */
     Map<String, List<Map<String, Object>>> run() throws IOException, InterruptedException {
-        Host primary = lab.host(Contender.FIRST);
-        Host standby = lab.host(lab.besides(Contender.FIRST));
+        Host primary = lab.host(SystemUnderTest.FIRST_LEADER);
+        Host standby = lab.host(lab.otherCandidate(SystemUnderTest.FIRST_LEADER));
         startPrimary(primary);
         startStandby(standby, primary);
         pgbench(primary, "local", "--initialize", "--quiet", "--scale=" + SCALE);
@@ -48,29 +49,29 @@ record PostgresTrial(Lab lab, List<Integer> threads) {
             for (int turn = 0; turn < TURNS; turn++) {
                 for (String commit :
                         turn % 2 == 0 ? List.of("local", "remote_write") : List.of("remote_write", "local")) {
-                    String said = pgbench(
+                    String output = pgbench(
                             primary, commit, "--no-vacuum", "--builtin=simple-update", "--client=" + count, "--time=1");
                     rates.computeIfAbsent(commit.equals("local") ? ASYNCHRONOUS : SYNCHRONOUS, _ -> new ArrayList<>())
-                            .add(rate(said));
+                            .add(parseRate(output));
                 }
             }
-            rates.forEach((how, all) -> measured.computeIfAbsent(how, _ -> new ArrayList<>())
-                    .add(CostTrial.load(count, all, Map.of(), Map.of())));
+            rates.forEach((mode, modeRates) -> measured.computeIfAbsent(mode, _ -> new ArrayList<>())
+                    .add(OverheadTrial.loadResult(count, modeRates, Map.of(), Map.of())));
         }
         return measured;
     }
 
-    /** What pgbench says of its speed. */
-    static double rate(String said) throws IOException {
-        Matcher found = RATE.matcher(said);
-        if (!found.find()) {
-            throw new IOException("pgbench names no rate: " + said);
+    /** Extracts the transactions per second from the output of pgbench. */
+    static double parseRate(String output) throws IOException {
+        Matcher matcher = RATE.matcher(output);
+        if (!matcher.find()) {
+            throw new IOException("could not find the transaction rate in the output of pgbench: " + output);
         }
-        return Math.round(Double.parseDouble(found.group(1)));
+        return Math.round(Double.parseDouble(matcher.group(1)));
     }
 
     private static void startPrimary(Host host) throws IOException, InterruptedException {
-        Path data = data(host);
+        Path data = dataDirectory(host);
         run(host, "initdb", "--pgdata=" + data, "--locale=C", "--encoding=UTF8", "--auth=trust", "--no-sync");
         Files.writeString(
                 data.resolve("pg_hba.conf"), "host all all samenet trust\nhost replication all samenet trust\n");
@@ -85,7 +86,7 @@ record PostgresTrial(Lab lab, List<Integer> threads) {
                 host,
                 "pg_basebackup",
                 "--host=" + primary.address(),
-                "--pgdata=" + data(host),
+                "--pgdata=" + dataDirectory(host),
                 "--write-recovery-conf",
                 "--checkpoint=fast",
                 "--no-sync");
@@ -93,11 +94,17 @@ record PostgresTrial(Lab lab, List<Integer> threads) {
     }
 
     private static void start(Host host) throws IOException, InterruptedException {
-        run(host, "pg_ctl", "--pgdata=" + data(host), "--log=" + data(host).resolve("log"), "--wait", "start");
+        run(
+                host,
+                "pg_ctl",
+                "--pgdata=" + dataDirectory(host),
+                "--log=" + dataDirectory(host).resolve("log"),
+                "--wait",
+                "start");
     }
 
-    /** A directory of its own, which only the database's user may see. */
-    private static Path data(Host host) throws IOException, InterruptedException {
+    /** Returns the host's data directory. If necessary, creates it with access for the database user only. */
+    private static Path dataDirectory(Host host) throws IOException, InterruptedException {
         Path data = host.var("postgresql");
         if (!Files.exists(data)) {
             Commands.run("install", "--directory", "--owner=" + USER, "--mode=0700", data.toString());
@@ -115,25 +122,29 @@ record PostgresTrial(Lab lab, List<Integer> threads) {
         run(host, "on", program, Arrays.asList(arguments));
     }
 
-    /** As the database's user, with the primary and its clients on one processor and the standby on another one. */
+    /**
+     * Runs a PostgreSQL program as the database user. The primary and its clients share one CPU, and the standby uses
+     * another.
+     */
     private static String run(Host host, String commit, String program, List<String> arguments)
             throws IOException, InterruptedException {
-        boolean isStandby = host.kind() == HostKind.CANDIDATE && !host.name().equals(Contender.FIRST);
-        List<String> command = new ArrayList<>(List.of("taskset", "--cpu-list", CostTrial.processor(!isStandby)));
+        boolean isStandby = host.kind() == HostKind.CANDIDATE && !host.name().equals(SystemUnderTest.FIRST_LEADER);
+        List<String> command = new ArrayList<>(List.of("taskset", "--cpu-list", OverheadTrial.cpuFor(!isStandby)));
         command.addAll(List.of("setpriv", "--reuid=" + USER, "--regid=" + USER, "--clear-groups"));
         command.addAll(List.of("env", "PGOPTIONS=-c synchronous_commit=" + commit));
-        command.add(programs().resolve(program).toString());
+        command.add(binDirectory().resolve(program).toString());
         command.addAll(arguments);
         return Commands.run(host.namespace().inside(command));
     }
 
-    /** Of the newest version that is installed. */
-    private static Path programs() throws IOException {
-        try (Stream<Path> versions = Files.list(VERSIONS)) {
+    /** Returns the program directory of the newest installed PostgreSQL version. */
+    private static Path binDirectory() throws IOException {
+        try (Stream<Path> versions = Files.list(VERSIONS_DIRECTORY)) {
             return versions.max(Comparator.comparingInt(
                             version -> Integer.parseInt(version.getFileName().toString())))
                     .map(version -> version.resolve("bin"))
-                    .orElseThrow(() -> new LabException("there is no PostgreSQL in " + VERSIONS));
+                    .orElseThrow(() ->
+                            new LabException("could not find a PostgreSQL installation in " + VERSIONS_DIRECTORY));
         }
     }
 }

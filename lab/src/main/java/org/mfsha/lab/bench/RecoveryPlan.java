@@ -11,9 +11,9 @@ import org.mfsha.lab.bench.Plan.Trial;
 /**
  * Selects the trials of the recovery benchmark. An empty list selects the default.
  *
- * @param runs trials for each combination of size, tool and fault
- * @param tools default: mfsha at every size, the how-to and keepalived at {@link #PRODUCTION}
- * @param cases default: host loss, switchover and process kill. A tool is spared the faults that it cannot detect
+ * @param runs the number of trials for each combination of size, tool and fault
+ * @param tools default: mfsha at every size, and the scripted ucarp and keepalived setups at {@link #PRODUCTION}
+ * @param cases default: host loss, switchover and process kill. Faults that a tool cannot detect are skipped
  * @param sizes default: see {@link #defaultSizes}. If both sizes and tools are given, every tool runs at every size
  * @param memoryMebibytes the machine's total memory, which limits the default sizes
  */
@@ -44,8 +44,10 @@ record RecoveryPlan(int runs, List<Tool> tools, List<Case> cases, List<Size> siz
                     parts.group(3) == null ? 2 : Integer.parseInt(parts.group(3)));
         }
 
-        /** Estimates the memory of two masters, the chunkservers and the mounts, from their resident sizes with 4.59.2
-         * (770 MiB per million files), with a reserve. */
+        /**
+         * Estimates the memory needed by two masters, the chunkservers and the mounts. Based on their resident sizes
+         * with MooseFS 4.59.2 (770 MiB per million files), plus a margin.
+         */
         long mebibytes() {
             return 2048 + files * 900 / 1_000_000 + chunkservers * 170L + mounts * 30L;
         }
@@ -92,7 +94,7 @@ record RecoveryPlan(int runs, List<Tool> tools, List<Case> cases, List<Size> siz
                 }
                 for (int run = 1; run <= runs; run++) {
                     for (Case fault : faults) {
-                        if (fault != Case.COSTS && tool.watchesFor(fault)) {
+                        if (fault != Case.COSTS && tool.detects(fault)) {
                             trials.add(new Trial(run, tool, fault, size.files(), size.chunkservers(), size.mounts()));
                         }
                     }

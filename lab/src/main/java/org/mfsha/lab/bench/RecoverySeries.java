@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.mfsha.lab.Lab;
-import org.mfsha.lab.LabGuard;
+import org.mfsha.lab.LabCleanup;
 import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.RecoveryWait;
 import org.mfsha.lab.bench.Plan.Tool;
@@ -25,7 +25,10 @@ import org.mfsha.lab.system.Commands;
 final class RecoverySeries implements AutoCloseable {
     private static final Duration READY_TIMEOUT = Duration.ofMinutes(2);
 
-    /** The default of all MooseFS daemons and the agent. At a lower priority, the load would measure its own wait for a CPU. */
+    /**
+     * The default nice level of all MooseFS daemons and the agent. At a lower priority, the load would measure its own
+     * wait for a CPU.
+     */
     private static final int DAEMON_NICE_LEVEL = -19;
 
     private final Function<Trial, LabSpec> specs;
@@ -34,8 +37,8 @@ final class RecoverySeries implements AutoCloseable {
     private Optional<Cluster> current = Optional.empty();
 
     /** A running cluster and the trial for which it was created. */
-    private record Cluster(Trial first, Contender contender, LabGuard guard, ColdFiles files) {
-        boolean suits(Trial trial) {
+    private record Cluster(Trial first, SystemUnderTest system, LabCleanup guard, ColdFiles files) {
+        boolean matches(Trial trial) {
             return first.tool() == trial.tool()
                     && first.inodes() == trial.inodes()
                     && first.chunkservers() == trial.chunkservers()
@@ -58,16 +61,15 @@ final class RecoverySeries implements AutoCloseable {
     Map<String, Object> run(Trial trial) throws IOException, InterruptedException, TimeoutException {
         boolean reusable = false;
         try {
-            Cluster cluster = ready(trial);
-            Contender contender = cluster.contender();
-            String leader = contender.leader().orElseThrow(() -> new IOException("no leader before the fault"));
+            Cluster cluster = prepareCluster(trial);
+            SystemUnderTest system = cluster.system();
+            String leader = system.leader().orElseThrow(() -> new IOException("no leader before the fault"));
             int before = cluster.files().remaining();
-            Optional<Contention> contention =
-                    contended ? Optional.of(new Contention(contender.lab())) : Optional.empty();
+            Optional<Contention> contention = contended ? Optional.of(new Contention(system.lab())) : Optional.empty();
             Map<String, Object> result;
             renice(DAEMON_NICE_LEVEL);
             try {
-                result = new RecoveryTrial(contender, trial, cluster.files(), leader).run();
+                result = new RecoveryTrial(system, trial, cluster.files(), leader).run();
             } finally {
                 renice(0);
             }
@@ -79,7 +81,7 @@ final class RecoverySeries implements AutoCloseable {
                     && result.get("outcome").equals(RecoveryTrial.RECOVERED)
                     && cluster.files().remaining() > 2 * used;
             if (reusable) {
-                contender.lab().powerOn(leader);
+                system.lab().powerOn(leader);
             }
             return result;
         } finally {
@@ -92,22 +94,22 @@ final class RecoverySeries implements AutoCloseable {
     /** Sets the nice level of all threads of this process. It is not an error if a thread exits meanwhile. */
     private static void renice(int level) throws IOException, InterruptedException {
         long pid = ProcessHandle.current().pid();
-        Commands.attempt(List.of("sh", "-c", "renice " + level + " -p $(ls /proc/" + pid + "/task)"));
+        Commands.tryRun(List.of("sh", "-c", "renice " + level + " -p $(ls /proc/" + pid + "/task)"));
     }
 
-    private Cluster ready(Trial trial) throws IOException, InterruptedException, TimeoutException {
-        if (current.filter(cluster -> cluster.suits(trial)).isEmpty()) {
+    private Cluster prepareCluster(Trial trial) throws IOException, InterruptedException, TimeoutException {
+        if (current.filter(cluster -> cluster.matches(trial)).isEmpty()) {
             close();
-            Contender contender = Contender.prepare(trial.tool(), specs.apply(trial));
-            LabSpec spec = contender.lab().spec();
-            LabGuard guard = LabGuard.over(contender.lab(), logs.resolve(trial.toString()));
-            current = Optional.of(new Cluster(trial, contender, guard, new ColdFiles(spec.installation())));
-            contender.start(spec.scaled(READY_TIMEOUT));
+            SystemUnderTest system = SystemUnderTest.prepare(trial.tool(), specs.apply(trial));
+            LabSpec spec = system.lab().spec();
+            LabCleanup guard = LabCleanup.register(system.lab(), logs.resolve(trial.toString()));
+            current = Optional.of(new Cluster(trial, system, guard, new ColdFiles(spec.installation())));
+            system.start(spec.scaled(READY_TIMEOUT));
         }
         Cluster cluster = current.orElseThrow();
-        Lab lab = cluster.contender().lab();
+        Lab lab = cluster.system().lab();
         Duration timeout = lab.spec().scaled(READY_TIMEOUT);
-        cluster.contender().awaitCalm(timeout);
+        cluster.system().awaitReady(timeout);
         RecoveryWait.awaitSteadyState(lab, timeout);
         RecoveryWait.awaitAgent(lab, timeout);
         // All hosts share one disk. Writeback of the metadata that was just copied must not overlap the trial.

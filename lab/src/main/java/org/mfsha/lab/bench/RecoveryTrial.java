@@ -14,26 +14,26 @@ import org.mfsha.lab.RecoveryWait;
 import org.mfsha.lab.bench.Plan.Case;
 import org.mfsha.lab.bench.Plan.Tool;
 import org.mfsha.lab.bench.Plan.Trial;
-import org.mfsha.lab.experiment.Spread;
+import org.mfsha.lab.experiment.Percentiles;
 import org.mfsha.lab.load.ColdFiles;
 import org.mfsha.lab.load.ColdLoad;
 import org.mfsha.lab.load.ColdReport;
-import org.mfsha.lab.load.Moment;
+import org.mfsha.lab.load.DualTimestamp;
 
 /**
  * Injects one fault under a {@link ColdLoad} and observes the cluster until recovery has ended.
  *
- * @param contender has a leader and a standby, and all chunks are registered
+ * @param system the system under test; it must have a leader and a standby, and all chunks must be registered
  * @param leader the host that fails
  */
-record RecoveryTrial(Contender contender, Trial trial, ColdFiles files, String leader) {
+record RecoveryTrial(SystemUnderTest system, Trial trial, ColdFiles files, String leader) {
     /** The outcome of a trial in which recovery ended and every operation returned. */
     static final String RECOVERED = "RECOVERED";
 
     private static final long WARM_UP_MILLIS = 1500;
 
     /** The load continues this long after recovery, to include the clients' move to direct connections. */
-    private static final long AFTERMATH_MILLIS = 3000;
+    private static final long POST_RECOVERY_MILLIS = 3000;
 
     private static final Duration STAGE_TIMEOUT = Duration.ofMinutes(2);
     private static final Duration OPERATION_TIMEOUT = Duration.ofMinutes(1);
@@ -49,18 +49,18 @@ record RecoveryTrial(Contender contender, Trial trial, ColdFiles files, String l
 
     /** Runs the trial and returns its entry for {@code recovery.json}. Times are milliseconds since the fault, or durations. */
     Map<String, Object> run() throws IOException, InterruptedException, TimeoutException {
-        Lab lab = contender.lab();
-        String successor = lab.besides(leader);
+        Lab lab = system.lab();
+        String successor = lab.otherCandidate(leader);
         Map<String, Object> result = new LinkedHashMap<>(Map.of("outcome", RECOVERED));
-        Moment fault;
+        DualTimestamp fault;
         ColdReport all;
         try (ColdLoad load = ColdLoad.start(lab, files)) {
             TimeUnit.MILLISECONDS.sleep(WARM_UP_MILLIS);
             TimeUnit.MILLISECONDS.sleep(
                     Math.floorMod(phaseMillis(trial.run()) - System.currentTimeMillis(), SECOND_MILLIS));
-            fault = Moment.now();
+            fault = DualTimestamp.now();
             result.put("phase_ms", fault.epochMillis() % SECOND_MILLIS);
-            contender.inject(trial.fault(), leader);
+            system.inject(trial.fault(), leader);
             try {
                 observe(successor, fault, result);
             } catch (TimeoutException timeout) {
@@ -80,24 +80,23 @@ record RecoveryTrial(Contender contender, Trial trial, ColdFiles files, String l
         result.put("slowest_by_second_ms", affected.slowestMillisBySecond(fault.nanos()));
         result.put("errors", all.errors());
         result.put("unfinished", affected.unfinished());
-        result.put("available_memory_mib", About.availableMebibytes());
+        result.put("available_memory_mib", MachineInfo.availableMebibytes());
         if (result.get("outcome").equals(RECOVERED)) {
             Map<String, Long> copies = new LinkedHashMap<>();
             affected.writtenChunksByCopies(lab.hosts(HostKind.CLIENT).getFirst())
                     .forEach((count, chunks) -> copies.put(count.toString(), chunks));
             result.put("written_chunks_by_copies", copies);
-            contender
-                    .takeover(fault, successor)
-                    .ifPresent(trace -> result.put("listening_ms", Math.round(trace.listeningMillis())));
+            system.takeoverTimes(fault, successor)
+                    .ifPresent(times -> result.put("listening_ms", Math.round(times.listeningMillis())));
         }
         return result;
     }
 
-    private void observe(String successor, Moment fault, Map<String, Object> result)
+    private void observe(String successor, DualTimestamp fault, Map<String, Object> result)
             throws IOException, InterruptedException, TimeoutException {
-        Lab lab = contender.lab();
+        Lab lab = system.lab();
         Duration timeout = lab.spec().scaled(STAGE_TIMEOUT);
-        contender.awaitServing(successor, timeout);
+        system.awaitServing(successor, timeout);
         if (trial.tool() == Tool.MFSHA && trial.fault() != Case.HOST_LOSS) {
             // The old leader now reloads the metadata to become a standby. On a host of its own, that would not
             // take CPU time from the new master and the clients.
@@ -114,13 +113,13 @@ record RecoveryTrial(Contender contender, Trial trial, ColdFiles files, String l
         result.put("unregistered_copies_at_ms", List.copyOf(bySecond.values()));
         List<Long> replies =
                 progress.stream().map(step -> step.replyNanos() / 1000).toList();
-        result.put("median_master_reply_us", Math.round(Spread.of(replies).median()));
+        result.put("median_master_reply_us", Math.round(Percentiles.of(replies).median()));
         RecoveryWait.awaitAgent(lab, timeout);
         result.put("recovered_ms", millisSince(fault, System.nanoTime()));
-        TimeUnit.MILLISECONDS.sleep(AFTERMATH_MILLIS);
+        TimeUnit.MILLISECONDS.sleep(POST_RECOVERY_MILLIS);
     }
 
-    private static long millisSince(Moment fault, long nanos) {
+    private static long millisSince(DualTimestamp fault, long nanos) {
         return TimeUnit.NANOSECONDS.toMillis(nanos - fault.nanos());
     }
 }

@@ -12,23 +12,24 @@ import java.util.concurrent.locks.LockSupport;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabException;
 import org.mfsha.lab.ProcessSelector;
-import org.mfsha.lab.experiment.Spread;
+import org.mfsha.lab.experiment.Percentiles;
 
 /**
- * How long a change takes at most from the leader's changelog into the standby's. Both files grow by the same bytes, so
- * their sizes tell it; nobody reads the standby's file, which would wake its gate.
+ * Measures an upper bound on the time that a changelog entry takes from the leader's changelog to the standby's. Both
+ * files grow by the same bytes, so it is enough to poll their sizes. The standby's file is never read, because a read
+ * would trigger the gate.
  */
 final class ReplicationLag implements AutoCloseable {
     private static final long INTERVAL_NANOS = TimeUnit.MICROSECONDS.toNanos(250);
     private static final ProcessSelector MASTER = ProcessSelector.MFSMASTER;
 
-    /** Both sizes at one moment. */
+    /** The sizes of both changelogs at one point in time. */
     record Sample(long nanos, long leaderBytes, long standbyBytes) {}
 
     /**
-     * From a change being in the leader's changelog until it is in the standby's.
+     * The distribution of the delay between a write to the leader's changelog and the same write to the standby's.
      *
-     * @param writes how many writes of the leader's changelog were seen
+     * @param writes the number of observed writes to the leader's changelog
      */
     record Lag(double medianMillis, double p99Millis, double worstMillis, long writes) {
         Map<String, Object> toJson() {
@@ -40,28 +41,28 @@ final class ReplicationLag implements AutoCloseable {
     private final Path standby;
     private final List<Sample> samples = new ArrayList<>();
     private final Thread thread;
-    private volatile boolean ending;
+    private volatile boolean stopping;
     private volatile Optional<IOException> failure = Optional.empty();
 
-    /** Begins to look, at a time when nothing changes and the standby has everything. */
+    /** Starts sampling. The cluster must be idle and the standby must be caught up. */
     ReplicationLag(Lab lab, String leaderHost, String standbyHost) throws IOException {
         this.leader = changelog(lab, leaderHost);
         this.standby = changelog(lab, standbyHost);
-        this.thread = Thread.ofPlatform().daemon().name("replication-lag").start(this::look);
+        this.thread = Thread.ofPlatform().daemon().name("replication-lag").start(this::poll);
     }
 
     private static Path changelog(Lab lab, String host) throws IOException {
         long pid = lab.processes(host, MASTER).stream()
                 .findFirst()
-                .orElseThrow(() -> new LabException("no mfsmaster runs on " + host))
+                .orElseThrow(() -> new LabException("mfsmaster is not running on " + host))
                 .pid();
         return Files.readSymbolicLink(Path.of("/proc", Long.toString(pid), "cwd"))
                 .resolve("changelog.0.mfs");
     }
 
-    private void look() {
+    private void poll() {
         try {
-            while (!ending) {
+            while (!stopping) {
                 long leaderBytes = Files.size(leader);
                 samples.add(new Sample(System.nanoTime(), leaderBytes, Files.size(standby)));
                 LockSupport.parkNanos(INTERVAL_NANOS);
@@ -71,10 +72,10 @@ final class ReplicationLag implements AutoCloseable {
         }
     }
 
-    /** Stops looking. */
+    /** Stops sampling. */
     @Override
     public void close() {
-        ending = true;
+        stopping = true;
         try {
             thread.join();
         } catch (InterruptedException interrupted) {
@@ -82,20 +83,23 @@ final class ReplicationLag implements AutoCloseable {
         }
     }
 
-    /** Stops looking and tells what was seen; empty when nothing changed, or when a file was begun anew meanwhile. */
+    /**
+     * Stops sampling and returns the lag. The result is empty if nothing was written or if a changelog was rotated
+     * meanwhile.
+     */
     Optional<Lag> result() throws IOException {
         close();
         if (failure.isPresent()) {
             throw failure.get();
         }
-        return lag(samples);
+        return computeLag(samples);
     }
 
     /**
-     * The lag of every growth of the leader's file that the standby's reached, counted from the last look that did not
-     * show it yet. The standby has everything at the first sample.
+     * Computes the lag of every write to the leader's changelog that reached the standby's, measured from the last
+     * sample before the write. The standby must be caught up at the first sample.
      */
-    static Optional<Lag> lag(List<Sample> samples) {
+    static Optional<Lag> computeLag(List<Sample> samples) {
         List<Double> millis = new ArrayList<>();
         int reached = 0;
         for (int i = 1; i < samples.size(); i++) {
@@ -107,13 +111,13 @@ final class ReplicationLag implements AutoCloseable {
             if (sample.leaderBytes() == before.leaderBytes()) {
                 continue;
             }
-            long grown = sample.leaderBytes() - samples.getFirst().leaderBytes();
+            long leaderGrowth = sample.leaderBytes() - samples.getFirst().leaderBytes();
             reached = Math.max(reached, i);
-            while (reached < samples.size() && grownAt(samples, reached) < grown) {
+            while (reached < samples.size() && standbyGrowthAt(samples, reached) < leaderGrowth) {
                 reached++;
             }
             if (reached == samples.size()) {
-                break; // the end came before the standby had it
+                break; // sampling stopped before the standby received this write
             }
             millis.add((samples.get(reached).nanos() - before.nanos()) / 1e6);
         }
@@ -123,10 +127,13 @@ final class ReplicationLag implements AutoCloseable {
         double[] sorted =
                 millis.stream().mapToDouble(Double::doubleValue).sorted().toArray();
         return Optional.of(new Lag(
-                Spread.quantile(sorted, 0.5), Spread.quantile(sorted, 0.99), sorted[sorted.length - 1], sorted.length));
+                Percentiles.quantile(sorted, 0.5),
+                Percentiles.quantile(sorted, 0.99),
+                sorted[sorted.length - 1],
+                sorted.length));
     }
 
-    private static long grownAt(List<Sample> samples, int index) {
+    private static long standbyGrowthAt(List<Sample> samples, int index) {
         return samples.get(index).standbyBytes() - samples.getFirst().standbyBytes();
     }
 }

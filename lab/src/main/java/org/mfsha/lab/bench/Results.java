@@ -11,55 +11,58 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.mfsha.lab.bench.Plan.Case;
 import org.mfsha.lab.bench.Plan.Trial;
-import org.mfsha.lab.control.Fields;
+import org.mfsha.lab.control.JsonFields;
 import tools.jackson.jr.ob.JSON;
 
 /**
- * {@code results.json} or {@code recovery.json}: all measurements so far, rendered by {@code bin/bench-report}. Immutable.
+ * Holds all measurements of {@code results.json} or {@code recovery.json}, which {@code bin/bench-report} renders.
+ * Immutable.
  *
- * @param about machine, versions and settings, in words by name
- * @param faults what came of faults, oldest first
- * @param costs the price of being there, an entry for each copy of the metadata in each run
+ * @param settings the machine, versions and settings, as named text values
+ * @param faults the results of the fault trials, oldest first
+ * @param overhead the overhead results, one entry per kind of replica and run
  */
-record Results(Map<String, String> about, List<Fields> faults, List<Fields> costs) {
-    /** The outcome of a trial that could not be made to its end; it says nothing about the tool, and is made again. */
+record Results(Map<String, String> settings, List<JsonFields> faults, List<JsonFields> overhead) {
+    /**
+     * The outcome of a trial that could not be completed. Such a trial is not evidence about the tool, and is repeated.
+     */
     static final String BROKEN = "BROKEN";
 
     private static final double TYPICAL_SECONDS = 20;
     private static final double SECONDS_PER_FILE = 5e-6;
 
-    /** Nothing measured yet. */
-    static Results begin(Map<String, String> about) {
-        return new Results(about, List.of(), List.of());
+    /** Returns a data set without measurements. */
+    static Results empty(Map<String, String> settings) {
+        return new Results(settings, List.of(), List.of());
     }
 
-    /** The same with what came of a trial; earlier results of it are replaced. */
+    /** Returns a copy that includes the results of a trial, replacing any earlier results of that trial. */
     Results with(Trial trial, List<Map<String, Object>> entries) {
-        boolean costs = trial.fault() == Case.COSTS;
-        List<Fields> all = new ArrayList<>(costs ? this.costs : faults);
-        all.removeIf(earlier -> isOf(trial, earlier));
+        boolean isOverhead = trial.fault() == Case.COSTS;
+        List<JsonFields> all = new ArrayList<>(isOverhead ? this.overhead : faults);
+        all.removeIf(earlier -> isResultOf(trial, earlier));
         for (Map<String, Object> entry : entries) {
-            Map<String, Object> named = new LinkedHashMap<>();
-            named.put("run", trial.run());
-            if (!costs) {
-                named.put("tool", Plan.id(trial.tool()));
-                named.put("case", Plan.id(trial.fault()));
-                named.put("inodes", trial.inodes());
-                named.put("chunkservers", trial.chunkservers());
-                named.put("mounts", trial.mounts());
+            Map<String, Object> labeled = new LinkedHashMap<>();
+            labeled.put("run", trial.run());
+            if (!isOverhead) {
+                labeled.put("tool", Plan.id(trial.tool()));
+                labeled.put("case", Plan.id(trial.fault()));
+                labeled.put("inodes", trial.inodes());
+                labeled.put("chunkservers", trial.chunkservers());
+                labeled.put("mounts", trial.mounts());
             }
-            named.putAll(entry);
-            all.add(new Fields(named));
+            labeled.putAll(entry);
+            all.add(new JsonFields(labeled));
         }
-        return costs ? new Results(about, faults, all) : new Results(about, all, this.costs);
+        return isOverhead ? new Results(settings, faults, all) : new Results(settings, all, this.overhead);
     }
 
-    private static boolean isOf(Trial trial, Fields entry) {
-        return entry.number("run") == trial.run() && isLike(trial, entry);
+    private static boolean isResultOf(Trial trial, JsonFields entry) {
+        return entry.number("run") == trial.run() && hasSameParameters(trial, entry);
     }
 
-    /** In whatever run. */
-    private static boolean isLike(Trial trial, Fields entry) {
+    /** Returns whether the entry has the trial's parameters, ignoring the run number. */
+    private static boolean hasSameParameters(Trial trial, JsonFields entry) {
         String kind = Plan.id(trial.tool()) + Plan.id(trial.fault()) + trial.inodes();
         return trial.fault() == Case.COSTS
                 || (kind.equals(entry.map().get("tool") + "" + entry.map().get("case") + entry.number("inodes"))
@@ -67,27 +70,27 @@ record Results(Map<String, String> about, List<Fields> faults, List<Fields> cost
                         && entry.number("mounts") == trial.mounts());
     }
 
-    /** What is known of such trials that came to their end. */
-    private Stream<Fields> like(Trial trial) {
-        return (trial.fault() == Case.COSTS ? costs : faults)
+    /** Returns the entries of all completed trials with the same parameters. */
+    private Stream<JsonFields> completedWithSameParameters(Trial trial) {
+        return (trial.fault() == Case.COSTS ? overhead : faults)
                 .stream()
-                        .filter(entry -> isLike(trial, entry)
+                        .filter(entry -> hasSameParameters(trial, entry)
                                 && !BROKEN.equals(entry.map().get("outcome")));
     }
 
-    /** Whether a trial has been made to its end. */
-    boolean has(Trial trial) {
-        return like(trial).anyMatch(entry -> isOf(trial, entry));
+    /** Returns whether the trial has been completed. */
+    boolean hasResult(Trial trial) {
+        return completedWithSameParameters(trial).anyMatch(entry -> isResultOf(trial, entry));
     }
 
-    /** How long the same took in another run. */
+    /** Returns how long a trial with the same parameters took in another run. */
     Optional<Double> seconds(Trial trial) {
-        return like(trial).findFirst().flatMap(entry -> entry.decimal("seconds"));
+        return completedWithSameParameters(trial).findFirst().flatMap(entry -> entry.decimal("seconds"));
     }
 
     /** Returns the trials that have no result yet. */
     List<Trial> remaining(List<Trial> trials) {
-        return trials.stream().filter(trial -> !has(trial)).toList();
+        return trials.stream().filter(trial -> !hasResult(trial)).toList();
     }
 
     /** Estimates how long the remaining trials will take, from earlier runs where possible. */
@@ -97,22 +100,22 @@ record Results(Map<String, String> about, List<Fields> faults, List<Fields> cost
                 .sum();
     }
 
-    /** Reads a file; empty if there is none. */
+    /** Reads a result file. Returns empty if it does not exist. */
     static Optional<Results> read(Path file) throws IOException {
         if (!Files.exists(file)) {
             return Optional.empty();
         }
-        Fields fields = Fields.of(JSON.std.mapFrom(Files.readString(file)));
-        Map<String, String> about = new LinkedHashMap<>();
-        fields.object("about").map().forEach((key, value) -> about.put(String.valueOf(key), String.valueOf(value)));
-        return Optional.of(new Results(about, fields.objects("faults"), fields.objects("costs")));
+        JsonFields fields = JsonFields.of(JSON.std.mapFrom(Files.readString(file)));
+        Map<String, String> settings = new LinkedHashMap<>();
+        fields.object("about").map().forEach((key, value) -> settings.put(String.valueOf(key), String.valueOf(value)));
+        return Optional.of(new Results(settings, fields.objects("faults"), fields.objects("costs")));
     }
 
     Map<String, Object> toJson() {
         Map<String, Object> json = new LinkedHashMap<>();
-        json.put("about", about);
-        json.put("faults", faults.stream().map(Fields::map).toList());
-        json.put("costs", costs.stream().map(Fields::map).toList());
+        json.put("about", settings);
+        json.put("faults", faults.stream().map(JsonFields::map).toList());
+        json.put("costs", overhead.stream().map(JsonFields::map).toList());
         return json;
     }
 }

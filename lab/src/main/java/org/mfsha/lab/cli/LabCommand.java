@@ -9,7 +9,7 @@ import org.mfsha.lab.Host;
 import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Installation;
 import org.mfsha.lab.Lab;
-import org.mfsha.lab.Lab.HostView;
+import org.mfsha.lab.Lab.HostStatus;
 import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.MooseFs;
 import org.mfsha.lab.ProcessSelector;
@@ -25,35 +25,39 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 
-/** {@code bin/lab}: whole MooseFS clusters on this machine. A method for each verb, nothing that a test could not do itself. */
+/**
+ * Implements {@code bin/lab}, the command line for running MooseFS test clusters on this machine. Each subcommand is a
+ * method that delegates to {@link Lab}, so tests can do everything that the command can.
+ */
 @Command(
         name = "lab",
-        description = "Whole MooseFS clusters on this machine, each host a network namespace. Needs root.",
+        description =
+                "Runs complete MooseFS clusters on this machine, with a network namespace for each host. Requires root.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
             "Hosts: candidates m1 m2 ..., witnesses w1 ..., chunkservers cs1 ..., metaloggers ml1 ...,",
-            "clients client1 ... Labs live in $MFSHA_LAB_HOME (build/lab).",
+            "clients client1 ... Labs are stored in $MFSHA_LAB_HOME (default: build/lab).",
             "",
-            "  bin/lab up && cd $(bin/lab mount)    a cluster, and your shell inside it",
-            "  bin/lab poweroff m1                  and see what the mount does"
+            "  bin/lab up && cd $(bin/lab mount)    start a cluster and enter its mount",
+            "  bin/lab poweroff m1                  simulate a power failure of m1"
         })
 public final class LabCommand implements Callable<Integer> {
-    private static final String COUNT = "how many (default: ${DEFAULT-VALUE})";
-    private static final String WHAT =
-            "agent (the Java process of mfsha only), all, or a program such as mfsmaster, mfschunkserver";
+    private static final String COUNT_HELP = "number of hosts (default: ${DEFAULT-VALUE})";
+    private static final String PROCESS_HELP =
+            "agent (only the agent's JVM), all, or the name of a program such as mfsmaster or mfschunkserver";
 
     @Option(
             names = "--name",
             scope = ScopeType.INHERIT,
             defaultValue = "lab",
-            description = "which lab (default: ${DEFAULT-VALUE}); several do not disturb each other")
+            description = "name of the lab (default: ${DEFAULT-VALUE}); labs are isolated from each other")
     private String name = "lab";
 
     @Spec
     private CommandSpec spec;
 
-    /** Runs a command line and ends the process with its status: 0 done, 1 failed, 2 misused. */
+    /** Runs a command line and exits with status 0 on success, 1 on failure, or 2 on a usage error. */
     public static void main(String[] arguments) {
         CommandLine line = new CommandLine(new LabCommand());
         line.setExecutionExceptionHandler((problem, failed, _) -> {
@@ -71,7 +75,7 @@ public final class LabCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        throw new ParameterException(spec.commandLine(), "which verb?");
+        throw new ParameterException(spec.commandLine(), "missing subcommand");
     }
 
     private Lab lab() throws IOException {
@@ -84,14 +88,17 @@ public final class LabCommand implements Callable<Integer> {
 
     @Command(
             mixinStandardHelpOptions = true,
-            description = "Makes a lab, starts everything in it and mounts it on its clients.")
+            description = "Creates a lab, starts all its daemons and mounts the file system on its clients.")
     void up(
-            @Option(names = "--candidates", paramLabel = "N", defaultValue = "2", description = COUNT) int candidates,
-            @Option(names = "--witnesses", paramLabel = "N", defaultValue = "1", description = COUNT) int witnesses,
-            @Option(names = "--chunkservers", paramLabel = "N", defaultValue = "2", description = COUNT)
+            @Option(names = "--candidates", paramLabel = "N", defaultValue = "2", description = COUNT_HELP)
+                    int candidates,
+            @Option(names = "--witnesses", paramLabel = "N", defaultValue = "1", description = COUNT_HELP)
+                    int witnesses,
+            @Option(names = "--chunkservers", paramLabel = "N", defaultValue = "2", description = COUNT_HELP)
                     int chunkservers,
-            @Option(names = "--metaloggers", paramLabel = "N", defaultValue = "0", description = COUNT) int metaloggers,
-            @Option(names = "--clients", paramLabel = "N", defaultValue = "2", description = COUNT) int clients,
+            @Option(names = "--metaloggers", paramLabel = "N", defaultValue = "0", description = COUNT_HELP)
+                    int metaloggers,
+            @Option(names = "--clients", paramLabel = "N", defaultValue = "2", description = COUNT_HELP) int clients,
             @Option(
                             names = "--files",
                             paramLabel = "N",
@@ -100,28 +107,31 @@ public final class LabCommand implements Callable<Integer> {
                                     "generate N files of one chunk each; the chunkservers register two copies of every chunk,"
                                             + " but only a sample of the files can be read and written")
                     long files,
-            @Option(names = "--bare", description = "no agents: plain MooseFS, its master on m1, nobody takes over")
+            @Option(
+                            names = "--bare",
+                            description =
+                                    "run plain MooseFS without agents: mfsmaster runs on m1, and there is no failover")
                     boolean bare,
             @Option(
                             names = "--moosefs",
                             paramLabel = "[HOST=]VERSION",
                             defaultValue = "",
                             description =
-                                    "the MooseFS of all hosts, or of one: --moosefs 4.59 --moosefs m2=3 (see bin/moosefs)")
+                                    "MooseFS version for all hosts or for one host: --moosefs 4.59 --moosefs m2=3 (see bin/moosefs)")
                     List<String> versions)
             throws IOException, InterruptedException {
-        LabSpec wanted = LabSpec.named(name)
+        LabSpec labSpec = LabSpec.named(name)
                 .withHosts(candidates, witnesses, chunkservers, clients)
                 .withMetaloggers(metaloggers)
                 .withFiles(files);
-        Lab lab = Lab.up(bare ? wanted.asBare() : wanted, made -> install(made, versions));
+        Lab lab = Lab.up(bare ? labSpec.asBare() : labSpec, created -> install(created, versions));
         out().println("lab " + name + " is up");
         for (Host host : lab.hosts()) {
-            String where = host.kind() == HostKind.CLIENT ? "mounted at " + host.mountPoint() : "";
-            out().printf("  %-8s %-12s %s%n", host.name(), host.address(), where);
+            String mountInfo = host.kind() == HostKind.CLIENT ? "mounted at " + host.mountPoint() : "";
+            out().printf("  %-8s %-12s %s%n", host.name(), host.address(), mountInfo);
         }
         if (files > 0) {
-            long interval = wanted.installation().sampleInterval();
+            long interval = labSpec.installation().sampleInterval();
             out().printf(
                             "Read and write only files whose number is a multiple of %d, such as %s. The others have no data on disk.%n",
                             interval, Installation.path(interval));
@@ -129,13 +139,13 @@ public final class LabCommand implements Callable<Integer> {
     }
 
     private static void install(Lab lab, List<String> versions) throws IOException, InterruptedException {
-        for (String wanted : versions) {
-            if (wanted.isEmpty()) {
-                continue; // none was asked for
+        for (String argument : versions) {
+            if (argument.isEmpty()) {
+                continue; // The option was not given.
             }
-            int name = wanted.indexOf('=');
-            MooseFs version = MooseFs.version(wanted.substring(name + 1));
-            for (Host host : name < 0 ? lab.hosts() : List.of(lab.host(wanted.substring(0, name)))) {
+            int separator = argument.indexOf('=');
+            MooseFs version = MooseFs.version(argument.substring(separator + 1));
+            for (Host host : separator < 0 ? lab.hosts() : List.of(lab.host(argument.substring(0, separator)))) {
                 lab.install(host.name(), version);
             }
         }
@@ -143,16 +153,18 @@ public final class LabCommand implements Callable<Integer> {
 
     @Command(
             mixinStandardHelpOptions = true,
-            description = "Shows every host: its link, what runs there, what its agent says.")
+            description = "Shows the link state, processes and agent status of every host.")
     void status() throws IOException, InterruptedException {
-        for (HostView view : lab().status()) {
+        for (HostStatus hostStatus : lab().status()) {
             out().printf(
                             "%-8s %-12s %-5s %s%s%n",
-                            view.host().name(),
-                            view.host().address(),
-                            view.linked() ? "" : "CUT",
-                            view.processes().stream().map(LabCommand::describe).collect(Collectors.joining(", ")),
-                            view.agent().map(LabCommand::describe).orElse(""));
+                            hostStatus.host().name(),
+                            hostStatus.host().address(),
+                            hostStatus.linked() ? "" : "CUT",
+                            hostStatus.processes().stream()
+                                    .map(LabCommand::describe)
+                                    .collect(Collectors.joining(", ")),
+                            hostStatus.agent().map(LabCommand::describe).orElse(""));
         }
     }
 
@@ -168,7 +180,9 @@ public final class LabCommand implements Callable<Integer> {
                 + agent.leader().orElse("none");
     }
 
-    @Command(mixinStandardHelpOptions = true, description = "Runs a command on a host: lab exec m1 -- ip addr")
+    @Command(
+            mixinStandardHelpOptions = true,
+            description = "Runs a command on a host, for example: lab exec m1 -- ip addr")
     int exec(
             @Parameters(index = "0", paramLabel = "HOST") String host,
             @Parameters(index = "1..*", arity = "1..*", paramLabel = "COMMAND") List<String> command)
@@ -179,10 +193,11 @@ public final class LabCommand implements Callable<Integer> {
 
     @Command(
             mixinStandardHelpOptions = true,
-            description = "Cuts a host off the network. The host itself sees its link up.")
+            description = "Isolates a host from the network. Its interface keeps the carrier.")
     void cut(
             @Parameters(paramLabel = "HOST") String host,
-            @Option(names = "--unplug", description = "pull the cable: the host sees its link down") boolean unplug)
+            @Option(names = "--unplug", description = "simulate an unplugged cable: the interface loses the carrier")
+                    boolean unplug)
             throws IOException, InterruptedException {
         if (unplug) {
             lab().unplug(host);
@@ -193,18 +208,18 @@ public final class LabCommand implements Callable<Integer> {
 
     @Command(
             mixinStandardHelpOptions = true,
-            description = "Mends the network link of a host. Nothing else changes there.")
+            description = "Restores the network link of a host. Nothing else on the host is changed.")
     void heal(@Parameters(paramLabel = "HOST") String host) throws IOException, InterruptedException {
         lab().heal(host);
     }
 
-    /** Processes of a host. */
+    /** The arguments that select processes on a host. */
     static final class Target {
         @Parameters(index = "0", paramLabel = "HOST")
         private String host;
 
-        @Parameters(index = "1", paramLabel = "WHAT", description = WHAT)
-        private String what;
+        @Parameters(index = "1", paramLabel = "PROCESS", description = PROCESS_HELP)
+        private String process;
     }
 
     private interface Signal {
@@ -212,45 +227,47 @@ public final class LabCommand implements Callable<Integer> {
     }
 
     private void send(Signal signal, Target target) throws IOException, InterruptedException {
-        var processes = new ProcessSelector.Named(target.what);
-        Lab.requireMet(signal.send(lab(), target.host, processes), processes, target.host);
+        var processes = new ProcessSelector.Named(target.process);
+        Lab.requireMatch(signal.send(lab(), target.host, processes), processes, target.host);
     }
 
-    @Command(mixinStandardHelpOptions = true, description = "Kills processes of a host (SIGKILL).")
+    @Command(mixinStandardHelpOptions = true, description = "Kills processes on a host (SIGKILL).")
     void kill(@Mixin Target target) throws IOException, InterruptedException {
         send(Lab::kill, target);
     }
 
-    @Command(mixinStandardHelpOptions = true, description = "Stops processes of a host (SIGSTOP).")
+    @Command(mixinStandardHelpOptions = true, description = "Freezes processes on a host (SIGSTOP).")
     void freeze(@Mixin Target target) throws IOException, InterruptedException {
         send(Lab::freeze, target);
     }
 
-    @Command(mixinStandardHelpOptions = true, description = "Continues frozen processes of a host (SIGCONT).")
+    @Command(mixinStandardHelpOptions = true, description = "Resumes frozen processes on a host (SIGCONT).")
     void thaw(@Mixin Target target) throws IOException, InterruptedException {
         send(Lab::thaw, target);
     }
 
     @Command(
             mixinStandardHelpOptions = true,
-            description = "Takes a host's power: link cut, all processes killed, extra addresses and filters gone.")
+            description =
+                    "Simulates a power failure: cuts the link, kills all processes, and removes additional addresses and firewall rules.")
     void poweroff(@Parameters(paramLabel = "HOST") String host) throws IOException, InterruptedException {
         lab().powerOff(host);
     }
 
-    @Command(mixinStandardHelpOptions = true, description = "Brings a host back: link mended, its daemons started.")
+    @Command(mixinStandardHelpOptions = true, description = "Restores the link of a host and starts its daemons.")
     void poweron(@Parameters(paramLabel = "HOST") String host) throws IOException, InterruptedException {
         lab().powerOn(host);
     }
 
-    @Command(mixinStandardHelpOptions = true, description = "Starts what belongs on a host and does not run there.")
+    @Command(mixinStandardHelpOptions = true, description = "Starts the daemons of a host that are not running.")
     void start(@Parameters(paramLabel = "HOST") String host) throws IOException, InterruptedException {
         lab().start(host);
     }
 
     @Command(
             mixinStandardHelpOptions = true,
-            description = "Mounts the file system on a client, unless it is mounted, and prints where.")
+            description =
+                    "Mounts the file system on a client unless it is already mounted, and prints the mount point.")
     void mount(
             @Parameters(paramLabel = "CLIENT", defaultValue = "client1", description = "default: ${DEFAULT-VALUE}")
                     String client)
@@ -258,14 +275,14 @@ public final class LabCommand implements Callable<Integer> {
         out().println(lab().mount(client));
     }
 
-    @Command(mixinStandardHelpOptions = true, description = "Prints the ends of a host's logs.")
+    @Command(mixinStandardHelpOptions = true, description = "Prints the last lines of each log file of a host.")
     void logs(
             @Parameters(paramLabel = "HOST") String host,
             @Option(
                             names = "--lines",
                             paramLabel = "N",
                             defaultValue = "40",
-                            description = "of each log (default: ${DEFAULT-VALUE})")
+                            description = "number of lines per log file (default: ${DEFAULT-VALUE})")
                     int lines)
             throws IOException {
         lab().logTail(host, lines).forEach(out()::println);
@@ -273,7 +290,7 @@ public final class LabCommand implements Callable<Integer> {
 
     @Command(
             mixinStandardHelpOptions = true,
-            description = "Removes a lab, or what is left of one. None at all is no error.")
+            description = "Removes a lab, even a partially created one. Does nothing if the lab does not exist.")
     void down() throws IOException, InterruptedException {
         Lab.down(name);
     }

@@ -4,24 +4,24 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What one agent says about itself and its peers.
+ * The status that one agent reports about itself and its peers.
  *
- * @param node the agent that answered
- * @param leader who leads, as far as this agent knows
- * @param whyNoLeader what keeps the cluster from having a leader
- * @param leaseRemainingMillis how long the leader may still serve; 0 or less when not
- * @param addressHolder who holds the shared address, as far as this agent knows
- * @param pause what becomes of a pause, in a word, if there is one
- * @param synchronous the standbys that have every change that clients were told of
- * @param recovery the leader's recovery after its takeover
+ * @param node the name of the node that replied
+ * @param leader the current leader, as known to this agent
+ * @param noLeaderReason the reason why the cluster has no leader
+ * @param leaseRemainingMillis the remaining time of the leader's lease; 0 or less if it has no lease
+ * @param virtualIpHolder the node that holds the virtual IP, as known to this agent
+ * @param pause the keyword for the phase of the current pause; empty if there is no pause
+ * @param synchronous the synchronous standbys, which have every changelog entry acknowledged to clients
+ * @param recovery the state of the leader's recovery after its takeover
  */
 public record AgentStatus(
         String node,
         Optional<String> leader,
-        Optional<String> whyNoLeader,
+        Optional<String> noLeaderReason,
         long epoch,
         long leaseRemainingMillis,
-        Optional<String> addressHolder,
+        Optional<String> virtualIpHolder,
         List<Node> nodes,
         List<String> problems,
         Optional<String> pause,
@@ -30,19 +30,19 @@ public record AgentStatus(
     /** The fields of the agent's {@code RecoveryStatus} that the lab uses; all 0 or false if it reports none. */
     public record Recovery(boolean active, long proxiedClients, long delayedRequests, long delayedRequestsTotal) {}
 
-    /** Whether the agent reports an active recovery. */
+    /** Returns whether the agent reports an active recovery. */
     public boolean recovering() {
         return recovery.active();
     }
 
     /**
-     * One node as another one sees it.
+     * The state of one node, as seen by the agent that replied.
      *
      * @param kind candidate or witness
-     * @param role what it does at present: leader, standby, witness and the like
-     * @param whyNotHot empty when it is hot
-     * @param degradations their causes, such as {@code slow-disk}
-     * @param moosefs the version of its mfsmaster; empty when none runs
+     * @param role the current role, such as leader, standby or witness
+     * @param notReadyReason the reason why the node is not a hot standby; empty if it is
+     * @param degradations the causes for which the node is degraded, such as {@code slow-disk}
+     * @param moosefsVersion the version of the node's mfsmaster; empty if mfsmaster is not running
      */
     public record Node(
             String name,
@@ -50,33 +50,33 @@ public record AgentStatus(
             String role,
             boolean reachable,
             boolean hot,
-            String whyNotHot,
-            String moosefs,
+            String notReadyReason,
+            String moosefsVersion,
             long positionEpoch,
             long positionVersion,
-            long lagLines,
+            long lagEntries,
             List<String> degradations) {}
 
-    /** Whether the agent that answered leads. */
-    public boolean leads() {
+    /** Returns whether the node that replied is the leader. */
+    public boolean isLeader() {
         return leader.filter(node::equals).isPresent();
     }
 
-    /** What this agent knows about a node. */
+    /** Returns the state of a node as seen by this agent, or empty if the node is unknown. */
     public Optional<Node> node(String name) {
         return nodes.stream().filter(node -> node.name().equals(name)).findFirst();
     }
 
     static AgentStatus from(Object json) {
-        Fields fields = Fields.of(json);
-        Fields recovery = fields.object("recovery");
+        JsonFields fields = JsonFields.of(json);
+        JsonFields recovery = fields.object("recovery");
         return new AgentStatus(
                 fields.text("node").orElse(""),
                 fields.text("leader"),
-                fields.text("whyNoLeader"),
+                fields.text("noLeaderReason"),
                 fields.number("epoch"),
                 fields.number("leaseRemainingMillis"),
-                fields.text("addressHolder"),
+                fields.text("virtualIpHolder"),
                 fields.objects("nodes").stream().map(AgentStatus::nodeFrom).toList(),
                 fields.texts("problems"),
                 fields.object("pause").text("phase"),
@@ -88,20 +88,20 @@ public record AgentStatus(
                         recovery.number("delayedRequestsTotal")));
     }
 
-    private static Node nodeFrom(Fields fields) {
+    private static Node nodeFrom(JsonFields fields) {
         return new Node(
                 fields.text("name").orElse(""),
                 fields.text("kind").orElse(""),
                 fields.text("role").orElse(""),
                 fields.flag("reachable"),
                 fields.flag("hot"),
-                fields.text("whyNotHot").orElse(""),
-                fields.text("moosefs").orElse(""),
+                fields.text("notReadyReason").orElse(""),
+                fields.text("moosefsVersion").orElse(""),
                 fields.object("position").number("epoch"),
                 fields.object("position").number("version"),
-                fields.number("lagLines"),
+                fields.number("lagEntries"),
                 fields.objects("degradations").stream()
-                        .flatMap(found -> found.text("cause").stream())
+                        .flatMap(degradation -> degradation.text("cause").stream())
                         .toList());
     }
 }

@@ -1,5 +1,5 @@
 /**
- * Talks to a running agent through its control socket: one line of JSON there, one line back. Asking through
- * {@code bin/mfsha status} would say the same, at the price of starting a Java machine each time.
+ * Provides a client for the control socket of a running agent. Each request and each reply is one line of JSON.
+ * {@code bin/mfsha status} returns the same information, but starts a JVM for every call.
  */
 package org.mfsha.lab.control;

@@ -56,9 +56,9 @@ final class Application {
     }
 
     /**
-     * The result of an application.
+     * The result of running an application.
      *
-     * @param work the amount of work in the steps that succeeded, in units
+     * @param work the amount of work in the successful steps, in the application's unit
      * @param errors one line for each step or phase that failed
      * @param verification {@code passed}, {@code FAILED} or {@code not run}
      * @param detail the last line of the verification's output
@@ -66,7 +66,7 @@ final class Application {
     record Outcome(Type type, long work, List<String> errors, String verification, String detail) {
         private static final String PASSED = "passed";
 
-        boolean good() {
+        boolean passed() {
             return work > 0 && errors.isEmpty() && verification.equals(PASSED);
         }
 
@@ -122,12 +122,12 @@ final class Application {
     void prepare() throws IOException, InterruptedException, TimeoutException {
         String client = type.clients.getFirst();
         Phase phase = start("prepare", client, lab.mount(client));
-        if (!succeeds(phase)) {
-            throw new LabException(failure(phase) + " (`bin/setup --apps` installs the applications)");
+        if (!awaitSuccess(phase)) {
+            throw new LabException(failureMessage(phase) + " (`bin/setup --apps` installs the applications)");
         }
     }
 
-    /** Starts a worker on each of its clients. */
+    /** Starts a worker on each of the application's clients. */
     void startWorkers() throws IOException, InterruptedException {
         for (String client : type.clients) {
             workers.add(start("work", client, lab.mount(client)));
@@ -153,8 +153,8 @@ final class Application {
             int index = i;
             Phase worker = workers.get(i);
             Await.until("progress of " + type + " on " + worker.client().name(), PROGRESS_TIMEOUT, () -> {
-                if (HostProcess.look(worker.pid()).isEmpty()) {
-                    throw new LabException(failure(worker));
+                if (HostProcess.read(worker.pid()).isEmpty()) {
+                    throw new LabException(failureMessage(worker));
                 }
                 return steps().get(index) >= before.get(index) + 2; // The first may have started earlier.
             });
@@ -165,8 +165,8 @@ final class Application {
     void stopWorkers() throws IOException, InterruptedException, TimeoutException {
         Files.createFile(state.resolve("stop"));
         for (Phase worker : workers) {
-            if (!succeeds(worker)) {
-                failedPhases.add(failure(worker));
+            if (!awaitSuccess(worker)) {
+                failedPhases.add(failureMessage(worker));
             }
         }
     }
@@ -176,7 +176,7 @@ final class Application {
         String client = type.clients.getFirst();
         try (Lab.TemporaryMount cold = lab.mountTemporarily(client)) {
             Phase phase = start("verify", client, cold.path());
-            verification = succeeds(phase) ? Outcome.PASSED : "FAILED";
+            verification = awaitSuccess(phase) ? Outcome.PASSED : "FAILED";
             detail = lastLine(phase);
         }
     }
@@ -212,16 +212,16 @@ final class Application {
         return new Phase(phase, host, Commands.start(host.namespace().inside(command), log), log);
     }
 
-    private boolean succeeds(Phase phase) throws IOException, InterruptedException, TimeoutException {
+    private boolean awaitSuccess(Phase phase) throws IOException, InterruptedException, TimeoutException {
         Await.until(
                 "phase " + phase.name() + " of " + type,
                 PHASE_TIMEOUT,
-                () -> HostProcess.look(phase.pid()).isEmpty());
+                () -> HostProcess.read(phase.pid()).isEmpty());
         return Files.exists(
                 state.resolve("ok." + phase.name() + "." + phase.client().name()));
     }
 
-    private String failure(Phase phase) throws IOException {
+    private String failureMessage(Phase phase) throws IOException {
         return "phase " + phase.name() + " of " + type + " failed on "
                 + phase.client().name() + ": " + lastLine(phase);
     }

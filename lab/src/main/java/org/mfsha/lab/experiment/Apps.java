@@ -31,8 +31,9 @@ import picocli.CommandLine.Option;
         description = "Runs real applications through repeated takeovers and verifies their data. Needs root.")
 public final class Apps extends Experiment {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
-    private static final List<Kind> KINDS = List.of(Kind.HOST_LOST, Kind.MASTER_KILLED, Kind.SWITCHOVER);
-    private static final int ERRORS_SHOWN = 5;
+    private static final List<FaultKind> KINDS =
+            List.of(FaultKind.HOST_LOST, FaultKind.MASTER_KILLED, FaultKind.SWITCHOVER);
+    private static final int MAX_ERRORS_SHOWN = 5;
 
     private enum Switch {
         ON,
@@ -70,32 +71,32 @@ public final class Apps extends Experiment {
     @Override
     public Integer call() throws IOException, InterruptedException {
         if (takeovers < 1) {
-            say("--takeovers must be at least 1, not %d.", takeovers);
+            print("--takeovers must be at least 1, not %d.", takeovers);
             return CommandLine.ExitCode.USAGE;
         }
         Map<String, Object> json = new LinkedHashMap<>();
-        json.put("moosefs", MooseFs.chosen().version().toString());
+        json.put("moosefs", MooseFs.selected().version().toString());
         json.put("synchronous", synchronous == Switch.ON);
         json.put("processors", Runtime.getRuntime().availableProcessors());
-        say("Creating a cluster: %s.", json);
+        print("Creating a cluster: %s.", json);
         Optional<String> failure = withCluster(nextCluster(), this::configure, output().resolve("logs"), this::run);
-        boolean good = failure.isEmpty() && outcomes.stream().allMatch(Outcome::good);
-        json.put("good", good);
+        boolean passed = failure.isEmpty() && outcomes.stream().allMatch(Outcome::passed);
+        json.put("good", passed);
         failure.ifPresent(reason -> json.put("failure", reason));
         json.put("applications", outcomes.stream().map(Outcome::toJson).toList());
         json.put("takeovers", rounds);
         Path file = output().resolve("summary.json");
-        write(file, json);
+        writeJson(file, json);
         printTable();
-        say(
+        print(
                 "%n%s after %d of %d takeovers. Raw data: %s; logs: %s",
-                good ? "Passed" : "FAILED", rounds.size(), takeovers, file, output().resolve("logs"));
-        return good ? 0 : 1;
+                passed ? "Passed" : "FAILED", rounds.size(), takeovers, file, output().resolve("logs"));
+        return passed ? 0 : 1;
     }
 
     private void configure(Lab lab) throws IOException {
         if (synchronous == Switch.ON) {
-            replicateSynchronously(lab);
+            enableSynchronousReplication(lab);
         }
     }
 
@@ -103,7 +104,7 @@ public final class Apps extends Experiment {
         List<Application> applications = new ArrayList<>();
         try {
             for (Application.Type type : only) {
-                say("Preparing %s.", type);
+                print("Preparing %s.", type);
                 applications.add(new Application(type, lab));
                 applications.getLast().prepare();
             }
@@ -111,8 +112,8 @@ public final class Apps extends Experiment {
                 application.startWorkers();
             }
             awaitProgress(applications);
-            List<Kind> kinds = KINDS.stream()
-                    .filter(kind -> !noHostLoss || kind != Kind.HOST_LOST)
+            List<FaultKind> kinds = KINDS.stream()
+                    .filter(kind -> !noHostLoss || kind != FaultKind.HOST_LOST)
                     .toList();
             for (int number = 1; number <= takeovers; number++) {
                 takeover(lab, number, kinds.get((number - 1) % kinds.size()), applications);
@@ -121,7 +122,7 @@ public final class Apps extends Experiment {
                 application.stopWorkers();
             }
             for (Application application : applications) {
-                say("Verifying %s.", application.type());
+                print("Verifying %s.", application.type());
                 application.verify();
             }
         } finally {
@@ -131,32 +132,32 @@ public final class Apps extends Experiment {
         }
     }
 
-    private void takeover(Lab lab, int number, Kind kind, List<Application> applications)
+    private void takeover(Lab lab, int number, FaultKind kind, List<Application> applications)
             throws IOException, InterruptedException, TimeoutException {
-        Scene.calm(lab, TIMEOUT);
+        Topology.awaitSteadyState(lab, TIMEOUT);
         if (synchronous == Switch.ON) {
             lab.awaitSynchronous(TIMEOUT);
         }
-        Scene scene = Scene.ready(lab, TIMEOUT);
-        Fault fault = kind.draw(new SplittableRandom(number));
-        long begin = System.nanoTime();
-        fault.begin().on(scene);
-        AgentStatus leader = lab.awaitLeader(scene.epoch(), TIMEOUT);
+        Topology topology = Topology.awaitHotStandby(lab, TIMEOUT);
+        Fault fault = kind.createFault(new SplittableRandom(number));
+        long startNanos = System.nanoTime();
+        fault.inject().apply(topology);
+        AgentStatus leader = lab.awaitLeader(topology.epoch(), TIMEOUT);
         Map<String, List<Integer>> steps = awaitProgress(applications);
-        long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin);
-        fault.end().on(scene);
+        long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+        fault.revert().apply(topology);
         Map<String, Object> round = new LinkedHashMap<>();
         round.put("kind", kind.label());
         round.put("epoch", leader.epoch());
         round.put("all_progressed_ms", millis);
         round.put("steps_completed", steps);
         rounds.add(round);
-        say(
+        print(
                 "%d/%d  %s: %s -> %s; every application made progress within %d ms",
-                number, takeovers, kind.label(), scene.leader(), leader.node(), millis);
+                number, takeovers, kind.label(), topology.leader(), leader.node(), millis);
     }
 
-    /** Waits for new work of every worker, and returns the total number of steps of each. */
+    /** Waits until every worker has made progress, and returns the total number of steps of each worker. */
     private static Map<String, List<Integer>> awaitProgress(List<Application> applications)
             throws IOException, InterruptedException, TimeoutException {
         Map<String, List<Integer>> steps = new LinkedHashMap<>();
@@ -172,13 +173,13 @@ public final class Apps extends Experiment {
 
     private void printTable() {
         String row = "%-12s %-20s %6s  %s";
-        say("%n" + row, "application", "work done", "errors", "verification");
+        print("%n" + row, "application", "work done", "errors", "verification");
         for (Outcome outcome : outcomes) {
             String verification = outcome.verification() + (outcome.detail().isEmpty() ? "" : ": " + outcome.detail());
-            say(row, outcome.type(), outcome.workWithUnit(), outcome.errors().size(), verification);
+            print(row, outcome.type(), outcome.workWithUnit(), outcome.errors().size(), verification);
         }
         for (Outcome outcome : outcomes) {
-            outcome.errors().stream().limit(ERRORS_SHOWN).forEach(error -> say("%s: %s", outcome.type(), error));
+            outcome.errors().stream().limit(MAX_ERRORS_SHOWN).forEach(error -> print("%s: %s", outcome.type(), error));
         }
     }
 }

@@ -22,27 +22,31 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code make chaos}: faults drawn from a seed, and a judge who saw everything. */
+/**
+ * Implements {@code make chaos}: injects random faults, generated from a seed, into a cluster under load and checks the
+ * invariants.
+ */
 @Command(
         name = "chaos",
         mixinStandardHelpOptions = true,
-        description = "Lets faults drawn from a seed happen to a lab under load and checks what must hold. Needs root.")
+        description =
+                "Injects random faults, generated from a seed, into a lab cluster under load and checks the invariants. Needs root.")
 public final class Chaos extends Experiment {
     private static final int ROUNDS_PER_MINUTE = 20;
 
-    @Option(names = "--minutes", defaultValue = "5", description = "how long (default: ${DEFAULT-VALUE})")
+    @Option(names = "--minutes", defaultValue = "5", description = "duration of the run (default: ${DEFAULT-VALUE})")
     private double minutes;
 
-    @Option(names = "--seed", description = "repeats a schedule (default: a new one)")
+    @Option(names = "--seed", description = "seed of the fault schedule, to repeat an earlier run (default: random)")
     private Optional<Long> seed = Optional.empty();
 
-    @Option(names = "--only", split = ",", description = "kinds of faults: ${COMPLETION-CANDIDATES}")
-    private Set<Kind> only = EnumSet.allOf(Kind.class);
+    @Option(names = "--only", split = ",", description = "inject only these kinds of faults: ${COMPLETION-CANDIDATES}")
+    private Set<FaultKind> only = EnumSet.allOf(FaultKind.class);
 
-    @Option(names = "--without", split = ",", description = "kinds of faults to leave out")
-    private Set<Kind> without = EnumSet.noneOf(Kind.class);
+    @Option(names = "--without", split = ",", description = "kinds of faults to exclude")
+    private Set<FaultKind> without = EnumSet.noneOf(FaultKind.class);
 
-    @Option(names = "--synchronous", description = "clients wait for the standby")
+    @Option(names = "--synchronous", description = "enable synchronous replication")
     private boolean synchronous;
 
     @Option(names = "--external", description = "keepalived elects the leader; excludes faults that it cannot handle")
@@ -54,33 +58,33 @@ public final class Chaos extends Experiment {
             description = "start with this many generated files, so that takeovers include chunk registration")
     private long files;
 
-    /** Runs it and ends the process. */
+    /** Runs the chaos test and exits. */
     public static void main(String[] arguments) {
         run(new CommandLine(new Chaos()), arguments);
     }
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        long chosen = seed.orElseGet(() -> ThreadLocalRandom.current().nextLong(1_000_000_000));
-        List<Kind> kinds = DiskFaults.possible(only.stream()
-                .filter(kind -> !without.contains(kind) && (!external || kind.suitsExternalElection()))
+        long effectiveSeed = seed.orElseGet(() -> ThreadLocalRandom.current().nextLong(1_000_000_000));
+        List<FaultKind> kinds = DiskFaults.supportedKinds(only.stream()
+                .filter(kind -> !without.contains(kind) && (!external || kind.supportsExternalElection()))
                 .toList());
         if (kinds.isEmpty()) {
-            say("No kind of fault is left: look at --only, --without and --external.");
+            print("All kinds of faults are excluded. Check --only, --without and --external.");
             return CommandLine.ExitCode.USAGE;
         }
-        Schedule schedule = Schedule.draw(chosen, (int) Math.ceil(minutes * ROUNDS_PER_MINUTE), kinds);
+        Schedule schedule = Schedule.generate(effectiveSeed, (int) Math.ceil(minutes * ROUNDS_PER_MINUTE), kinds);
         Files.createDirectories(output());
         Files.write(
                 output().resolve("schedule.txt"),
                 schedule.rounds().stream().map(Round::toString).toList());
-        say("Seed %d; what will happen is in %s.", chosen, output().resolve("schedule.txt"));
-        say(
-                "Making a cluster: two candidates, %s, two chunkservers, two clients, a metalogger.",
+        print("The seed is %d. The fault schedule is in %s.", effectiveSeed, output().resolve("schedule.txt"));
+        print(
+                "Creating a cluster: two candidates, %s, two chunkservers, two clients and a metalogger.",
                 external ? "keepalived" : "a witness");
-        List<Result> results = new ArrayList<>();
-        Duration length = Duration.ofMillis((long) (minutes * 60_000));
-        Optional<String> broken = withCluster(
+        List<RoundResult> results = new ArrayList<>();
+        Duration runTime = Duration.ofMillis((long) (minutes * 60_000));
+        Optional<String> failure = withCluster(
                 nextCluster()
                         .withHosts(2, external ? 0 : 1, 2, 2)
                         .withMetaloggers(1)
@@ -88,30 +92,30 @@ public final class Chaos extends Experiment {
                 lab -> prepare(lab, synchronous, external),
                 output().resolve("logs"),
                 lab -> {
-                    long begun = System.nanoTime();
-                    try (ChaosRun run = new ChaosRun(lab, output(), chosen, external)) {
-                        run.run(schedule, length, result -> {
+                    long startNanos = System.nanoTime();
+                    try (ChaosRun run = new ChaosRun(lab, output(), effectiveSeed, external)) {
+                        run.run(schedule, runTime, result -> {
                             results.add(result);
-                            tell(since(begun), result);
+                            printResult(formatElapsed(startNanos), result);
                         });
                     }
                 });
         Summary summary = new Summary(
-                Map.of("seed", chosen, "minutes", minutes),
+                Map.of("seed", effectiveSeed, "minutes", minutes),
                 results,
-                broken.stream().toList());
-        say("%n%s", summary.table());
-        int status = conclude(summary);
-        say("%s", again(chosen, minutes, kinds, synchronous, external, files));
+                failure.stream().toList());
+        print("%n%s", summary.table());
+        int status = finish(summary);
+        print("%s", reproductionCommand(effectiveSeed, minutes, kinds, synchronous, external, files));
         return status;
     }
 
-    /** Before anything runs. */
+    /** Prepares the disks and the configuration of a lab that has not been started. */
     static void prepare(Lab lab, boolean synchronous, boolean external) throws IOException, InterruptedException {
         DiskFaults.mount(lab);
         lab.restrictExports("chaos");
         if (synchronous) {
-            replicateSynchronously(lab);
+            enableSynchronousReplication(lab);
         }
         if (external) {
             for (Host candidate : lab.hosts(HostKind.CANDIDATE)) {
@@ -121,23 +125,23 @@ public final class Chaos extends Experiment {
         }
     }
 
-    private static String since(long nanos) {
+    private static String formatElapsed(long nanos) {
         Duration time = Duration.ofNanos(System.nanoTime() - nanos);
         return time.toMinutes() + ":" + (time.toSecondsPart() < 10 ? "0" : "") + time.toSecondsPart();
     }
 
-    /** How to repeat a run: its schedule follows from the seed and the kinds. */
-    static String again(
-            long seed, double minutes, Collection<Kind> kinds, boolean synchronous, boolean external, long files) {
-        String left = EnumSet.allOf(Kind.class).stream()
-                .filter(kind -> !kinds.contains(kind) && (!external || kind.suitsExternalElection()))
-                .map(Kind::name)
+    /** Returns a line with the command that repeats a run. The seed and the kinds of faults determine the schedule. */
+    static String reproductionCommand(
+            long seed, double minutes, Collection<FaultKind> kinds, boolean synchronous, boolean external, long files) {
+        String excluded = EnumSet.allOf(FaultKind.class).stream()
+                .filter(kind -> !kinds.contains(kind) && (!external || kind.supportsExternalElection()))
+                .map(FaultKind::name)
                 .collect(Collectors.joining(","));
         String arguments = (synchronous ? " --synchronous" : "")
                 + (external ? " --external" : "")
                 + (files == 0 ? "" : " --files " + files)
-                + (left.isEmpty() ? "" : " --without " + left);
-        return "Again: make chaos SEED=" + seed + " MINUTES=" + minutes
+                + (excluded.isEmpty() ? "" : " --without " + excluded);
+        return "To repeat this run: make chaos SEED=" + seed + " MINUTES=" + minutes
                 + (arguments.isEmpty() ? "" : " CHAOS_ARGS='" + arguments.strip() + "'");
     }
 }

@@ -15,34 +15,34 @@ import java.util.stream.Stream;
 import org.mfsha.lab.Keepalived;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.control.AgentStatus;
-import org.mfsha.lab.experiment.Observation.Strike;
-import org.mfsha.lab.experiment.Schedule.Planned;
+import org.mfsha.lab.experiment.Observation.InjectedFault;
+import org.mfsha.lab.experiment.Schedule.PlannedFault;
 import org.mfsha.lab.experiment.Schedule.Round;
 import org.mfsha.lab.experiment.Violation.Rule;
-import org.mfsha.lab.load.Figures;
+import org.mfsha.lab.load.LoadStats;
 import org.mfsha.lab.system.Commands;
 
-/** A schedule on a lab that {@link DiskFaults#mount} has prepared. Not thread-safe. */
+/** Executes a fault schedule on a lab that {@link DiskFaults#mount} has prepared. Not thread-safe. */
 final class ChaosRun implements AutoCloseable {
-    private static final Duration CALM_LIMIT = Duration.ofMillis(Bounds.CALM_MILLIS);
+    private static final Duration STEADY_STATE_TIMEOUT = Duration.ofMillis(OutageBounds.STEADY_STATE_MILLIS);
 
-    /** How often everything is kept after a violation. */
-    private static final int EVIDENCE_KEPT = 3;
+    /** The maximum number of rounds with violations whose logs and data are saved. */
+    private static final int MAX_SAVED_VIOLATIONS = 3;
 
-    private static final String EVIDENCE = "violation-";
+    private static final String VIOLATION_DIRECTORY_PREFIX = "violation-";
 
     private final Lab lab;
     private final Path output;
     private final boolean external;
     private final Observer observer;
-    private final long beginNanos;
-    private long repeatsMillis;
-    private int kept;
+    private final long startNanos;
+    private long replayMillis;
+    private int roundsWithViolations;
 
     /**
-     * Begins the work of applications on the lab.
+     * Starts the workload on the lab.
      *
-     * @param output directory for what is recorded; what an earlier run kept there is removed
+     * @param output the directory for the recorded data; logs and violation directories of an earlier run are deleted
      * @param external whether keepalived elects the leader
      */
     ChaosRun(Lab lab, Path output, long seed, boolean external)
@@ -53,139 +53,152 @@ final class ChaosRun implements AutoCloseable {
         List<String> remove =
                 new ArrayList<>(List.of("rm", "-rf", output.resolve("logs").toString()));
         try (Stream<Path> files = Files.list(output)) {
-            files.filter(file -> file.getFileName().toString().startsWith(EVIDENCE))
+            files.filter(file -> file.getFileName().toString().startsWith(VIOLATION_DIRECTORY_PREFIX))
                     .forEach(file -> remove.add(file.toString()));
         }
         Commands.run(remove);
-        Scene.calm(lab, CALM_LIMIT);
+        Topology.awaitSteadyState(lab, STEADY_STATE_TIMEOUT);
         this.observer = new Observer(lab, output, seed);
-        this.beginNanos = System.nanoTime();
+        this.startNanos = System.nanoTime();
     }
 
     /**
-     * Goes through the schedule until it ends, the time is over or there is no calm any more.
+     * Runs the rounds until the schedule is finished, the time has elapsed, or the cluster fails to return to a steady
+     * state.
      *
-     * @param told gets what came of each round at once
+     * @param listener receives the result of each round as soon as the round ends
      */
-    void run(Schedule schedule, Duration length, Consumer<Result> told)
+    void run(Schedule schedule, Duration runTime, Consumer<RoundResult> listener)
             throws IOException, InterruptedException, TimeoutException {
         int number = 0;
         for (Round round : schedule.rounds()) {
-            if (System.nanoTime() - beginNanos > length.toNanos()) {
+            if (System.nanoTime() - startNanos > runTime.toNanos()) {
                 return;
             }
-            Result result = run(round);
+            RoundResult result = run(round);
             number++;
-            told.accept(result);
-            if (!result.violations().isEmpty() && kept++ < EVIDENCE_KEPT) {
+            listener.accept(result);
+            if (!result.violations().isEmpty() && roundsWithViolations++ < MAX_SAVED_VIOLATIONS) {
                 observer.flush();
-                lab.copyLogs(output.resolve(EVIDENCE + number));
-                Experiment.keepData(lab, output.resolve(EVIDENCE + number));
+                lab.copyLogs(output.resolve(VIOLATION_DIRECTORY_PREFIX + number));
+                Experiment.copyData(lab, output.resolve(VIOLATION_DIRECTORY_PREFIX + number));
             }
-            if (result.violations().stream().anyMatch(violation -> violation.rule() == Rule.CALM_RETURNS)) {
+            if (result.violations().stream().anyMatch(violation -> violation.rule() == Rule.STEADY_STATE_RETURNS)) {
                 return;
             }
-            DiskFaults.tidy(lab);
+            DiskFaults.clearArchives(lab);
         }
     }
 
-    private Result run(Round round) throws IOException, InterruptedException, TimeoutException {
-        Scene scene = calm();
-        TimeUnit.MILLISECONDS.sleep(round.restMillis()); // drawn: not every fault comes right after the last one
-        List<String> words = new ArrayList<>();
-        for (Planned planned : round.faults()) {
-            words.add(scene.named(planned.fault().words()) + ", " + planned.holdMillis() + " ms");
+    private RoundResult run(Round round) throws IOException, InterruptedException, TimeoutException {
+        Topology topology = awaitSteadyState();
+        TimeUnit.MILLISECONDS.sleep(round.idleMillis()); // random, so that faults are not always back to back
+        List<String> descriptions = new ArrayList<>();
+        for (PlannedFault planned : round.faults()) {
+            descriptions.add(topology.substituteHostNames(planned.fault().description()) + ", "
+                    + planned.durationMillis() + " ms");
         }
-        String what = scene.leader() + " leads; " + String.join(" + ", words);
+        String description = topology.leader() + " is the leader; " + String.join(" + ", descriptions);
         List<String> kinds =
                 round.faults().stream().map(planned -> planned.kind().label()).toList();
         try {
-            List<Strike> strikes = new Happening(scene).run(round);
-            Scene.mend(lab);
+            List<InjectedFault> injected = new FaultInjector(topology).run(round);
+            Topology.restoreAllHosts(lab);
             if (external) {
                 Keepalived.start(lab);
             }
-            Scene after = calm();
-            Observation seen = observer.observe(strikes, System.nanoTime(), scene, after.leader());
-            long electorMillis = external
-                    ? Bounds.KEEPALIVED_MILLIS * seen.reign().takeovers().size()
+            Topology after = awaitSteadyState();
+            Observation observation = observer.observe(injected, System.nanoTime(), topology, after.leader());
+            long keepalivedMillis = external
+                    ? OutageBounds.KEEPALIVED_MILLIS
+                            * observation.leaderHistory().takeovers().size()
                     : 0;
-            List<Violation> violations =
-                    Judge.violations(seen, repeatsMillis + electorMillis, observer.takeLocalErrors());
-            repeatsMillis += Bounds.repeatsMillis(seen); // Not before: its own standstill would excuse a busy round's.
-            return seen.result(kinds, what + " -> " + after.leader() + " leads", violations)
+            List<Violation> violations = InvariantChecker.violations(
+                    observation, replayMillis + keepalivedMillis, observer.takeLocalErrors());
+            replayMillis +=
+                    OutageBounds.replayMillis(observation); // Added last, so that a round cannot raise its own bound.
+            return observation
+                    .result(kinds, description + " -> " + after.leader() + " is the leader", violations)
                     .with(observer.takeAppendCounts());
-        } catch (TimeoutException late) {
-            Violation violation = new Violation(Rule.CALM_RETURNS, late.getMessage() + why());
-            return new Result(kinds, what, Figures.NONE, Figures.NONE, Figures.NONE, List.of(), List.of(violation));
+        } catch (TimeoutException timeout) {
+            Violation violation =
+                    new Violation(Rule.STEADY_STATE_RETURNS, timeout.getMessage() + describeAgentProblems());
+            return new RoundResult(
+                    kinds, description, LoadStats.NONE, LoadStats.NONE, LoadStats.NONE, List.of(), List.of(violation));
         }
     }
 
-    /** Each candidate may have to start from its disk, one after the other. */
-    private Scene calm() throws IOException, InterruptedException, TimeoutException {
-        return Scene.calm(lab, CALM_LIMIT.plusMillis(2 * repeatsMillis));
+    /** Waits for a steady state. The timeout allows both candidates to start from disk, one after the other. */
+    private Topology awaitSteadyState() throws IOException, InterruptedException, TimeoutException {
+        return Topology.awaitSteadyState(lab, STEADY_STATE_TIMEOUT.plusMillis(2 * replayMillis));
     }
 
-    private String why() throws InterruptedException {
-        StringBuilder why = new StringBuilder();
+    private String describeAgentProblems() throws InterruptedException {
+        StringBuilder text = new StringBuilder();
         for (AgentStatus agent : lab.agents()) {
-            why.append("; ").append(agent.node()).append(": ");
-            agent.whyNoLeader().ifPresent(words -> why.append("no leader: " + words + " "));
-            why.append(agent.problems());
+            text.append("; ").append(agent.node()).append(": ");
+            agent.noLeaderReason().ifPresent(reason -> text.append("no leader: " + reason + " "));
+            text.append(agent.problems());
         }
-        return why.toString();
+        return text.toString();
     }
 
-    /** Lets the faults of a round happen at their times; on the way out, whatever happened, all that began is ended. */
-    private static final class Happening {
-        private final Scene scene;
+    /**
+     * Injects and reverts the faults of one round at their scheduled times. Reverts all active faults even if a step
+     * fails.
+     */
+    private static final class FaultInjector {
+        private final Topology topology;
         private final long originNanos = System.nanoTime();
-        private final List<Begun> begun = new ArrayList<>();
-        private final List<Strike> strikes = new ArrayList<>();
+        private final List<ActiveFault> activeFaults = new ArrayList<>();
+        private final List<InjectedFault> injected = new ArrayList<>();
         private final PriorityQueue<Step> steps = new PriorityQueue<>(Comparator.comparingLong(Step::atNanos));
 
-        Happening(Scene scene) {
-            this.scene = scene;
+        FaultInjector(Topology topology) {
+            this.topology = topology;
         }
 
-        /** Something to be done, {@code atNanos} after the origin. */
-        private record Step(long atNanos, Fault.Act act) {}
+        /** An action that is due {@code atNanos} after the start of the round. */
+        private record Step(long atNanos, Fault.FaultAction action) {}
 
-        private record Begun(Planned planned, long beganNanos, long struckNanos) {}
+        private record ActiveFault(PlannedFault planned, long startNanos, long effectiveNanos) {}
 
-        /** Takes as long as the faults do; returns what happened, in the order in which it began. */
-        List<Strike> run(Round round) throws IOException, InterruptedException, TimeoutException {
-            for (Planned planned : round.faults()) {
-                steps.add(new Step(TimeUnit.MILLISECONDS.toNanos(planned.delayMillis()), _ -> begin(planned)));
+        /** Blocks until all faults have been reverted, and returns them in order of their start times. */
+        List<InjectedFault> run(Round round) throws IOException, InterruptedException, TimeoutException {
+            for (PlannedFault planned : round.faults()) {
+                steps.add(new Step(TimeUnit.MILLISECONDS.toNanos(planned.delayMillis()), _ -> inject(planned)));
             }
             try {
                 while (!steps.isEmpty()) {
                     Step step = steps.remove();
-                    TimeUnit.NANOSECONDS.sleep(step.atNanos() - elapsed()); // the length of the fault
-                    step.act().on(scene);
+                    TimeUnit.NANOSECONDS.sleep(step.atNanos() - elapsed()); // wait until the step is due
+                    step.action().apply(topology);
                 }
             } finally {
-                for (Begun left : begun.reversed()) {
-                    left.planned().fault().end().on(scene);
+                for (ActiveFault active : activeFaults.reversed()) {
+                    active.planned().fault().revert().apply(topology);
                 }
             }
-            strikes.sort(Comparator.comparingLong(Strike::beganNanos));
-            return strikes;
+            injected.sort(Comparator.comparingLong(InjectedFault::startNanos));
+            return injected;
         }
 
-        private void begin(Planned planned) throws IOException, InterruptedException, TimeoutException {
-            long began = System.nanoTime();
-            begun.add(new Begun(planned, began, began)); // to be ended even if only a part of it happens
-            planned.fault().begin().on(scene);
-            Begun whole = new Begun(planned, began, System.nanoTime());
-            begun.set(begun.size() - 1, whole);
-            steps.add(new Step(elapsed() + TimeUnit.MILLISECONDS.toNanos(planned.holdMillis()), _ -> end(whole)));
+        private void inject(PlannedFault planned) throws IOException, InterruptedException, TimeoutException {
+            long startedAt = System.nanoTime();
+            activeFaults.add(
+                    new ActiveFault(planned, startedAt, startedAt)); // so that a partly injected fault is reverted too
+            planned.fault().inject().apply(topology);
+            ActiveFault active = new ActiveFault(planned, startedAt, System.nanoTime());
+            activeFaults.set(activeFaults.size() - 1, active);
+            steps.add(
+                    new Step(elapsed() + TimeUnit.MILLISECONDS.toNanos(planned.durationMillis()), _ -> revert(active)));
         }
 
-        private void end(Begun whole) throws IOException, InterruptedException, TimeoutException {
-            begun.remove(whole);
-            whole.planned().fault().end().on(scene);
-            strikes.add(new Strike(whole.planned(), whole.beganNanos(), whole.struckNanos(), System.nanoTime()));
+        private void revert(ActiveFault active) throws IOException, InterruptedException, TimeoutException {
+            activeFaults.remove(active);
+            active.planned().fault().revert().apply(topology);
+            injected.add(new InjectedFault(
+                    active.planned(), active.startNanos(), active.effectiveNanos(), System.nanoTime()));
         }
 
         private long elapsed() {
@@ -193,7 +206,7 @@ final class ChaosRun implements AutoCloseable {
         }
     }
 
-    /** Ends the applications; the lab stays. */
+    /** Stops the workload. The lab keeps running. */
     @Override
     public void close() throws IOException {
         observer.close();

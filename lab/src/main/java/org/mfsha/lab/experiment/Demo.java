@@ -15,118 +15,119 @@ import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.RecoveryWait;
 import org.mfsha.lab.control.AgentStatus;
-import org.mfsha.lab.experiment.Scene.Role;
+import org.mfsha.lab.experiment.Topology.Role;
 import org.mfsha.lab.experiment.Violation.Rule;
 import org.mfsha.lab.load.ColdFiles;
 import org.mfsha.lab.load.ColdLoad;
 import org.mfsha.lab.load.ColdOperation;
 import org.mfsha.lab.load.ColdReport;
-import org.mfsha.lab.load.Moment;
-import org.mfsha.lab.load.Verified;
+import org.mfsha.lab.load.DualTimestamp;
+import org.mfsha.lab.load.VerificationOutcome;
 import org.mfsha.lab.load.Workload;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code make demo}: four things that happen to the masters of a cluster, told to a reader who is new to all this. */
+/**
+ * Implements {@code make demo}: takes a cluster through a host loss, the host's return, a switchover and a killed
+ * mfsmaster, and explains each step to a new user.
+ */
 @Command(
         name = "demo",
         mixinStandardHelpOptions = true,
-        description = "Shows on a cluster of network namespaces what applications feel when masters fail. Needs root.")
+        description = "Shows how master failures affect applications, on a cluster of network namespaces. Needs root.")
 public final class Demo extends Experiment {
-    private static final Duration LIMIT = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final Duration HANDOVER_TIMEOUT = Duration.ofSeconds(5);
-    private static final int WARM_OPERATIONS = 500;
+    private static final int WARM_UP_OPERATIONS = 500;
     private static final int PROGRESS_OPERATIONS = 50;
 
-    /** After a takeover the applications go on this long, so that late effects are seen too. */
-    private static final long AFTERMATH_MILLIS = 4000;
+    /** The load continues this long after a takeover, to include delayed effects. */
+    private static final long POST_TAKEOVER_MILLIS = 4000;
 
     private static final long SECOND_MILLIS = 1000;
-    private static final int LISTED = 10;
+    private static final int MAX_VIOLATIONS_SHOWN = 10;
     private static final int CHUNKSERVERS = 4;
 
-    /** How a {@link Footprint} calls it, behind its host. */
-    private static final String AGENT = " agent";
+    /** The suffix that follows the host name in the {@link Footprint} key of an agent. */
+    private static final String AGENT_SUFFIX = " agent";
 
-    /** Something that happens to the masters. What is lost is there again in the step after it. */
-    private record Step(String name, boolean changesLeader, Fault.Act act, String story) {}
+    /** One event in the demo. A host that fails in one step is restarted in the next. */
+    private record Step(String name, boolean changesLeader, Fault.FaultAction action, String description) {}
 
     private static final List<Step> STEPS = List.of(
-            new Step(
-                    "host-loss",
-                    true,
-                    Fault.powerLoss(Role.LEADER).begin(),
-                    "The host of the leading master, LEADER, loses its power."),
+            new Step("host-loss", true, Fault.powerLoss(Role.LEADER).inject(), "The leader, LEADER, loses power."),
             new Step(
                     "return",
                     false,
-                    Fault.powerLoss(Role.STANDBY).end(),
-                    "The lost host, STANDBY, comes back. LEADER goes on leading."),
+                    Fault.powerLoss(Role.STANDBY).revert(),
+                    "The failed host, STANDBY, starts again and rejoins as a standby. LEADER remains the leader."),
             new Step(
                     "switchover",
                     true,
-                    Fault.switchover().begin(),
-                    "An administrator asks LEADER to hand over to STANDBY."),
+                    Fault.switchover().inject(),
+                    "An operator requests a planned switchover from LEADER to STANDBY."),
             new Step(
                     "process-kill",
                     true,
-                    Fault.kill(Role.LEADER, ProcessSelector.MFSMASTER).begin(),
-                    "The mfsmaster process on LEADER is killed (kill -9). Its host lives on."));
+                    Fault.kill(Role.LEADER, ProcessSelector.MFSMASTER).inject(),
+                    "The mfsmaster process on the leader, LEADER, is killed (kill -9). The host keeps running."));
 
-    @Option(names = "--runs", defaultValue = "1", description = "how often (default: ${DEFAULT-VALUE})")
+    @Option(names = "--runs", defaultValue = "1", description = "number of runs (default: ${DEFAULT-VALUE})")
     private int runs;
 
     @Option(
             names = "--files",
             defaultValue = "1000000",
-            description = "size of the file system (default: ${DEFAULT-VALUE})")
+            description = "number of files in the file system (default: ${DEFAULT-VALUE})")
     private long files;
 
-    private final List<Result> results = new ArrayList<>();
+    private final List<RoundResult> results = new ArrayList<>();
 
-    /** Runs the demonstration and ends the process. */
+    /** Runs the demo and exits. */
     public static void main(String[] arguments) {
         run(new CommandLine(new Demo()), arguments);
     }
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        List<String> broken = new ArrayList<>();
+        List<String> failures = new ArrayList<>();
         for (int run = 1; run <= runs; run++) {
             if (runs > 1) {
-                say("%n#### run %d of %d", run, runs);
+                print("%n#### run %d of %d", run, runs);
             }
-            say("Creating a cluster: two master candidates, a witness, four chunkservers and two clients.");
-            say(
-                    "It has %,d files. Every new master must wait for %,d chunk copies to be registered.",
+            print("Creating a cluster: two master candidates, a witness, four chunkservers and two clients.");
+            print(
+                    "The file system has %,d files. After each takeover, the chunkservers must register %,d chunk copies.",
                     files, files * Installation.COPIES);
             int number = run;
             LabSpec spec = nextCluster().withHosts(2, 1, CHUNKSERVERS, 2).withFiles(files);
             withCluster(spec, _ -> {}, output().resolve("logs"), lab -> run(lab, number))
-                    .ifPresent(broken::add);
+                    .ifPresent(failures::add);
         }
-        Summary summary = new Summary(Map.of(), results, broken);
+        Summary summary = new Summary(Map.of(), results, failures);
         if (runs > 1) {
-            say("%n%s", summary.table());
+            print("%n%s", summary.table());
         }
-        return conclude(summary);
+        return finish(summary);
     }
 
     private void run(Lab lab, int number) throws IOException, InterruptedException, TimeoutException {
-        Scene scene = Scene.ready(lab, LIMIT);
-        say("%s leads, %s is its hot standby. Two applications begin to work:", scene.leader(), scene.standby());
-        say("one creates, renames and removes files, one writes, fsyncs and reads data.");
+        Topology topology = Topology.awaitHotStandby(lab, TIMEOUT);
+        print(
+                "%s is the leader and %s is its hot standby. Starting three client workloads:",
+                topology.leader(), topology.standby());
+        print("- metadata: creates, renames and removes files%n- data: writes, fsyncs and reads file contents");
         try (Workload workload = Workload.standard(lab, "run" + number, number, Duration.ZERO)) {
-            workload.awaitProgress(System.nanoTime(), WARM_OPERATIONS, LIMIT);
-            say("A third one reads, overwrites and creates files that no cache has seen, at a fixed rate.");
+            workload.awaitProgress(System.nanoTime(), WARM_UP_OPERATIONS, TIMEOUT);
+            print("- cold files: reads, overwrites and creates uncached files at a fixed rate");
             ColdFiles cold = new ColdFiles(lab.spec().installation());
             for (Step step : STEPS) {
                 results.add(run(step, lab, workload, cold, SECOND_MILLIS * number / runs));
             }
         }
         String row = "%-14s %12s %12s %9s %11s %14s %7s %8s";
-        say(
+        print(
                 "%n" + row,
                 "step",
                 "takeover ms",
@@ -136,8 +137,8 @@ public final class Demo extends Experiment {
                 "cold file ms",
                 "errors",
                 "missing");
-        for (Result result : results.subList(results.size() - STEPS.size(), results.size())) {
-            say(
+        for (RoundResult result : results.subList(results.size() - STEPS.size(), results.size())) {
+            print(
                     row,
                     result.steps().getFirst(),
                     result.number("takeover_ms") == 0 ? "-" : result.number("takeover_ms"),
@@ -148,70 +149,71 @@ public final class Demo extends Experiment {
                     result.number("errors"),
                     result.number("missing"));
         }
-        if (results.getLast().figures().get("agents") instanceof Map<?, ?> agents) {
-            agents.forEach((host, use) -> say("agent on %s: %s", host, use));
+        if (results.getLast().metrics().get("agents") instanceof Map<?, ?> agents) {
+            agents.forEach((host, usage) -> print("agent on %s: %s", host, usage));
         }
     }
 
     /**
-     * Runs a step, which must leave a leader behind.
+     * Runs a step and returns its result. The cluster must have a leader afterwards.
      *
-     * @param partOfSecondMillis when in a second of the wall clock it happens: chunkservers come back on whole seconds
-     *     (masterconn.c), so what clients feel depends on that
+     * @param offsetMillis the offset of the event within the wall-clock second. Chunkservers reconnect on whole
+     *     seconds (masterconn.c), so the stall that clients see depends on this offset
      */
-    private Result run(Step step, Lab lab, Workload workload, ColdFiles files, long partOfSecondMillis)
+    private RoundResult run(Step step, Lab lab, Workload workload, ColdFiles files, long offsetMillis)
             throws IOException, InterruptedException, TimeoutException {
-        Scene scene = Scene.of(lab, lab.awaitLeader(0, LIMIT));
+        Topology topology = Topology.of(lab, lab.awaitLeader(0, TIMEOUT));
         if (step.changesLeader()) {
-            lab.awaitHot(scene.standby(), LIMIT);
+            lab.awaitHot(topology.standby(), TIMEOUT);
         }
-        say("%n== %s%n   %s", step.name(), scene.named(step.story()));
-        Footprint usage = Footprint.of(lab);
-        Moment fault;
+        print("%n== %s%n   %s", step.name(), topology.substituteHostNames(step.description()));
+        Footprint footprintBefore = Footprint.of(lab);
+        DualTimestamp fault;
         AgentStatus after;
         long registered;
         ColdReport cold;
         try (ColdLoad load = ColdLoad.start(lab, files)) {
-            TimeUnit.MILLISECONDS.sleep(Math.floorMod(partOfSecondMillis - System.currentTimeMillis(), SECOND_MILLIS));
-            fault = Moment.now();
-            step.act().on(scene);
-            after = lab.awaitLeader(step.changesLeader() ? scene.epoch() : 0, LIMIT);
+            TimeUnit.MILLISECONDS.sleep(Math.floorMod(offsetMillis - System.currentTimeMillis(), SECOND_MILLIS));
+            fault = DualTimestamp.now();
+            step.action().apply(topology);
+            after = lab.awaitLeader(step.changesLeader() ? topology.epoch() : 0, TIMEOUT);
             if (!step.changesLeader()) {
-                lab.awaitHot(scene.standby(), LIMIT);
+                lab.awaitHot(topology.standby(), TIMEOUT);
             }
-            registered = RecoveryWait.awaitRegistration(lab, LIMIT).getLast().nanos();
+            registered = RecoveryWait.awaitRegistration(lab, TIMEOUT).getLast().nanos();
             awaitHandoverUnderLoad(lab);
-            workload.awaitProgress(System.nanoTime(), PROGRESS_OPERATIONS, LIMIT);
-            TimeUnit.MILLISECONDS.sleep(AFTERMATH_MILLIS);
-            cold = load.stop(LIMIT);
+            workload.awaitProgress(System.nanoTime(), PROGRESS_OPERATIONS, TIMEOUT);
+            TimeUnit.MILLISECONDS.sleep(POST_TAKEOVER_MILLIS);
+            cold = load.stop(TIMEOUT);
         }
         long end = System.nanoTime();
-        Map<String, String> agents = agents(usage, Footprint.of(lab));
-        Verified found = workload.verifyAllBut(LIMIT);
-        RecoveryWait.awaitAgent(lab, LIMIT);
-        // What a host acknowledged just before it died may not have left it.
+        Map<String, String> agents = describeAgentUsage(footprintBefore, Footprint.of(lab));
+        VerificationOutcome verification = workload.verifyIgnoringHangs(TIMEOUT);
+        RecoveryWait.awaitAgent(lab, TIMEOUT);
+        // An operation that the leader acknowledged just before its host failed may not have been replicated.
         boolean hostLost = step.equals(STEPS.getFirst());
-        Result result = Result.of(
+        RoundResult result = RoundResult.of(
                         step.name(),
                         step.name(),
                         fault.nanos(),
-                        found,
-                        workload.metadataFigures(fault.nanos(), end),
-                        workload.dataFigures(fault.nanos(), end),
-                        lost -> hostLost && fault.nanos() - lost.acknowledgedNanos() < Bounds.UNSENT_NANOS)
+                        verification,
+                        workload.metadataStats(fault.nanos(), end),
+                        workload.dataStats(fault.nanos(), end),
+                        lost -> hostLost
+                                && fault.nanos() - lost.acknowledgedNanos() < OutageBounds.UNREPLICATED_WINDOW_NANOS)
                 .with("moosefs", lab.host(after.node()).moosefs().version().toString())
                 .with("agents", agents);
-        add(result, cold, cold.since(fault.nanos()).writtenChunksByCopies(scene.host(Role.CLIENT)));
-        lab.takeoverSince(scene.epoch()).ifPresent(takeover -> {
+        addColdLoadResults(result, cold, cold.since(fault.nanos()).writtenChunksByCopies(topology.host(Role.CLIENT)));
+        lab.takeoverSince(topology.epoch()).ifPresent(takeover -> {
             result.with("takeover_ms", takeover.listeningAtEpochMillis() - fault.epochMillis())
                     .with("phases_micros", takeover.phaseMicros())
                     .with("registered_ms", TimeUnit.NANOSECONDS.toMillis(registered - fault.nanos()));
-            say(
-                    "   %s serves as the master %d ms after the event (epoch %d).",
+            print(
+                    "   %s is serving as the new leader %d ms after the event (epoch %d).",
                     after.node(), result.number("takeover_ms"), after.epoch());
-            say("   All chunks are registered %d ms after the event.", result.number("registered_ms"));
+            print("   All chunks are registered %d ms after the event.", result.number("registered_ms"));
         });
-        tell(result);
+        printStepResult(result);
         return result;
     }
 
@@ -223,12 +225,12 @@ public final class Demo extends Experiment {
         try {
             RecoveryWait.awaitAgent(lab, HANDOVER_TIMEOUT);
         } catch (TimeoutException _) {
-            say("   The clients still use the recovery proxy; it must end when the applications pause.");
+            print("   The clients are still using the recovery proxy; it must stop when the workloads pause.");
         }
     }
 
     /** Adds the results of the cold-file load. */
-    private static void add(Result result, ColdReport cold, Map<Integer, Long> chunksByCopies) {
+    private static void addColdLoadResults(RoundResult result, ColdReport cold, Map<Integer, Long> chunksByCopies) {
         long errors = cold.errors().values().stream().mapToLong(Long::longValue).sum();
         long written =
                 chunksByCopies.values().stream().mapToLong(Long::longValue).sum();
@@ -240,7 +242,7 @@ public final class Demo extends Experiment {
         for (ColdOperation operation : cold.operations()) {
             String name = operation.kind().label() + " " + operation.path();
             if (!operation.finished()) {
-                result.violations().add(new Violation(Rule.ANSWERS_COME, name));
+                result.violations().add(new Violation(Rule.OPERATIONS_COMPLETE, name));
             }
             // EEXIST from a retried create counts as an error, but as in the workload it does not fail the run.
             operation
@@ -250,45 +252,42 @@ public final class Demo extends Experiment {
         }
     }
 
-    /** What each agent took, in words by host. */
-    private static Map<String, String> agents(Footprint before, Footprint after) {
-        Map<String, Long> use = after.cpuMilliSince(before);
+    /** Returns each agent's memory and CPU usage as text, keyed by host. */
+    private static Map<String, String> describeAgentUsage(Footprint before, Footprint after) {
+        Map<String, Long> usage = after.millicoresSince(before);
         Map<String, String> agents = new LinkedHashMap<>();
         after.residentKib().forEach((name, kib) -> {
-            if (name.endsWith(AGENT)) {
+            if (name.endsWith(AGENT_SUFFIX)) {
                 agents.put(
-                        name.replace(AGENT, ""),
+                        name.replace(AGENT_SUFFIX, ""),
                         String.format(
-                                Locale.ROOT,
-                                "%d MiB resident, %.1f %% of a processor",
-                                kib / 1024,
-                                use.get(name) / 10.0));
+                                Locale.ROOT, "%d MiB resident, %.1f %% of a CPU", kib / 1024, usage.get(name) / 10.0));
             }
         });
         return agents;
     }
 
-    private void tell(Result result) {
-        say(
-                "   Clients: metadata stalled for %d ms, data for %d ms; the slowest operation took %d ms.",
+    private void printStepResult(RoundResult result) {
+        print(
+                "   Metadata operations stalled for %d ms and data operations for %d ms; the slowest operation took %d ms.",
                 result.number("metadata_stall_ms"),
                 result.number("data_stall_ms"),
                 result.number("worst_operation_ms"));
-        say(
+        print(
                 "   Cold files: the slowest operation took %d ms; %d of %d written chunks have both copies.",
                 result.number("slowest_cold_operation_ms"),
                 result.number("cold_chunks_with_all_copies"),
                 result.number("cold_chunks_written"));
-        say(
-                "   %d operations were acknowledged. Applications saw %d errors, including those from retried requests.",
+        print(
+                "   %d operations were acknowledged. The workloads saw %d errors, including those from retried requests.",
                 result.number("acknowledged"), result.number("errors"));
         if (result.number("missing") == 0) {
-            say("   Everything ever acknowledged is there, with its content.");
+            print("   Verification passed: all operations acknowledged so far are present, with the correct content.");
         } else {
-            say(
-                    "   Of everything ever acknowledged, %d are missing, %d of them without excuse.",
+            print(
+                    "   Verification: %d acknowledged operations were lost; %d of these losses violate mfsha's guarantees.",
                     result.number("missing"), result.number("missing_without_excuse"));
         }
-        result.violations().stream().limit(LISTED).forEach(violation -> say("   %s", violation));
+        result.violations().stream().limit(MAX_VIOLATIONS_SHOWN).forEach(violation -> print("   %s", violation));
     }
 }

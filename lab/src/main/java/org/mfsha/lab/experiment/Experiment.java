@@ -13,7 +13,7 @@ import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Lab;
-import org.mfsha.lab.LabGuard;
+import org.mfsha.lab.LabCleanup;
 import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.system.Commands;
 import picocli.CommandLine;
@@ -21,21 +21,21 @@ import picocli.CommandLine.Option;
 import tools.jackson.jr.ob.JSON;
 
 /**
- * A program that makes clusters, lets things happen to them while applications work there, and keeps a record: see the
- * package. Exit status 0 only if every promise was kept.
+ * Base class for programs that create clusters, inject faults while a workload runs, and record the results; see the
+ * package documentation. The exit status is 0 only if no guarantee was violated.
  */
 public abstract class Experiment implements Callable<Integer> {
-    private static final int LOG_LINES = 15;
+    private static final int LOG_TAIL_LINES = 15;
 
     @Option(
             names = "--output",
             defaultValue = "build/${COMMAND-NAME}",
-            description = "directory for the record and all logs (default: ${DEFAULT-VALUE})")
+            description = "directory for the results and logs (default: ${DEFAULT-VALUE})")
     private Path output;
 
-    private int clusters;
+    private int clusterCount;
 
-    /** Runs it and ends the process. Of an option that is given twice the later one counts. */
+    /** Runs the command and exits. If an option is given twice, the later value applies. */
     protected static void run(CommandLine command, String... arguments) {
         int status = command.setOverwrittenOptionsAllowed(true).execute(arguments);
         System.out.flush();
@@ -43,111 +43,118 @@ public abstract class Experiment implements Callable<Integer> {
         System.exit(status);
     }
 
-    /** Where the record and the logs go. */
+    /** Returns the directory for the results and logs. */
     protected final Path output() {
         return output;
     }
 
-    /** Tells a person. */
-    protected final void say(String format, Object... values) {
+    /** Prints a formatted line to standard output. */
+    protected final void print(String format, Object... values) {
         System.out.printf(Locale.ROOT, format + "%n", values);
         System.out.flush();
     }
 
-    /** A length of time for a person. */
-    protected static String duration(double seconds) {
+    /** Formats a duration in seconds or minutes. */
+    protected static String formatDuration(double seconds) {
         return seconds < 100 ? Math.round(seconds) + " s" : Math.round(seconds / 60) + " min";
     }
 
-    /** A cluster that no other experiment has. */
+    /** Returns a cluster specification with a name that no other experiment uses. */
     protected final LabSpec nextCluster() {
-        return LabSpec.named("x" + ProcessHandle.current().pid() + "n" + ++clusters);
+        return LabSpec.named("x" + ProcessHandle.current().pid() + "n" + ++clusterCount);
     }
 
-    /** What is done with a cluster that runs. */
-    protected interface Work {
-        /** Does it. */
-        void on(Lab lab) throws IOException, InterruptedException, TimeoutException;
+    /** A task that uses a running cluster. */
+    protected interface ClusterTask {
+        /** Runs the task on the cluster. */
+        void run(Lab lab) throws IOException, InterruptedException, TimeoutException;
     }
 
     /**
-     * Makes a cluster, does something with it, keeps its logs and removes it, also when the process is told to end.
+     * Creates a cluster, runs a task on it, saves its logs and removes it. The cluster is also removed if this process
+     * is asked to terminate.
      *
      * @param spec see {@link #nextCluster}
-     * @param preparation what is done before anything in it runs
-     * @param logs the directory for them; after a failure also for what the candidates had
-     * @return why the work did not come to its end
+     * @param preparation runs before any process in the cluster is started
+     * @param logs the directory for the logs; after a failure it also receives the candidates' data
+     * @return the reason why the task failed, or empty if it completed
      */
-    protected final Optional<String> withCluster(LabSpec spec, Lab.Preparation preparation, Path logs, Work work)
+    protected final Optional<String> withCluster(LabSpec spec, Lab.Preparation preparation, Path logs, ClusterTask task)
             throws InterruptedException {
         try {
             Lab lab = Lab.up(spec, preparation);
-            try (var _ = LabGuard.over(lab, logs)) {
+            try (var _ = LabCleanup.register(lab, logs)) {
                 boolean done = false;
                 try {
-                    work.on(lab);
+                    task.run(lab);
                     done = true;
                 } finally {
                     if (!done) {
-                        keepEvidence(lab, logs);
+                        saveDiagnostics(lab, logs);
                     }
                 }
             }
             return Optional.empty();
         } catch (IOException | TimeoutException failure) {
-            say("%nFAILED: %s%nAll logs: %s", failure.getMessage(), logs);
+            print("%nFAILED: %s%nThe logs are in %s.", failure.getMessage(), logs);
             return Optional.of(String.valueOf(failure.getMessage()));
         }
     }
 
-    /** Clients shall wait until standbys have what they are told of. Before anything runs. */
-    protected static void replicateSynchronously(Lab lab) throws IOException {
+    /** Enables synchronous replication on all candidates. Must be called before the cluster is started. */
+    protected static void enableSynchronousReplication(Lab lab) throws IOException {
         for (Host candidate : lab.hosts(HostKind.CANDIDATE)) {
             Files.writeString(candidate.etc("mfsha.cfg"), "SYNCHRONOUS = on\n", StandardOpenOption.APPEND);
         }
     }
 
-    private void keepEvidence(Lab lab, Path directory) throws IOException, InterruptedException {
+    private void saveDiagnostics(Lab lab, Path directory) throws IOException, InterruptedException {
         for (Host host : lab.hosts()) {
             if (host.hasAgent()) {
-                say("---- %s", host.name());
-                lab.logTail(host.name(), LOG_LINES).forEach(line -> say("%s", line));
+                print("---- %s", host.name());
+                lab.logTail(host.name(), LOG_TAIL_LINES).forEach(line -> print("%s", line));
             }
         }
-        keepData(lab, directory);
+        copyData(lab, directory);
     }
 
-    /** Copies what agents and masters wrote to {@code directory/HOST/mfsha}, for whoever looks for a cause. */
-    static void keepData(Lab lab, Path directory) throws IOException, InterruptedException {
+    /**
+     * Copies the files written by the candidates' agents and masters to {@code directory/HOST/mfsha}, for debugging.
+     */
+    static void copyData(Lab lab, Path directory) throws IOException, InterruptedException {
         for (Host host : lab.hosts()) {
             if (host.kind() == HostKind.CANDIDATE) {
-                Path kept = Files.createDirectories(directory.resolve(host.name()));
-                Commands.attempt(List.of("cp", "-a", host.var("mfsha").toString(), kept.toString()));
+                Path target = Files.createDirectories(directory.resolve(host.name()));
+                Commands.tryRun(List.of("cp", "-a", host.var("mfsha").toString(), target.toString()));
             }
         }
     }
 
-    /** A line for what came of a round, and one for each thing that must not be. */
-    final void tell(String when, Result result) {
-        say("%s  %s", when, result);
-        result.violations().forEach(violation -> say("        %s", violation));
+    /** Prints one line for the result of a round and one line for each violation. */
+    final void printResult(String prefix, RoundResult result) {
+        print("%s  %s", prefix, result);
+        result.violations().forEach(violation -> print("        %s", violation));
     }
 
-    /** Keeps the record, says whether all is well, and returns the exit status. */
-    final int conclude(Summary summary) throws IOException {
-        write(output.resolve("summary.json"), summary.toJson());
-        summary.broken().forEach(what -> say("BROKEN: %s", what));
-        say(
-                "%n%s The figures are in %s.",
-                summary.good() ? "All promises kept." : "A PROMISE WAS BROKEN.", output.resolve("summary.json"));
-        return summary.good() ? 0 : 1;
+    /** Writes {@code summary.json}, prints whether the experiment passed, and returns the exit status. */
+    final int finish(Summary summary) throws IOException {
+        writeJson(output.resolve("summary.json"), summary.toJson());
+        summary.failures().forEach(reason -> print("ERROR: %s", reason));
+        print(
+                "%n%s The results are in %s.",
+                summary.passed()
+                        ? "PASSED: no guarantee was violated."
+                        : "FAILED: a guarantee was violated or the run did not complete.",
+                output.resolve("summary.json"));
+        return summary.passed() ? 0 : 1;
     }
 
-    /** Writes JSON; whoever reads the file finds the old or the new one, never half of it. */
-    public static void write(Path file, Object json) throws IOException {
+    /** Writes a JSON file atomically: readers see either the old or the new content. */
+    public static void writeJson(Path file, Object json) throws IOException {
         Files.createDirectories(file.toAbsolutePath().getParent());
-        Path aside = file.resolveSibling(file.getFileName() + ".new");
-        Files.writeString(aside, JSON.std.with(JSON.Feature.PRETTY_PRINT_OUTPUT).asString(json) + "\n");
-        Files.move(aside, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        Path temporary = file.resolveSibling(file.getFileName() + ".new");
+        Files.writeString(
+                temporary, JSON.std.with(JSON.Feature.PRETTY_PRINT_OUTPUT).asString(json) + "\n");
+        Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     }
 }

@@ -11,71 +11,76 @@ import java.util.stream.Stream;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.control.AgentStatus;
-import org.mfsha.lab.experiment.Scene.Role;
+import org.mfsha.lab.experiment.Topology.Role;
 import org.mfsha.lab.system.Await;
 
 /**
- * Something that is done to a cluster and taken back later. Everything random about it was drawn before. It knows nothing of
- * what it should lead to.
+ * A fault that can be injected into a cluster and reverted later. All random parameters are chosen before it is
+ * created. It does not describe its expected effects; {@link FaultKind} does.
  *
- * @param words what happens; the name of a role stands for the host that has it
- * @param begin lets it happen
- * @param end takes it back, also when only a part of it happened, and starts again what it ended
+ * @param description a description in which role names are placeholders for host names
+ * @param inject injects the fault
+ * @param revert reverts the fault, even if it was only partly injected, and restarts the processes that it stopped
  */
-record Fault(String words, Act begin, Act end) {
+record Fault(String description, FaultAction inject, FaultAction revert) {
     private static final int DOUBLINGS = 12;
 
-    /** A part of it. */
-    interface Act {
-        void on(Scene scene) throws IOException, InterruptedException, TimeoutException;
+    /** The action that injects or reverts a fault. */
+    interface FaultAction {
+        void apply(Topology topology) throws IOException, InterruptedException, TimeoutException;
     }
 
     @Override
     public String toString() {
-        return words;
+        return description;
     }
 
-    /** Another one happens while this one lasts; both end together, the other one first. */
+    /** Returns a fault that injects this fault and then the other one, and reverts them in reverse order. */
     Fault and(Fault other) {
         return new Fault(
-                words + ", then " + other.words,
-                scene -> {
-                    begin.on(scene);
-                    other.begin.on(scene);
+                description + ", then " + other.description,
+                topology -> {
+                    inject.apply(topology);
+                    other.inject.apply(topology);
                 },
-                scene -> {
+                topology -> {
                     try {
-                        other.end.on(scene);
+                        other.revert.apply(topology);
                     } finally {
-                        end.on(scene);
+                        revert.apply(topology);
                     }
                 });
     }
 
-    /** kill -9. What an agent's end ended is started again, as a service manager would do. */
+    /**
+     * Kills processes with SIGKILL. Reverting the fault restarts whatever exited with the agent, as a service manager
+     * would.
+     */
     static Fault kill(Role role, ProcessSelector... selectors) {
         return new Fault(
                 "kill -9 of " + names(selectors) + " on " + role,
-                scene -> {
+                topology -> {
                     for (ProcessSelector selector : selectors) {
-                        Lab.requireMet(scene.lab().kill(scene.name(role), selector), selector, scene.name(role));
+                        Lab.requireMatch(
+                                topology.lab().kill(topology.name(role), selector), selector, topology.name(role));
                     }
                 },
-                scene -> scene.lab().start(scene.name(role)));
+                topology -> topology.lab().start(topology.name(role)));
     }
 
-    /** SIGSTOP, and SIGCONT later. */
+    /** Stops processes with SIGSTOP. Reverting the fault sends SIGCONT. */
     static Fault freeze(Role role, ProcessSelector... selectors) {
         return new Fault(
                 "SIGSTOP of " + names(selectors) + " on " + role,
-                scene -> {
+                topology -> {
                     for (ProcessSelector selector : selectors) {
-                        Lab.requireMet(scene.lab().freeze(scene.name(role), selector), selector, scene.name(role));
+                        Lab.requireMatch(
+                                topology.lab().freeze(topology.name(role), selector), selector, topology.name(role));
                     }
                 },
-                scene -> {
+                topology -> {
                     for (ProcessSelector selector : selectors) {
-                        scene.lab().thaw(scene.name(role), selector);
+                        topology.lab().thaw(topology.name(role), selector);
                     }
                 });
     }
@@ -84,27 +89,27 @@ record Fault(String words, Act begin, Act end) {
         return Stream.of(selectors).map(ProcessSelector::toString).collect(Collectors.joining(" and "));
     }
 
-    /** A host is gone, and comes back with its files. */
+    /** Powers off a host. Reverting the fault starts it again with its files intact. */
     static Fault powerLoss(Role role) {
         return new Fault(
-                role + " loses its power",
-                scene -> scene.lab().powerOff(scene.name(role)),
-                scene -> scene.lab().powerOn(scene.name(role)));
+                role + " loses power",
+                topology -> topology.lab().powerOff(topology.name(role)),
+                topology -> topology.lab().powerOn(topology.name(role)));
     }
 
-    /** The room of the masters loses its power. Its hosts come back in this order, so long after each other. */
-    static Fault powerCut(List<Role> order, long pauseMillis) {
+    /** Powers off several hosts together. Reverting the fault starts them in the given order, at the given interval. */
+    static Fault powerCut(List<Role> order, long intervalMillis) {
         return new Fault(
-                "a power cut; back in this order, " + pauseMillis + " ms apart: " + order,
-                scene -> {
+                "power cut; hosts restart " + intervalMillis + " ms apart in this order: " + order,
+                topology -> {
                     for (Role role : order) {
-                        scene.lab().powerOff(scene.name(role));
+                        topology.lab().powerOff(topology.name(role));
                     }
                 },
-                scene -> {
+                topology -> {
                     for (Role role : order) {
-                        scene.lab().powerOn(scene.name(role));
-                        TimeUnit.MILLISECONDS.sleep(pauseMillis); // the fault itself
+                        topology.lab().powerOn(topology.name(role));
+                        TimeUnit.MILLISECONDS.sleep(intervalMillis); // the delay is part of the fault
                     }
                 });
     }
@@ -113,50 +118,53 @@ record Fault(String words, Act begin, Act end) {
     static Fault awaitRecovery() {
         return new Fault(
                 "STANDBY reports an active recovery",
-                scene -> Await.until(
-                        "an active recovery on " + scene.standby() + " with " + scene.leader() + " as a hot standby",
-                        Duration.ofMillis(Bounds.CALM_MILLIS),
-                        () -> scene.lab()
+                topology -> Await.until(
+                        "an active recovery on " + topology.standby() + " with " + topology.leader()
+                                + " as a hot standby",
+                        Duration.ofMillis(OutageBounds.STEADY_STATE_MILLIS),
+                        () -> topology.lab()
                                 .leader()
-                                .filter(status -> status.node().equals(scene.standby()) && status.recovering())
-                                .flatMap(status -> status.node(scene.leader()))
+                                .filter(status -> status.node().equals(topology.standby()) && status.recovering())
+                                .flatMap(status -> status.node(topology.leader()))
                                 .filter(AgentStatus.Node::hot)
                                 .isPresent()),
                 _ -> {});
     }
 
-    /** No fault: an administrator asks for a switchover. */
+    /** Requests a planned switchover, as an operator would. This is not a failure, and there is nothing to revert. */
     static Fault switchover() {
         return new Fault(
                 "switchover from LEADER to STANDBY",
-                scene -> scene.lab().switchover(Optional.of(scene.standby())),
+                topology -> topology.lab().switchover(Optional.of(topology.standby())),
                 _ -> {});
     }
 
     /**
-     * A user makes a snapshot of two million files, and more before. mfsmaster has one thread: it answers nobody meanwhile,
-     * for longer than it may hang. So does each standby that repeats it.
+     * Creates snapshots of increasing size, up to two million files. mfsmaster is single-threaded, so the largest
+     * snapshot keeps it from replying for longer than the hang timeout. Each standby that replays the snapshot is
+     * blocked in the same way.
      */
     static Fault busyMaster() {
         return new Fault(
                 "snapshots of up to two million files",
-                scene -> {
-                    // Without a time in the trash: millions of files there would make every later start slow.
-                    onMount(scene, "mkdir tree; mfssettrashtime 0 tree; for i in $(seq 1000); do : >tree/$i; done");
+                topology -> {
+                    // Disable the trash: millions of files in it would slow down every later start.
+                    runOnMount(
+                            topology, "mkdir tree; mfssettrashtime 0 tree; for i in $(seq 1000); do : >tree/$i; done");
                     for (int i = 0; i < DOUBLINGS; i++) {
-                        onMount(scene, "mkdir next; mv tree next/a; mfsmakesnapshot next/a next/b; mv next tree");
+                        runOnMount(topology, "mkdir next; mv tree next/a; mfsmakesnapshot next/a next/b; mv next tree");
                     }
                 },
-                scene -> {
+                topology -> {
                     for (String level = "tree"; level.length() <= "tree".length() + 2 * DOUBLINGS; level += "/a") {
-                        onMount(scene, "[ ! -e " + level + "/b ] || mfsrmsnapshot " + level + "/b");
+                        runOnMount(topology, "[ ! -e " + level + "/b ] || mfsrmsnapshot " + level + "/b");
                     }
-                    onMount(scene, "rm -rf tree next");
+                    runOnMount(topology, "rm -rf tree next");
                 });
     }
 
-    private static void onMount(Scene scene, String script) throws IOException, InterruptedException {
-        String mount = scene.lab().mount(scene.name(Role.CLIENT)).toString();
-        scene.run(Role.CLIENT, "sh", "-e", "-c", "cd \"$0\"; " + script, mount);
+    private static void runOnMount(Topology topology, String script) throws IOException, InterruptedException {
+        String mount = topology.lab().mount(topology.name(Role.CLIENT)).toString();
+        topology.run(Role.CLIENT, "sh", "-e", "-c", "cd \"$0\"; " + script, mount);
     }
 }

@@ -11,21 +11,21 @@ import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.system.HostProcess;
 
 /**
- * What the programs on the hosts of masters and witnesses take, at one moment.
+ * The memory and CPU usage of the processes on candidates and witnesses at one point in time.
  *
- * @param nanos that moment ({@link System#nanoTime()})
- * @param residentKib memory by {@code HOST PROGRAM}
- * @param cpuMillis processor time so far by {@code HOST PROGRAM}
+ * @param nanos the time of the measurement ({@link System#nanoTime()})
+ * @param residentKib the resident memory, keyed by {@code HOST PROGRAM}
+ * @param cpuMillis the cumulative CPU time, keyed by {@code HOST PROGRAM}
  */
 public record Footprint(long nanos, Map<String, Long> residentKib, Map<String, Long> cpuMillis) {
-    private static final Set<HostKind> LOOKED_AT = Set.of(HostKind.CANDIDATE, HostKind.WITNESS);
+    private static final Set<HostKind> MEASURED_HOST_KINDS = Set.of(HostKind.CANDIDATE, HostKind.WITNESS);
 
-    /** Takes it. */
+    /** Measures the current usage in a lab. */
     public static Footprint of(Lab lab) throws IOException {
         Map<String, Long> residentKib = new LinkedHashMap<>();
         Map<String, Long> cpuMillis = new LinkedHashMap<>();
         for (Host host : lab.hosts()) {
-            if (LOOKED_AT.contains(host.kind())) {
+            if (MEASURED_HOST_KINDS.contains(host.kind())) {
                 for (HostProcess process : lab.processes(host.name(), ProcessSelector.ALL)) {
                     String name = host.name() + " " + program(host, process);
                     residentKib.merge(name, process.residentKib(), Long::sum);
@@ -36,15 +36,18 @@ public record Footprint(long nanos, Map<String, Long> residentKib, Map<String, L
         return new Footprint(System.nanoTime(), residentKib, cpuMillis);
     }
 
-    /** Processor use since an earlier moment in thousandths of one processor, by {@code HOST PROGRAM}. */
-    public Map<String, Long> cpuMilliSince(Footprint earlier) {
+    /**
+     * Returns the average CPU usage since an earlier measurement, in thousandths of one CPU, keyed by {@code HOST
+     * PROGRAM}.
+     */
+    public Map<String, Long> millicoresSince(Footprint earlier) {
         double seconds = (nanos - earlier.nanos) / 1e9;
-        Map<String, Long> use = new LinkedHashMap<>();
+        Map<String, Long> usage = new LinkedHashMap<>();
         cpuMillis.forEach((name, millis) -> {
             long used = Math.max(0, millis - earlier.cpuMillis.getOrDefault(name, 0L));
-            use.put(name, Math.round(used / seconds));
+            usage.put(name, Math.round(used / seconds));
         });
-        return use;
+        return usage;
     }
 
     private static String program(Host host, HostProcess process) {

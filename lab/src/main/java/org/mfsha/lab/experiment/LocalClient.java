@@ -9,17 +9,17 @@ import java.util.function.Consumer;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabException;
 import org.mfsha.lab.ProcessSelector;
+import org.mfsha.lab.load.Anomaly;
 import org.mfsha.lab.load.Completion;
-import org.mfsha.lab.load.Missing;
 import org.mfsha.lab.load.Workload;
 import org.mfsha.lab.system.Await;
 
-/** A mount on a candidate with a slow data load, which is verified through client1. Not thread-safe. */
+/** Runs a slow data load through a mount on a candidate, and verifies the data through client1. Not thread-safe. */
 final class LocalClient implements AutoCloseable {
     private static final ProcessSelector MFSMOUNT = new ProcessSelector.Named("mfsmount");
-    private static final Duration REST = Duration.ofMillis(100);
-    private static final Duration HANGING = Duration.ofMillis(Bounds.HANGING_MILLIS);
-    private static final int PROOF_OPERATIONS = 5;
+    private static final Duration OPERATION_INTERVAL = Duration.ofMillis(100);
+    private static final Duration HUNG_OPERATION_TIMEOUT = Duration.ofMillis(OutageBounds.HUNG_OPERATION_MILLIS);
+    private static final int PROGRESS_OPERATIONS = 5;
 
     private final Lab lab;
     private final String host;
@@ -27,7 +27,7 @@ final class LocalClient implements AutoCloseable {
     private final Consumer<Completion> history;
     private Lab.TemporaryMount mount;
     private Workload workload;
-    private int mounts;
+    private int mountCount;
     private long checkedNanos;
 
     LocalClient(Lab lab, String host, long seed, Consumer<Completion> history)
@@ -43,33 +43,36 @@ final class LocalClient implements AutoCloseable {
         Path other = lab.mount("client1");
         checkedNanos = System.nanoTime();
         mount = lab.mountTemporarily(host);
-        workload = Workload.dataOnly(mount.path(), other, host + "-" + ++mounts, seed, REST, history);
-        workload.awaitProgress(checkedNanos, PROOF_OPERATIONS, HANGING);
+        workload = Workload.dataOnly(mount.path(), other, host + "-" + ++mountCount, seed, OPERATION_INTERVAL, history);
+        workload.awaitProgress(checkedNanos, PROGRESS_OPERATIONS, HUNG_OPERATION_TIMEOUT);
     }
 
     /**
-     * Verifies everything that was acknowledged. A mount that died with its host is then replaced, and its errors are dropped.
+     * Verifies all acknowledged operations. If the mount was killed with its host, replaces the mount and discards its
+     * errors.
      *
      * @param hostKilled whether a fault killed all processes of this host since the previous call
      * @param errors receives the errors that the application got since the previous call
      * @throws LabException if mfsmount has exited although its host was not killed
      */
-    List<Missing> verify(boolean hostKilled, List<String> errors)
+    List<Anomaly> verify(boolean hostKilled, List<String> errors)
             throws IOException, InterruptedException, TimeoutException {
         if (!hostKilled) {
-            Lab.requireMet(lab.processes(host, MFSMOUNT).size(), MFSMOUNT, host);
-            workload.awaitProgress(System.nanoTime(), PROOF_OPERATIONS, HANGING);
+            Lab.requireMatch(lab.processes(host, MFSMOUNT).size(), MFSMOUNT, host);
+            workload.awaitProgress(System.nanoTime(), PROGRESS_OPERATIONS, HUNG_OPERATION_TIMEOUT);
         }
-        List<Missing> missing =
-                Await.within("verification for " + host, HANGING.plusMinutes(1), () -> workload.verify(HANGING));
+        List<Anomaly> missing = Await.within(
+                "verification for " + host,
+                HUNG_OPERATION_TIMEOUT.plusMinutes(1),
+                () -> workload.verify(HUNG_OPERATION_TIMEOUT));
         if (hostKilled) {
             workload.close();
             mount.close();
             start();
         } else {
             long now = System.nanoTime();
-            errors.addAll(workload.dataFigures(checkedNanos, now).errors());
-            workload.forgetBefore(now);
+            errors.addAll(workload.dataStats(checkedNanos, now).errors());
+            workload.discardBefore(now);
             checkedNanos = now;
         }
         return missing;

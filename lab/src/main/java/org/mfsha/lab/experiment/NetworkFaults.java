@@ -7,158 +7,172 @@ import java.util.stream.Collectors;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabException;
-import org.mfsha.lab.experiment.Scene.Role;
+import org.mfsha.lab.experiment.Topology.Role;
 import org.mfsha.lab.system.Commands;
 
-/** Faults of links, packet filters and addresses. */
+/** Injects network faults that affect links, firewall rules and addresses. */
 final class NetworkFaults {
     private static final String TABLE = "chaos";
 
     private NetworkFaults() {}
 
-    /** A host reaches nobody and nobody reaches it. */
+    /** Disconnects a host from all other hosts, in both directions. */
     static Fault cut(Role role) {
-        return new Fault(role + " is cut off", scene -> scene.lab().cut(scene.name(role)), healing(role));
+        return new Fault(
+                role + " is disconnected from the network",
+                topology -> topology.lab().cut(topology.name(role)),
+                restoreLink(role));
     }
 
-    /** The same, and its own interface goes down too. */
+    /** Disconnects a host and also takes its interface down. */
     static Fault unplug(Role role) {
-        return new Fault(role + ": cable pulled", scene -> scene.lab().unplug(scene.name(role)), healing(role));
+        return new Fault(
+                role + " has its network cable unplugged",
+                topology -> topology.lab().unplug(topology.name(role)),
+                restoreLink(role));
     }
 
-    /** A link that is away, there, away, there, for so many milliseconds each. */
+    /** Takes a link down and up alternately, for the given durations in milliseconds. */
     static Fault flap(Role role, List<Long> millis) {
         return new Fault(
-                "the link of " + role + " flaps, ms away/there: " + millis,
-                scene -> {
+                "the link of " + role + " flaps, down/up times in ms: " + millis,
+                topology -> {
                     for (int i = 0; i < millis.size(); i++) {
                         if (i % 2 == 0) {
-                            scene.lab().cut(scene.name(role));
+                            topology.lab().cut(topology.name(role));
                         } else {
-                            scene.lab().heal(scene.name(role));
+                            topology.lab().heal(topology.name(role));
                         }
-                        TimeUnit.MILLISECONDS.sleep(millis.get(i)); // the fault itself
+                        TimeUnit.MILLISECONDS.sleep(millis.get(i)); // the delay is part of the fault
                     }
                 },
-                healing(role));
+                restoreLink(role));
     }
 
-    private static Fault.Act healing(Role role) {
-        return scene -> scene.lab().heal(scene.name(role));
+    private static Fault.FaultAction restoreLink(Role role) {
+        return topology -> topology.lab().heal(topology.name(role));
     }
 
-    /** Packets that come in are dropped, except what a host tells itself. ARP goes on, as with the other filters. */
-    static Fault deaf(Role role) {
-        return filter(role, "hears nobody", _ -> List.of("input iifname != lo"));
+    /** Drops all incoming packets except loopback traffic. As with the other filters, ARP is not affected. */
+    static Fault dropIncoming(Role role) {
+        return filter(role, "drops all incoming packets", _ -> List.of("input iifname != lo"));
     }
 
-    /** Packets that go out are dropped. */
-    static Fault dumb(Role role) {
-        return filter(role, "is not heard", _ -> List.of("output oifname != lo"));
+    /** Drops all outgoing packets except loopback traffic. */
+    static Fault dropOutgoing(Role role) {
+        return filter(role, "drops all outgoing packets", _ -> List.of("output oifname != lo"));
     }
 
-    /** A part of all packets is dropped, both ways. */
-    static Fault losing(Role role, int percent) {
+    /** Drops a random share of the packets in both directions. */
+    static Fault packetLoss(Role role, int percent) {
         String chance = " != lo numgen random mod 100 < " + percent;
         return filter(
                 role,
-                "loses " + percent + " % of all packets each way",
+                "loses " + percent + " % of its packets in each direction",
                 _ -> List.of("input iifname" + chance, "output oifname" + chance));
     }
 
-    /** No word to or from other agents; MooseFS's clients and chunkservers are reached. */
+    /** Blocks all traffic to and from other agents. MooseFS's clients and chunkservers remain reachable. */
     static Fault cutFromPeers(Role role) {
-        return filter(role, "is cut off from other agents", scene -> toAndFrom(scene, role, true));
+        return filter(
+                role, "is partitioned from the other agents", topology -> dropRulesBothWays(topology, role, true));
     }
 
-    /** The reverse. */
+    /** Blocks all traffic to and from clients and chunkservers. The other agents remain reachable. */
     static Fault cutFromClients(Role role) {
         return filter(
                 role,
-                "is cut off from clients and chunkservers, not from other agents",
-                scene -> toAndFrom(scene, role, false));
+                "is partitioned from the clients and chunkservers, but not from the other agents",
+                topology -> dropRulesBothWays(topology, role, false));
     }
 
-    private static List<String> toAndFrom(Scene scene, Role role, boolean agents) throws LabException {
-        Host self = scene.host(role);
-        String others = scene.lab().hosts().stream()
+    private static List<String> dropRulesBothWays(Topology topology, Role role, boolean agents) throws LabException {
+        Host self = topology.host(role);
+        String others = topology.lab().hosts().stream()
                 .filter(host -> host.hasAgent() == agents && !host.equals(self))
                 .map(Host::address)
                 .collect(Collectors.joining(", ", "{ ", " }"));
         return List.of("input ip saddr " + others, "output ip daddr " + others);
     }
 
-    /** What to drop, in the language of nft(8), behind the hook where. */
-    private interface Rules {
-        List<String> in(Scene scene) throws LabException;
+    /** Supplies the packets to drop. Each rule consists of a hook name followed by a match in the syntax of nft(8). */
+    private interface DropRules {
+        List<String> forTopology(Topology topology) throws LabException;
     }
 
-    private static Fault filter(Role role, String what, Rules rules) {
+    private static Fault filter(Role role, String description, DropRules rules) {
         return new Fault(
-                role + " " + what,
-                scene -> {
+                role + " " + description,
+                topology -> {
                     StringBuilder script = new StringBuilder("add table ip " + TABLE + ";");
-                    for (String rule : rules.in(scene)) {
+                    for (String rule : rules.forTopology(topology)) {
                         String hook = rule.substring(0, rule.indexOf(' '));
                         script.append(" add chain ip " + TABLE + " " + hook)
                                 .append(" { type filter hook " + hook + " priority -500; };")
                                 .append(" add rule ip " + TABLE + " " + rule + " drop;");
                     }
-                    scene.run(role, "nft", script.toString());
+                    topology.run(role, "nft", script.toString());
                 },
-                scene -> removeFilter(scene.host(role)));
+                topology -> removeFilter(topology.host(role)));
     }
 
-    /** Takes a filter away, if there is one. */
+    /** Removes the injected drop rules from a host, if it has any. */
     static void removeFilter(Host host) throws IOException, InterruptedException {
-        Commands.attempt(host.namespace().inside(List.of("nft", "delete", "table", "ip", TABLE)));
+        Commands.tryRun(host.namespace().inside(List.of("nft", "delete", "table", "ip", TABLE)));
     }
 
-    /** Somebody loads the host's packet filter again, which begins with removing everybody's rules; mfsha puts its own back. */
-    static Fault filterFlushed(Role role) {
+    /**
+     * Flushes the nftables ruleset, as a reload of the host's firewall does. mfsha is expected to restore its own
+     * rules.
+     */
+    static Fault firewallFlushed(Role role) {
         return new Fault(
-                "the packet filter of " + role + " is flushed",
-                scene -> scene.run(role, "nft", "flush", "ruleset"),
-                _ -> {});
-    }
-
-    /** What restarting a host's network does: all its addresses are gone, and its own comes back. */
-    static Fault networkRestarted(Role role) {
-        return new Fault(
-                role + " restarts its network",
-                scene -> scene.run(role, "ip", "address", "flush", "dev", "eth0", "scope", "global"),
-                scene -> scene.run(role, address("replace", scene.host(role).address())));
-    }
-
-    /** Somebody takes the shared address away from a host by hand; mfsha puts it back. */
-    static Fault addressRemoved(Role role) {
-        return new Fault(
-                "the shared address is removed from " + role,
-                scene -> scene.run(role, address("delete", Lab.SHARED_ADDRESS)),
+                "the nftables ruleset of " + role + " is flushed",
+                topology -> topology.run(role, "nft", "flush", "ruleset"),
                 _ -> {});
     }
 
     /**
-     * A host that has nothing to do with the masters gets the shared address as well.
-     *
-     * @param announced whether it tells the network so: then packets for the address go to it
+     * Simulates a restart of a host's network: all addresses are removed, and reverting the fault restores only the
+     * host's own address.
      */
-    static Fault addressTaken(Role role, boolean announced) {
-        String announcement = "arping -q -U -c 2 -w 1 -S " + Lab.SHARED_ADDRESS + " -i eth0 " + Lab.SHARED_ADDRESS;
+    static Fault networkRestarted(Role role) {
         return new Fault(
-                role + " takes the shared address too" + (announced ? " and announces it" : ""),
-                scene -> {
-                    scene.run(role, address("add", Lab.SHARED_ADDRESS));
-                    if (announced) {
-                        // Ends with an error because nobody answers an announcement.
-                        Commands.attempt(scene.host(role).namespace().inside(List.of(announcement.split(" ", -1))));
-                    }
-                },
-                scene -> Commands.attempt(
-                        scene.host(role).namespace().inside(List.of(address("delete", Lab.SHARED_ADDRESS)))));
+                role + " restarts its network",
+                topology -> topology.run(role, "ip", "address", "flush", "dev", "eth0", "scope", "global"),
+                topology -> topology.run(
+                        role, address("replace", topology.host(role).address())));
     }
 
-    private static String[] address(String verb, String address) {
-        return new String[] {"ip", "address", verb, address + "/24", "dev", "eth0"};
+    /** Removes the virtual IP from a host, as an operator might do manually. mfsha is expected to restore it. */
+    static Fault virtualIpRemoved(Role role) {
+        return new Fault(
+                "the virtual IP is removed from " + role,
+                topology -> topology.run(role, address("delete", Lab.VIRTUAL_IP)),
+                _ -> {});
+    }
+
+    /**
+     * Adds the virtual IP to an unrelated host, which causes an address conflict.
+     *
+     * @param announced whether the host also sends gratuitous ARP, which redirects traffic for the virtual IP to it
+     */
+    static Fault duplicateVirtualIp(Role role, boolean announced) {
+        String announcement = "arping -q -U -c 2 -w 1 -S " + Lab.VIRTUAL_IP + " -i eth0 " + Lab.VIRTUAL_IP;
+        return new Fault(
+                role + " also takes the virtual IP" + (announced ? " and announces it" : ""),
+                topology -> {
+                    topology.run(role, address("add", Lab.VIRTUAL_IP));
+                    if (announced) {
+                        // arping exits with an error because gratuitous ARP gets no reply.
+                        Commands.tryRun(topology.host(role).namespace().inside(List.of(announcement.split(" ", -1))));
+                    }
+                },
+                topology -> Commands.tryRun(
+                        topology.host(role).namespace().inside(List.of(address("delete", Lab.VIRTUAL_IP)))));
+    }
+
+    private static String[] address(String subcommand, String address) {
+        return new String[] {"ip", "address", subcommand, address + "/24", "dev", "eth0"};
     }
 }

@@ -3,85 +3,89 @@ package org.mfsha.lab.experiment;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.mfsha.lab.control.Takeover;
-import org.mfsha.lab.experiment.Schedule.Planned;
-import org.mfsha.lab.load.Figures;
-import org.mfsha.lab.load.Missing;
+import org.mfsha.lab.control.TakeoverInfo;
+import org.mfsha.lab.experiment.Schedule.PlannedFault;
+import org.mfsha.lab.load.Anomaly;
+import org.mfsha.lab.load.LoadStats;
 
 /**
- * What was seen from the begin of a round until the applications were verified after it. Times are {@link System#nanoTime()}.
+ * The observations of one round, from its start until the workload has been verified. Times are values of
+ * {@link System#nanoTime()}.
  *
- * @param strikes the faults as they happened, the first one first
- * @param calmNanos when the cluster was calm again
- * @param metadata what the metadata application felt, like data and locks
- * @param missing acknowledged, and not there
- * @param lockOffences locks given to one client while another one had them
+ * @param faults the injected faults, in order of their start times
+ * @param steadyStateNanos when the cluster was back in a steady state
+ * @param metadata the statistics of the metadata load; {@code data} and {@code locks} are those of the other loads
+ * @param missing the acknowledged operations that were lost
+ * @param lockViolations the locks that were granted to a client while another client held them
  */
 record Observation(
-        List<Strike> strikes,
-        long calmNanos,
-        Figures metadata,
-        Figures data,
-        Figures locks,
-        List<Missing> missing,
-        List<Missing> lockOffences,
-        Reign reign,
-        Sighting sighting) {
+        List<InjectedFault> faults,
+        long steadyStateNanos,
+        LoadStats metadata,
+        LoadStats data,
+        LoadStats locks,
+        List<Anomaly> missing,
+        List<Anomaly> lockViolations,
+        LeaderHistory leaderHistory,
+        ObservedMasters observedMasters) {
     /**
-     * A fault that has happened.
+     * A fault that has been injected and reverted.
      *
-     * @param beganNanos when it began to be done
-     * @param struckNanos when it surely had its effect
-     * @param overNanos when it was taken back
+     * @param startNanos when the injection started
+     * @param effectiveNanos when the fault had certainly taken effect
+     * @param revertedNanos when the fault had been reverted
      */
-    record Strike(Planned planned, long beganNanos, long struckNanos, long overNanos) {}
+    record InjectedFault(PlannedFault planned, long startNanos, long effectiveNanos, long revertedNanos) {}
 
     /**
-     * What the agents say of a round.
+     * The leader changes of a round, as reported by the agents.
      *
-     * @param leader who leads after it
-     * @param takeovers by whom service was taken over in it
-     * @param inTurn who led before the round and since then, by epoch, those who never came to serve included
-     * @param lastListeningNanos when the last of the takeovers had its mfsmaster listening; 0 when there was none
-     * @param lostNames paths, from the mount point, of everything that returning hosts listed as lost with these takeovers
+     * @param leader the leader after the round
+     * @param takeovers the round's takeovers in which the new leader started serving
+     * @param leaders the leader before the round and all later leaders in epoch order, including those that never served
+     * @param lastListeningNanos when the mfsmaster of the last takeover started listening, or 0 if there was no
+     *     takeover
+     * @param lostPaths the paths, relative to the mount point, that rejoining hosts reported as lost in these takeovers
      */
-    record Reign(
+    record LeaderHistory(
             String leader,
-            List<Takeover> takeovers,
-            List<String> inTurn,
+            List<TakeoverInfo> takeovers,
+            List<String> leaders,
             long lastListeningNanos,
-            Set<String> lostNames) {}
+            Set<String> lostPaths) {}
 
     /**
-     * Who was seen serving in a round, without asking mfsha.
+     * The hosts that were observed serving during a round, independently of mfsha.
      *
-     * @param onWire who answered last before the round, and all who did since then, in turn
-     * @param onHosts whoever was able to serve at some look at the hosts
-     * @param together hosts that were able to serve at the same time, in words
+     * @param inCapture from the packet capture: the last host that replied before the round, and all hosts that replied
+     *     since, in order
+     * @param onHosts the hosts that were able to serve in at least one poll
+     * @param concurrentMasters a description of each case in which two hosts were able to serve at the same time
      */
-    record Sighting(List<String> onWire, Set<String> onHosts, List<String> together) {}
+    record ObservedMasters(List<String> inCapture, Set<String> onHosts, List<String> concurrentMasters) {}
 
-    /** When the first fault began. */
-    long beginNanos() {
-        return strikes.getFirst().beganNanos();
+    /** Returns the start time of the first fault. */
+    long startNanos() {
+        return faults.getFirst().startNanos();
     }
 
-    /** What all applications felt together. */
-    Figures all() {
-        return metadata.and(data).and(locks);
+    /** Returns the combined statistics of all loads. */
+    LoadStats combinedStats() {
+        return metadata.merge(data).merge(locks);
     }
 
-    /** The same in figures, with its judgement. */
-    Result result(List<String> steps, String words, List<Violation> violations) {
-        long overNanos = strikes.stream().mapToLong(Strike::overNanos).max().orElseThrow();
-        int takeovers = reign.takeovers().size();
-        List<Missing> gone =
-                Stream.concat(missing.stream(), lockOffences.stream()).toList();
-        return new Result(steps, words, metadata, data, all(), gone, violations)
-                .with("faults", strikes.size())
+    /** Converts the observations and the given violations into the round's result. */
+    RoundResult result(List<String> steps, String description, List<Violation> violations) {
+        long revertedNanos =
+                faults.stream().mapToLong(InjectedFault::revertedNanos).max().orElseThrow();
+        int takeovers = leaderHistory.takeovers().size();
+        List<Anomaly> lost =
+                Stream.concat(missing.stream(), lockViolations.stream()).toList();
+        return new RoundResult(steps, description, metadata, data, combinedStats(), lost, violations)
+                .with("faults", faults.size())
                 .with("takeovers", takeovers)
-                // They harm little, but should not be.
-                .with("uncalled_takeovers", strikes.stream().anyMatch(Bounds::callsForTakeover) ? 0 : takeovers)
-                .with("recovery_ms", (calmNanos - overNanos) / 1_000_000);
+                // Unnecessary takeovers do little harm, but should not occur.
+                .with("uncalled_takeovers", faults.stream().anyMatch(OutageBounds::mayCauseTakeover) ? 0 : takeovers)
+                .with("recovery_ms", (steadyStateNanos - revertedNanos) / 1_000_000);
     }
 }

@@ -22,154 +22,166 @@ import java.util.stream.Stream;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Lab;
-import org.mfsha.lab.control.Agent;
-import org.mfsha.lab.control.Takeover;
-import org.mfsha.lab.experiment.Observation.Reign;
-import org.mfsha.lab.experiment.Observation.Sighting;
-import org.mfsha.lab.experiment.Observation.Strike;
-import org.mfsha.lab.experiment.Scene.Role;
+import org.mfsha.lab.control.AgentClient;
+import org.mfsha.lab.control.TakeoverInfo;
+import org.mfsha.lab.experiment.Observation.InjectedFault;
+import org.mfsha.lab.experiment.Observation.LeaderHistory;
+import org.mfsha.lab.experiment.Observation.ObservedMasters;
+import org.mfsha.lab.experiment.Topology.Role;
+import org.mfsha.lab.load.Anomaly;
 import org.mfsha.lab.load.AppendCounts;
 import org.mfsha.lab.load.Completion;
-import org.mfsha.lab.load.LockContest;
-import org.mfsha.lab.load.Missing;
+import org.mfsha.lab.load.LockContentionLoad;
 import org.mfsha.lab.load.Workload;
 import org.mfsha.lab.system.Await;
-import org.mfsha.lab.watch.Watch;
+import org.mfsha.lab.watch.SplitBrainMonitor;
 
-/** The applications, the wire, the agents' history: everything that a round of chaos is judged by. Not thread-safe. */
+/**
+ * Runs the workload of a chaos run and collects the data that is checked after each round: the workload's results, the
+ * packet capture and the agents' takeover history. Not thread-safe.
+ */
 final class Observer implements AutoCloseable {
-    private static final int WARM_OPERATIONS = 100;
-    private static final int PROOF_OPERATIONS = 30;
-    private static final Duration PROGRESS_LIMIT = Duration.ofMinutes(1);
-    private static final Duration ANSWER_LIMIT = Duration.ofSeconds(30);
-    private static final Duration HANGING = Duration.ofMillis(Bounds.HANGING_MILLIS);
+    private static final int WARM_UP_OPERATIONS = 100;
+    private static final int PROGRESS_OPERATIONS = 30;
+    private static final Duration PROGRESS_TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration HISTORY_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration HUNG_OPERATION_TIMEOUT = Duration.ofMillis(OutageBounds.HUNG_OPERATION_MILLIS);
 
-    /** For waiting and reading. */
-    private static final Duration VERIFY_LIMIT = HANGING.plusMinutes(1);
+    /** Covers waiting for pending operations and reading the files. */
+    private static final Duration VERIFY_TIMEOUT = HUNG_OPERATION_TIMEOUT.plusMinutes(1);
 
-    /** The machine has few processors, and the speed of the work is not the point. */
-    private static final Duration REST = Duration.ofMillis(12);
+    /** Throttles the workload. The machine has few CPUs, and a chaos run does not measure throughput. */
+    private static final Duration OPERATION_INTERVAL = Duration.ofMillis(12);
 
-    private static final Duration LOOK_PAUSE = Duration.ofMillis(40);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(40);
 
     private final Lab lab;
     private final HistoryFile history;
-    private final Watch watch;
+    private final SplitBrainMonitor monitor;
     private final Workload workload;
-    private final LockContest locks;
+    private final LockContentionLoad locks;
     private final Map<String, LocalClient> localClients = new TreeMap<>();
     private final List<String> localErrors = new ArrayList<>();
-    private int togetherTold;
-    private int serversTold;
+    private int reportedConcurrentMasters;
+    private int reportedServers;
 
     /**
-     * Begins the work and waits until it goes well.
+     * Starts the workload and waits until it makes progress.
      *
-     * @param output directory for what is recorded
+     * @param output the directory for the recorded data
      */
     Observer(Lab lab, Path output, long seed) throws IOException, InterruptedException, TimeoutException {
         this.lab = lab;
         Path first = lab.mount("client1");
         Path second = lab.mount("client2");
         history = new HistoryFile(output.resolve("history.tsv"));
-        watch = Watch.begin(lab, output.resolve("wire.txt"), LOOK_PAUSE);
-        workload = Workload.standard(lab, "chaos", seed, REST, history);
-        locks = new LockContest(first, second, "chaos", history);
+        monitor = SplitBrainMonitor.start(lab, output.resolve("wire.txt"), POLL_INTERVAL);
+        workload = Workload.standard(lab, "chaos", seed, OPERATION_INTERVAL, history);
+        locks = new LockContentionLoad(first, second, "chaos", history);
         for (Host host : lab.hosts(HostKind.CANDIDATE)) {
             localClients.put(host.name(), new LocalClient(lab, host.name(), seed, history));
         }
-        workload.awaitProgress(System.nanoTime(), WARM_OPERATIONS, PROGRESS_LIMIT);
+        workload.awaitProgress(System.nanoTime(), WARM_UP_OPERATIONS, PROGRESS_TIMEOUT);
     }
 
     /**
-     * Waits until both applications get something done again, verifies everything and says what was seen since then.
+     * Waits until both applications make progress again, verifies all their data, and returns the observations since
+     * the first fault.
      *
-     * @param calmNanos when the cluster was calm again
-     * @param before who led before the round
-     * @param leader who leads now
+     * @param steadyStateNanos when the cluster was back in a steady state
+     * @param before the topology before the round
+     * @param leader the current leader
      */
-    Observation observe(List<Strike> strikes, long calmNanos, Scene before, String leader)
+    Observation observe(List<InjectedFault> faults, long steadyStateNanos, Topology before, String leader)
             throws IOException, InterruptedException, TimeoutException {
-        workload.awaitProgress(System.nanoTime(), PROOF_OPERATIONS, PROGRESS_LIMIT);
-        long begin = strikes.getFirst().beganNanos();
+        workload.awaitProgress(System.nanoTime(), PROGRESS_OPERATIONS, PROGRESS_TIMEOUT);
+        long start = faults.getFirst().startNanos();
         long end = System.nanoTime();
-        // What is read may hang.
-        List<Missing> missing =
-                new ArrayList<>(Await.within("verification", VERIFY_LIMIT, () -> workload.verify(HANGING)));
+        // The reads of the verification may hang.
+        List<Anomaly> missing = new ArrayList<>(
+                Await.within("verification", VERIFY_TIMEOUT, () -> workload.verify(HUNG_OPERATION_TIMEOUT)));
         for (Role role : List.of(Role.LEADER, Role.STANDBY)) {
             boolean killed =
-                    strikes.stream().anyMatch(strike -> strike.planned().kind().killsHost(role));
+                    faults.stream().anyMatch(fault -> fault.planned().kind().killsHost(role));
             missing.addAll(
                     Objects.requireNonNull(localClients.get(before.name(role))).verify(killed, localErrors));
         }
-        Observation seen = new Observation(
-                strikes,
-                calmNanos,
-                workload.metadataFigures(begin, end),
-                workload.dataFigures(begin, end),
-                locks.figures(begin, end),
+        Observation observation = new Observation(
+                faults,
+                steadyStateNanos,
+                workload.metadataStats(start, end),
+                workload.dataStats(start, end),
+                locks.stats(start, end),
                 missing,
-                locks.takeOffences(),
-                reign(before, leader),
-                sighting());
-        workload.forgetBefore(end);
-        locks.forgetBefore(end);
-        return seen;
+                locks.takeViolations(),
+                awaitLeaderHistory(before, leader),
+                takeObservedMasters());
+        workload.discardBefore(end);
+        locks.discardBefore(end);
+        return observation;
     }
 
-    /** All candidates must answer: one that was away may have missed takeovers, and only it knows what it had alone. */
-    private Reign reign(Scene before, String leader) throws IOException, InterruptedException, TimeoutException {
-        return Await.value("the candidates' history", ANSWER_LIMIT, () -> {
+    /**
+     * Retries until all candidates reply. A candidate that was down may have missed takeovers, and only it can report
+     * its unreplicated entries.
+     */
+    private LeaderHistory awaitLeaderHistory(Topology before, String leader)
+            throws IOException, InterruptedException, TimeoutException {
+        return Await.value("the takeover history of all candidates", HISTORY_TIMEOUT, () -> {
             try {
-                return Optional.of(askCandidates(before, leader));
-            } catch (IOException silent) {
+                return Optional.of(queryLeaderHistory(before, leader));
+            } catch (IOException unreachable) {
                 return Optional.empty();
             }
         });
     }
 
-    private Reign askCandidates(Scene before, String leader) throws IOException {
-        TreeMap<Long, Takeover> byEpoch = new TreeMap<>();
-        Set<String> lostNames = new HashSet<>();
+    private LeaderHistory queryLeaderHistory(Topology before, String leader) throws IOException {
+        TreeMap<Long, TakeoverInfo> byEpoch = new TreeMap<>();
+        Set<String> lostPaths = new HashSet<>();
         for (Host host : lab.hosts(HostKind.CANDIDATE)) {
-            Agent agent = lab.agent(host.name());
-            for (Takeover takeover : agent.history()) {
+            AgentClient agent = lab.agent(host.name());
+            for (TakeoverInfo takeover : agent.history()) {
                 if (takeover.epoch() > before.epoch()) {
                     byEpoch.merge(
                             takeover.epoch(), takeover, (one, other) -> one.listeningAtEpochMillis() > 0 ? one : other);
                     if (!takeover.lost().isEmpty()) {
-                        lostNames.addAll(agent.lostNames(takeover.epoch()));
+                        lostPaths.addAll(agent.lostPaths(takeover.epoch()));
                     }
                 }
             }
         }
-        List<Takeover> served = byEpoch.values().stream()
+        List<TakeoverInfo> served = byEpoch.values().stream()
                 .filter(takeover -> takeover.listeningAtEpochMillis() > 0)
                 .toList();
-        Stream<String> since = byEpoch.values().stream().map(Takeover::leader);
-        List<String> inTurn = Stream.concat(Stream.of(before.leader()), since).toList();
-        return new Reign(leader, served, inTurn, lastListening(served), lostNames);
+        Stream<String> laterLeaders = byEpoch.values().stream().map(TakeoverInfo::leader);
+        List<String> leaders =
+                Stream.concat(Stream.of(before.leader()), laterLeaders).toList();
+        return new LeaderHistory(leader, served, leaders, lastListening(served), lostPaths);
     }
 
-    /** All hosts have this machine's clocks. */
-    private static long lastListening(List<Takeover> served) {
+    /**
+     * Converts the last listening time to {@link System#nanoTime()}. This is valid because all hosts share this
+     * machine's clocks.
+     */
+    private static long lastListening(List<TakeoverInfo> served) {
         long last = served.stream()
-                .mapToLong(Takeover::listeningAtEpochMillis)
+                .mapToLong(TakeoverInfo::listeningAtEpochMillis)
                 .max()
                 .orElse(0);
         return last == 0 ? 0 : System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis() - last);
     }
 
-    private Sighting sighting() throws IOException {
-        List<String> together = watch.together();
-        List<String> servers = watch.servers();
-        Sighting sighting = new Sighting(
-                servers.subList(Math.max(0, serversTold - 1), servers.size()),
-                watch.takeSeenServing(),
-                together.subList(togetherTold, together.size()));
-        togetherTold = together.size();
-        serversTold = servers.size();
-        return sighting;
+    private ObservedMasters takeObservedMasters() throws IOException {
+        List<String> concurrentMasters = monitor.overlaps();
+        List<String> servers = monitor.servingSequence();
+        ObservedMasters observed = new ObservedMasters(
+                servers.subList(Math.max(0, reportedServers - 1), servers.size()),
+                monitor.takeSeenServing(),
+                concurrentMasters.subList(reportedConcurrentMasters, concurrentMasters.size()));
+        reportedConcurrentMasters = concurrentMasters.size();
+        reportedServers = servers.size();
+        return observed;
     }
 
     /** Returns the errors of the candidates' own mounts that were found since the previous call. */
@@ -184,7 +196,7 @@ final class Observer implements AutoCloseable {
         return workload.takeAppendCounts();
     }
 
-    /** Makes what was recorded so far readable. */
+    /** Flushes the operation history to its file. */
     void flush() throws IOException {
         history.flush();
     }
@@ -194,13 +206,13 @@ final class Observer implements AutoCloseable {
         localClients.values().forEach(LocalClient::close);
         locks.close();
         workload.close();
-        watch.close();
+        monitor.close();
         history.close();
     }
 
     /**
-     * Every operation of every client as a line: begin and end in milliseconds since the file was begun, outcome, operation,
-     * and what the application was told. Thread-safe.
+     * Writes one line for every client operation: its start and end in milliseconds since the file was created, its
+     * outcome, the operation, and the result returned to the application. Thread-safe.
      */
     private static final class HistoryFile implements Consumer<Completion>, AutoCloseable {
         private final BufferedWriter writer;
@@ -220,17 +232,17 @@ final class Observer implements AutoCloseable {
                 writer.write(String.format(
                         Locale.ROOT,
                         "%.3f\t%.3f\t%s\t%s\t%s%n",
-                        (completion.beginNanos() - originNanos) / 1e6,
+                        (completion.startNanos() - originNanos) / 1e6,
                         (completion.endNanos() - originNanos) / 1e6,
                         completion.outcome(),
                         completion.operation(),
                         completion.detail()));
-            } catch (IOException failed) {
-                throw new UncheckedIOException("the history cannot be written", failed);
+            } catch (IOException failure) {
+                throw new UncheckedIOException("could not write the operation history", failure);
             }
         }
 
-        /** Makes what was told so far readable. */
+        /** Flushes the buffered lines to the file. */
         synchronized void flush() throws IOException {
             writer.flush();
         }

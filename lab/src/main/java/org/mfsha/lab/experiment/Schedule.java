@@ -9,72 +9,72 @@ import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 
 /**
- * What happens in a run, drawn from a seed before it begins. The kinds are dealt like cards: each comes once before any
- * comes twice. A longer schedule of the same seed begins with the shorter one.
+ * The faults of a chaos run, generated from a seed before the run starts. Kinds are drawn without replacement, so each
+ * occurs once before any occurs twice. For the same seed, a shorter schedule is a prefix of a longer one.
  *
- * @param rounds in order
+ * @param rounds the rounds in execution order
  */
 record Schedule(long seed, List<Round> rounds) {
-    private static final double IN_PAIRS = 0.2;
-    private static final long LONGEST_REST_MILLIS = 1500;
-    private static final long LONGEST_DELAY_MILLIS = 600;
+    private static final double PAIR_PROBABILITY = 0.2;
+    private static final long MAX_IDLE_MILLIS = 1500;
+    private static final long MAX_DELAY_MILLIS = 600;
 
     /**
-     * A fault and its times.
+     * A fault and its timing.
      *
-     * @param delayMillis how long after the begin of its round it begins
-     * @param holdMillis how long it lasts once it has begun
+     * @param delayMillis the time from the start of the round until the fault is injected
+     * @param durationMillis the time from the injection until the fault is reverted
      */
-    record Planned(Kind kind, Fault fault, long delayMillis, long holdMillis) {
+    record PlannedFault(FaultKind kind, Fault fault, long delayMillis, long durationMillis) {
         @Override
         public String toString() {
-            return kind.label() + " " + holdMillis + " ms" + (delayMillis == 0 ? "" : " after " + delayMillis + " ms")
-                    + ": " + fault;
+            return kind.label() + " " + durationMillis + " ms"
+                    + (delayMillis == 0 ? "" : " after " + delayMillis + " ms") + ": " + fault;
         }
     }
 
     /**
-     * Faults that happen together, after which the cluster must become calm.
+     * A group of faults that are injected together. Afterwards the cluster must return to a steady state.
      *
-     * @param faults one or two
-     * @param restMillis how long the calm before it lasts
+     * @param faults one or two faults
+     * @param idleMillis the fault-free time before the round
      */
-    record Round(List<Planned> faults, long restMillis) {
+    record Round(List<PlannedFault> faults, long idleMillis) {
         @Override
         public String toString() {
-            return faults.stream().map(Planned::toString).collect(Collectors.joining(" + ")) + "; after a rest of "
-                    + restMillis + " ms";
+            return faults.stream().map(PlannedFault::toString).collect(Collectors.joining(" + "))
+                    + "; preceded by an idle time of " + idleMillis + " ms";
         }
     }
 
-    /** Draws so many rounds of these kinds, of which there must be one at least. */
-    static Schedule draw(long seed, int count, Collection<Kind> kinds) {
+    /** Generates the given number of rounds from the given kinds, which must not be empty. */
+    static Schedule generate(long seed, int count, Collection<FaultKind> kinds) {
         SplittableRandom random = new SplittableRandom(seed);
         Random shuffler = new Random(seed);
-        List<Kind> deck = new ArrayList<>();
+        List<FaultKind> deck = new ArrayList<>();
         List<Round> rounds = new ArrayList<>();
         while (rounds.size() < count) {
             if (deck.isEmpty()) {
                 deck.addAll(kinds);
                 Collections.shuffle(deck, shuffler);
             }
-            rounds.add(round(deck.removeLast(), deck, random.split()));
+            rounds.add(generateRound(deck.removeLast(), deck, random.split()));
         }
         return new Schedule(seed, rounds);
     }
 
-    private static Round round(Kind kind, List<Kind> deck, SplittableRandom random) {
-        List<Planned> faults = new ArrayList<>(List.of(planned(kind, 0, random)));
-        if (random.nextDouble() < IN_PAIRS) {
-            deck.stream().filter(kind::bears).findFirst().ifPresent(other -> {
+    private static Round generateRound(FaultKind kind, List<FaultKind> deck, SplittableRandom random) {
+        List<PlannedFault> faults = new ArrayList<>(List.of(planFault(kind, 0, random)));
+        if (random.nextDouble() < PAIR_PROBABILITY) {
+            deck.stream().filter(kind::canOverlapWith).findFirst().ifPresent(other -> {
                 deck.remove(other);
-                faults.add(planned(other, random.nextLong(LONGEST_DELAY_MILLIS), random));
+                faults.add(planFault(other, random.nextLong(MAX_DELAY_MILLIS), random));
             });
         }
-        return new Round(faults, random.nextLong(LONGEST_REST_MILLIS));
+        return new Round(faults, random.nextLong(MAX_IDLE_MILLIS));
     }
 
-    private static Planned planned(Kind kind, long delayMillis, SplittableRandom random) {
-        return new Planned(kind, kind.draw(random), delayMillis, kind.drawMillis(random));
+    private static PlannedFault planFault(FaultKind kind, long delayMillis, SplittableRandom random) {
+        return new PlannedFault(kind, kind.createFault(random), delayMillis, kind.randomDurationMillis(random));
     }
 }

@@ -12,40 +12,44 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * All results of an experiment.
+ * Aggregates the results of all rounds of an experiment.
  *
- * @param about its settings, by name
- * @param broken why a cluster or its applications did not come to their end, in words
+ * @param settings the settings of the experiment, keyed by name
+ * @param failures the reasons why a cluster or its workload failed to complete
  */
-record Summary(Map<String, Object> about, List<Result> results, List<String> broken) {
-    private static final List<String> COUNTS = List.of("runs", "takeovers", "acknowledged", "missing", "errors");
-    private static final List<String> TIMES =
+record Summary(Map<String, Object> settings, List<RoundResult> results, List<String> failures) {
+    private static final List<String> COUNT_COLUMNS = List.of("runs", "takeovers", "acknowledged", "missing", "errors");
+    private static final List<String> TIME_COLUMNS =
             List.of("takeover_ms", "metadata_stall_ms", "data_stall_ms", "missing_age_ms");
 
-    /** Whether everything came to its end and every promise was kept. */
-    boolean good() {
-        return broken.isEmpty() && violations().isEmpty();
+    /** Returns whether the experiment completed without violating any guarantee. */
+    boolean passed() {
+        return failures.isEmpty() && violations().isEmpty();
     }
 
     List<String> violations() {
         return results.stream()
-                .flatMap(result -> result.violations().stream().map(violation -> result.words() + ": " + violation))
+                .flatMap(result ->
+                        result.violations().stream().map(violation -> result.description() + ": " + violation))
                 .toList();
     }
 
-    /** {@code summary.json}: figures of everything together, of each kind of step, and every round. */
+    /**
+     * Returns the content of {@code summary.json}: overall statistics, statistics for each kind of step, and every
+     * round.
+     */
     Map<String, Object> toJson() {
-        Map<String, Object> json = new LinkedHashMap<>(about);
-        json.put("good", good());
-        json.put("broken", broken);
+        Map<String, Object> json = new LinkedHashMap<>(settings);
+        json.put("good", passed());
+        json.put("broken", failures);
         json.put("violations", violations());
         json.putAll(statistics(results));
         json.put("steps", steps());
-        json.put("rounds", results.stream().map(Result::toJson).toList());
+        json.put("rounds", results.stream().map(RoundResult::toJson).toList());
         return json;
     }
 
-    /** Figures of each kind of step; a round of two counts for both. */
+    /** Returns the statistics for each kind of step. A round with two faults counts for both kinds. */
     private Map<String, Map<String, Object>> steps() {
         Set<String> names = results.stream()
                 .flatMap(result -> result.steps().stream())
@@ -59,21 +63,21 @@ record Summary(Map<String, Object> about, List<Result> results, List<String> bro
         return steps;
     }
 
-    /** Numbers are added up, lists are counted, times spread out; what is said in words is left out. */
-    private static Map<String, Object> statistics(List<Result> results) {
+    /** Sums numbers, counts list elements and computes the percentiles of durations. Text values are omitted. */
+    private static Map<String, Object> statistics(List<RoundResult> results) {
         Map<String, Object> statistics = new LinkedHashMap<>(Map.of("runs", results.size()));
         results.stream()
-                .flatMap(result -> result.figures().keySet().stream())
+                .flatMap(result -> result.metrics().keySet().stream())
                 .distinct()
                 .forEach(name -> {
                     List<Object> values = results.stream()
-                            .map(result -> result.figures().get(name))
+                            .map(result -> result.metrics().get(name))
                             .filter(Objects::nonNull)
                             .toList();
                     if (name.endsWith("_ms")) {
                         statistics.put(
                                 name,
-                                Spread.of(values.stream()
+                                Percentiles.of(values.stream()
                                         .flatMap(Summary::numbers)
                                         .toList()));
                     } else if (values.getFirst() instanceof Number || values.getFirst() instanceof Collection) {
@@ -88,18 +92,19 @@ record Summary(Map<String, Object> about, List<Result> results, List<String> bro
     }
 
     private static Stream<Number> numbers(Object value) {
-        Stream<?> all = value instanceof Collection<?> many ? many.stream() : Stream.of(value);
+        Stream<?> all = value instanceof Collection<?> collection ? collection.stream() : Stream.of(value);
         return all.map(Number.class::cast);
     }
 
-    /** For a terminal, a line for each kind of step. */
+    /** Formats a table for the terminal, with one row for each kind of step. */
     String table() {
-        StringBuilder table = new StringBuilder(row("step", COUNTS.stream(), TIMES.stream()));
-        steps().forEach((name, figures) -> table.append(row(
+        StringBuilder table = new StringBuilder(row("step", COUNT_COLUMNS.stream(), TIME_COLUMNS.stream()));
+        steps().forEach((name, metrics) -> table.append(row(
                 name,
-                COUNTS.stream().map(figure -> figures.getOrDefault(figure, "-")),
-                TIMES.stream().map(figure -> figures.getOrDefault(figure, "-")))));
-        return table + "Times: median / 95 % / worst; missing_age: how long before the fault it had been acknowledged.";
+                COUNT_COLUMNS.stream().map(metric -> metrics.getOrDefault(metric, "-")),
+                TIME_COLUMNS.stream().map(metric -> metrics.getOrDefault(metric, "-")))));
+        return table
+                + "Times: median / 95th percentile / maximum. missing_age: how long before the fault a lost operation was acknowledged.";
     }
 
     private static String row(String name, Stream<?> counts, Stream<?> times) {

@@ -28,12 +28,14 @@ final class TakeoverLog {
         append("settings", settings);
     }
 
-    /** Appends the figures of a takeover. Lists are reduced to their lengths; {@code summary.json} has their elements. */
-    void takeover(int number, Kind kind, Result result) throws IOException {
+    /**
+     * Appends the metrics of a takeover. Lists are reduced to their lengths; {@code summary.json} has their elements.
+     */
+    void takeover(int number, FaultKind kind, RoundResult result) throws IOException {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("number", number);
         fields.put("kind", kind.label());
-        result.figures().forEach((name, value) -> {
+        result.metrics().forEach((name, value) -> {
             if (!(value instanceof Collection<?> list)) {
                 fields.put(name, value);
             } else if (!name.endsWith("_ms")) {

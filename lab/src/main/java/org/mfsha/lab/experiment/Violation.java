@@ -1,27 +1,27 @@
 package org.mfsha.lab.experiment;
 
-/** Something that must never be. */
-record Violation(Rule rule, String what) {
-    /** The rule that was broken. */
+/** A violation of an invariant, with a description of the specific case. */
+record Violation(Rule rule, String detail) {
+    /** An invariant that experiments check. */
     enum Rule {
-        ACKNOWLEDGED_STAYS("acknowledged and not there"),
+        NO_ACKNOWLEDGED_LOSS("acknowledged and not there"),
         NO_ERRORS("error shown to an application"),
-        ANSWERS_COME("operation that has not ended"),
-        LOCKS_ARE_RESPECTED("lock given to two"),
-        ONE_MASTER("two masters"),
-        WATCH_SEES("the watch is blind"),
+        OPERATIONS_COMPLETE("operation that has not ended"),
+        LOCKS_ARE_EXCLUSIVE("lock granted to two clients"),
+        SINGLE_MASTER("two masters"),
+        MONITOR_SEES_LEADER("the split-brain monitor did not see the leader"),
         OUTAGE_IS_BOUNDED("outage too long"),
-        CALM_RETURNS("no calm after the fault");
+        STEADY_STATE_RETURNS("no steady state after the fault");
 
-        private final String words;
+        private final String description;
 
-        Rule(String words) {
-            this.words = words;
+        Rule(String description) {
+            this.description = description;
         }
     }
 
     @Override
     public String toString() {
-        return rule.words + ": " + what;
+        return rule.description + ": " + detail;
     }
 }

@@ -1,21 +1,25 @@
 /**
- * Experiments: clusters that are made for them, applications at work, things that happen to the masters, a judgement and a
- * record.
+ * Fault-injection experiments. Each experiment creates clusters, runs a workload on them, injects faults into the
+ * masters, checks the invariants and records the results.
  *
- * <p>{@link org.mfsha.lab.experiment.Experiment} makes and removes the clusters, keeps their logs and tells a person. Its
- * plans are {@link org.mfsha.lab.experiment.Demo} (four steps, told to somebody who is new), {@link
- * org.mfsha.lab.experiment.Losses} (the same few faults, hundreds of times), {@link org.mfsha.lab.experiment.Chaos}
- * (everything that can be broken, drawn from a seed) and, in a package of its own, {@code bench} (mfsha beside other tools).
+ * <p>{@link org.mfsha.lab.experiment.Experiment} is the base class: it creates and removes the clusters, saves their
+ * logs and prints the progress. Its subclasses are {@link org.mfsha.lab.experiment.Demo} (four steps, explained for a
+ * new user), {@link org.mfsha.lab.experiment.Losses} (a few kinds of faults, repeated hundreds of times),
+ * {@link org.mfsha.lab.experiment.Chaos} (all kinds of faults, in a random schedule generated from a seed) and the
+ * benchmarks in the package {@code bench} (mfsha compared with other tools).
  *
  * <p>{@link org.mfsha.lab.experiment.Apps} runs real applications ({@code Application}) instead of the lab's workload.
  *
- * <p>What happens is a {@code Fault}; {@code Kind} is the table of all that chaos draws a {@code Schedule} from, with what
- * each may cost. {@code ChaosRun} goes through it: it waits for calm ({@code Scene}), lets a round of faults happen, waits
- * for calm again and collects what the applications, the wire and the agents saw ({@code Observer}, {@code Observation}).
+ * <p>A {@code Fault} can be injected and reverted. {@code FaultKind} lists the faults from which a chaos run generates
+ * its {@code Schedule}, with the loss and outage that each may cause. {@code ChaosRun} executes the schedule: it waits
+ * for a steady state ({@code Topology}), injects a round of faults, waits for a steady state again, and collects the
+ * workload's results, the packet capture and the agents' history ({@code Observer}, {@code Observation}).
  *
- * <p>{@code Judge} says what must not be ({@code Violation}), for all plans alike: every acknowledged change is there and no
- * application sees an error. In chaos also: a lock that a living client has is given to nobody else; never do two nodes
- * serve; service comes back within {@code Bounds}; after each round there is a leader with a hot standby. What comes of a
- * round is a {@code Result}, all of them are a {@code Summary}, which is {@code summary.json}.
+ * <p>{@code InvariantChecker} checks the invariants and reports each {@code Violation}. In all experiments, no acknowledged
+ * operation may be lost, except where the fault permits it, and no application may get an error. A chaos run also
+ * checks that a lock held by a live client is not granted to another client, that two nodes never serve at the same
+ * time, that service resumes within {@code OutageBounds}, and that there is a leader with a hot standby after each round.
+ * Each round produces a {@code RoundResult}. {@code Summary} aggregates the results and is written to
+ * {@code summary.json}.
  */
 package org.mfsha.lab.experiment;

@@ -28,19 +28,19 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * {@code make fuzz}: rounds of {@link RandomOperations} on a cluster. In each round the standby must replay every entry, and after
- * the round its metadata must equal the leader's ({@code mfsha verify}, MooseFS 4 only). It then takes over, and clients must find
- * the same files and locks.
+ * Implements {@code make fuzz}, which runs rounds of {@link RandomOperations} on a cluster. In each round the standby
+ * must replay every changelog entry, and after the round its metadata must equal the leader's ({@code mfsha verify},
+ * MooseFS 4 only). The standby then takes over, and clients must find the same files and locks.
  */
 @Command(
         name = "fuzz",
         mixinStandardHelpOptions = true,
-        description = "Performs random client operations and compares the standby with the leader. Needs root.")
+        description = "Performs random client operations and compares the standby with the leader. Requires root.")
 public final class Fuzz extends Experiment {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(10);
-    private static final Pattern REJECTION = Pattern.compile("cannot replay|did not load the image");
-    private static final int LISTED = 10;
+    private static final Pattern REJECTION = Pattern.compile("cannot replay|could not load the replica");
+    private static final int MAX_REPORTED_FINDINGS = 10;
 
     /** In a run this long, a kind of operation that has never succeeded is a defect of the tester. */
     private static final int OPERATIONS_FOR_COVERAGE = 50_000;
@@ -48,31 +48,34 @@ public final class Fuzz extends Experiment {
     @Option(names = "--minutes", defaultValue = "0", description = "repeat rounds for this long (default: one round)")
     private int minutes;
 
-    @Option(names = "--operations", defaultValue = "5000", description = "in each round (default: ${DEFAULT-VALUE})")
+    @Option(
+            names = "--operations",
+            defaultValue = "5000",
+            description = "number of operations per round (default: ${DEFAULT-VALUE})")
     private int operationsPerRound;
 
-    @Option(names = "--seed", description = "repeats the operations of an earlier run")
+    @Option(names = "--seed", description = "random seed, to repeat the operations of an earlier run")
     private long seed = System.currentTimeMillis();
 
     private final List<String> divergences = new ArrayList<>();
     private final Map<String, Object> summary = new LinkedHashMap<>();
     private int partialVerifications;
 
-    /** Runs the tester and ends the process. */
+    /** Runs the tester and exits the JVM. */
     public static void main(String[] arguments) {
         run(new CommandLine(new Fuzz()), arguments);
     }
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        say("Seed %d", seed);
+        print("Seed %d", seed);
         summary.put("seed", seed);
         withCluster(nextCluster(), Fuzz::configure, output().resolve("logs"), this::run)
                 .ifPresent(divergences::add);
         summary.put("divergences", divergences);
-        write(output().resolve("summary.json"), summary);
-        say(
-                "%s. The figures are in %s.",
+        writeJson(output().resolve("summary.json"), summary);
+        print(
+                "%s. The results are in %s.",
                 divergences.isEmpty() ? "No divergence" : "FAILED", output().resolve("summary.json"));
         return divergences.isEmpty() ? 0 : 1;
     }
@@ -114,7 +117,7 @@ public final class Fuzz extends Experiment {
     private void round(Lab lab, RandomOperations operations, int round)
             throws IOException, InterruptedException, TimeoutException {
         AgentStatus leader = lab.awaitLeader(0, TIMEOUT);
-        Host standby = lab.host(lab.besides(leader.node()));
+        Host standby = lab.host(lab.otherCandidate(leader.node()));
         lab.awaitHot(standby.name(), TIMEOUT);
         int logged = log(standby).size();
         for (int i = 0; i < operationsPerRound; i++) {
@@ -140,7 +143,7 @@ public final class Fuzz extends Experiment {
 
         compareLocks(lab, locks);
         report("file", differences(files, MasterState.files(lab)));
-        say(
+        print(
                 "Round %d: %d facts and %d locks compared; %d divergences so far",
                 round, files.size(), locks.size(), divergences.size());
     }
@@ -151,7 +154,7 @@ public final class Fuzz extends Experiment {
 
     private void verify(Lab lab, Host standby) throws IOException, InterruptedException {
         if (standby.moosefs().version().major() >= 4) {
-            Commands.Result result = Commands.attempt(List.of(
+            Commands.Result result = Commands.tryRun(List.of(
                     lab.spec().agentProgram().toString(),
                     "verify",
                     "-c",
@@ -168,7 +171,9 @@ public final class Fuzz extends Experiment {
     private void compareLocks(Lab lab, Set<MasterState.Lock> before) throws IOException, InterruptedException {
         try {
             Await.until(
-                    "the same locks", LOCK_TIMEOUT, () -> MasterState.locks(lab).equals(before));
+                    "the same locks as before the takeover",
+                    LOCK_TIMEOUT,
+                    () -> MasterState.locks(lab).equals(before));
         } catch (TimeoutException _) {
             report("lock", differences(before, MasterState.locks(lab)));
         }
@@ -182,9 +187,9 @@ public final class Fuzz extends Experiment {
     }
 
     private void report(String kind, List<String> findings) {
-        findings.stream().limit(LISTED).forEach(finding -> {
+        findings.stream().limit(MAX_REPORTED_FINDINGS).forEach(finding -> {
             divergences.add(kind + ": " + finding);
-            say("DIVERGENCE %s: %s", kind, finding);
+            print("DIVERGENCE %s: %s", kind, finding);
         });
     }
 }

@@ -32,7 +32,10 @@ final class MasterState {
 
     private MasterState() {}
 
-    /** Attributes, extended attributes, ACLs, storage classes, trash times and quotas, read through a mount without caches. */
+    /**
+     * Returns attributes, extended attributes, ACLs, storage classes, trash times and quotas, read through a new mount
+     * with empty caches.
+     */
     static SortedSet<String> files(Lab lab) throws IOException, InterruptedException {
         Host client = lab.host("client1");
         SortedSet<String> facts = new TreeSet<>();
@@ -56,7 +59,7 @@ final class MasterState {
                 objects.stream()
                         .filter(path -> !tool.equals("mfsgetquota") || Files.isDirectory(Path.of(path)))
                         .forEach(command::add);
-                String output = Commands.attempt(client.namespace().inside(command))
+                String output = Commands.tryRun(client.namespace().inside(command))
                         .output()
                         .replace(mount.path().toString(), "");
                 // A record starts with its path, and may have several lines.
@@ -80,7 +83,7 @@ final class MasterState {
                 int hash = Arrays.hashCode(Posix.getXattr(path, name));
                 text.append(' ').append(name).append('=').append(hash);
             } catch (LinuxException _) {
-                // It has no such attribute.
+                // The file does not have this attribute.
             }
         }
         return text.toString();
@@ -89,11 +92,11 @@ final class MasterState {
     /**
      * A lock that the master has granted.
      *
-     * @param range empty for a flock, whose type is omitted: MooseFS does not log a conversion (docs/moosefs-defects.md)
+     * @param range empty for a flock, whose type is omitted: MooseFS does not log a conversion (docs/reference/moosefs-defects.md)
      */
     record Lock(String file, long session, long owner, String range) {}
 
-    /** The locks on the {@link RandomOperations#LOCK_FILES}. */
+    /** Returns the locks on the {@link RandomOperations#LOCK_FILES}. */
     static Set<Lock> locks(Lab lab) throws IOException, InterruptedException {
         Set<Lock> locks = new HashSet<>();
         for (String file : RandomOperations.LOCK_FILES) {
@@ -112,8 +115,7 @@ final class MasterState {
     }
 
     private static ByteBuffer listLocks(Lab lab, long inode) throws IOException, InterruptedException {
-        var master =
-                new InetSocketAddress(Lab.SHARED_ADDRESS, lab.spec().ports().clients());
+        var master = new InetSocketAddress(Lab.VIRTUAL_IP, lab.spec().ports().clients());
         return lab.host("client1").namespace().call(() -> {
             try (PacketChannel channel = PacketChannel.connect(master, TIMEOUT, 1 << 20)) {
                 channel.send(new Packet(

@@ -11,7 +11,7 @@ import java.lang.foreign.ValueLayout;
 import java.nio.file.Path;
 import org.mfsha.linux.NativeFunction;
 
-/** The system calls that Java does not offer. The constants are those of Linux on amd64 and arm64. Thread-safe. */
+/** Wraps system calls that Java does not offer. The constants are those of Linux on amd64 and arm64. Thread-safe. */
 final class Posix {
     static final int O_RDWR = 2;
     static final int O_CREAT = 0100;
@@ -55,8 +55,8 @@ final class Posix {
 
     /** Makes the calling platform thread access files as this user, and as the group of the same number. */
     static void actAs(int user) {
-        SETFSGID.callSafely(user);
-        SETFSUID.callSafely(user);
+        SETFSGID.callUnchecked(user);
+        SETFSUID.callUnchecked(user);
     }
 
     static int open(Path path, int flags, int mode) throws IOException {
@@ -88,6 +88,8 @@ final class Posix {
     }
 
     /**
+     * Sets or releases a byte-range lock.
+     *
      * @param type 0 for shared, 1 for exclusive, 2 to unlock
      * @param length 0 for the rest of the file
      */

@@ -12,12 +12,10 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.mfsha.lab.Host;
@@ -30,8 +28,9 @@ import org.mfsha.lab.system.Signals;
 /**
  * Performs random client operations on a few colliding names, from two mounts and as three users.
  *
- * <p>The seed determines every operation and argument, whatever the results are; only the timing differs between two runs. Most
- * operations may fail, and the caller checks that each kind has succeeded at times. For one platform thread.
+ * <p>The seed determines every operation and argument, regardless of the results; only the timing differs between two
+ * runs. Most operations may fail, and the caller checks that each kind has succeeded at least once. Must be used from a
+ * single platform thread.
  */
 final class RandomOperations {
     /** The extended attributes that are set, including the two ACLs. */
@@ -56,7 +55,6 @@ final class RandomOperations {
     static final List<String> LOCK_FILES = List.of("locks/flock0", "locks/flock1", "locks/posix0", "locks/posix1");
 
     private static final long SLOW_MILLIS = 3_000;
-    private static final int MAX_WAITERS = 6;
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private interface Operation {
@@ -77,7 +75,7 @@ final class RandomOperations {
 
     private record Kind(String name, int weight, Operation operation) {}
 
-    /** How often a kind of operation was tried, how often it succeeded, and how long all attempts took. */
+    /** Counts the attempts and successes of one kind of operation, and the total duration of the attempts. */
     record Count(long tried, long succeeded, long millis) {}
 
     private final Lab lab;
@@ -85,8 +83,7 @@ final class RandomOperations {
     private final SplittableRandom seeds;
     private final List<Kind> kinds = new ArrayList<>();
     private final Map<String, Count> counts = new TreeMap<>();
-    private final Semaphore waiters = new Semaphore(MAX_WAITERS);
-    private final int[] descriptors = new int[DESCRIPTORS];
+    private final OpenFiles openFiles = new OpenFiles(DESCRIPTORS);
     private final Path trash;
     private SplittableRandom random;
     private Host client;
@@ -104,7 +101,6 @@ final class RandomOperations {
             mount(client.mountPoint(), "-o", "mfsioretries=2");
         }
         this.version4 = client.moosefs().version().major() >= 4;
-        Arrays.fill(descriptors, -1);
         for (String directory : List.of("x", "y", "locks")) {
             Posix.chmod(Files.createDirectory(client.mountPoint().resolve(directory)), 0777);
         }
@@ -161,15 +157,15 @@ final class RandomOperations {
     private void addFileOperations() {
         add("create", 60, () -> {
             int flags = pick(List.of(0, Posix.O_EXCL, Posix.O_TRUNC, Posix.O_APPEND));
-            reopen(random.nextInt(DESCRIPTORS / 2), path(), Posix.O_CREAT | flags);
+            openFiles.reopen(random.nextInt(DESCRIPTORS / 2), path(), Posix.O_CREAT | flags);
         });
         add("open-lock-file", 25, () -> {
             Locks kind = pick(List.of(Locks.values()));
-            reopen(lockSlot(kind), lockFile(kind), 0);
+            openFiles.reopen(lockSlot(kind), lockFile(kind), 0);
         });
-        add("close", 10, () -> close(random.nextInt(DESCRIPTORS)));
+        add("close", 10, () -> openFiles.close(random.nextInt(DESCRIPTORS)));
         add("write", 12, () -> {
-            int descriptor = descriptors[random.nextInt(DESCRIPTORS / 2)];
+            int descriptor = openFiles.get(random.nextInt(DESCRIPTORS / 2));
             Posix.write(descriptor, 1 + random.nextInt(9_000), offset());
             if (random.nextBoolean()) {
                 Posix.fsync(descriptor);
@@ -180,14 +176,14 @@ final class RandomOperations {
                 var _ = in.readNBytes(100);
             }
         });
-        add("ftruncate", 6, () -> Posix.truncate(descriptors[random.nextInt(DESCRIPTORS / 2)], offset()));
+        add("ftruncate", 6, () -> Posix.truncate(openFiles.get(random.nextInt(DESCRIPTORS / 2)), offset()));
         add("truncate", 6, () -> Posix.truncate(path(), offset()));
         add("flock", 90, () -> Posix.flock(descriptor(Locks.FLOCK), Posix.LOCK_NB | flockType()));
         add("fcntl", 60, () -> Posix.lockRange(descriptor(Locks.POSIX), random.nextInt(3), range(), range(), false));
         add("flock-wait", 6, () -> {
             int first = flockType();
             int second = flockType();
-            waitForLock(Locks.FLOCK, descriptor -> {
+            openFiles.waitForLock(lockFile(Locks.FLOCK), descriptor -> {
                 Posix.flock(descriptor, first);
                 Posix.flock(descriptor, second);
             });
@@ -196,12 +192,13 @@ final class RandomOperations {
             int type = random.nextInt(2);
             long start = range();
             long length = range();
-            waitForLock(Locks.POSIX, descriptor -> Posix.lockRange(descriptor, type, start, length, true));
+            openFiles.waitForLock(
+                    lockFile(Locks.POSIX), descriptor -> Posix.lockRange(descriptor, type, start, length, true));
         });
         add(
                 "flock-interrupted",
                 1,
-                () -> Commands.attempt(List.of(
+                () -> Commands.tryRun(List.of(
                         "flock",
                         pick(List.of("-s", "-x")),
                         "-w",
@@ -244,7 +241,7 @@ final class RandomOperations {
             manageClass("rename", "renamed", name);
         });
         if (version4) {
-            // Patterns for a user or group do not replay; see docs/moosefs-defects.md.
+            // Patterns for a user or group do not replay; see docs/reference/moosefs-defects.md.
             add(
                     "create-pattern",
                     2,
@@ -300,33 +297,24 @@ final class RandomOperations {
                         sum.tried() + one.tried(), sum.succeeded() + one.succeeded(), sum.millis() + one.millis()));
     }
 
-    /** By the name of the kind. */
+    /** Returns the counts for each kind of operation, by name. */
     Map<String, Count> counts() {
         return new TreeMap<>(counts);
     }
 
-    /** Ends the writes, and keeps the locks of the lock files. */
+    /**
+     * Closes the descriptors used for writing, and waits until the mounts are idle. Locks on the lock files are kept.
+     */
     void quiesce() throws InterruptedException {
-        closeFirst(DESCRIPTORS / 2);
-        // A mount sends the time of a write in each of the next two seconds, and gives no sign when it is done
-        // (mastercomm.c,
-        // fs_send_amtime_inodes, 3.0.117).
+        openFiles.closeFirst(DESCRIPTORS / 2);
+        // A mount sends the timestamp of a write in each of the next two seconds, and does not signal when it has
+        // finished (mastercomm.c, fs_send_amtime_inodes, 3.0.117).
         Thread.sleep(Duration.ofMillis(2_500));
     }
 
-    /** Releases everything, which also ends the waiting threads. */
+    /** Closes all descriptors. This releases all locks, so the waiting threads exit too. */
     void finish() {
-        closeFirst(DESCRIPTORS);
-    }
-
-    private void closeFirst(int count) {
-        for (int slot = 0; slot < count; slot++) {
-            try {
-                close(slot);
-            } catch (IOException refused) {
-                LOG.log(Level.DEBUG, "close: {0}", refused); // Not open, or a write has exceeded a quota.
-            }
-        }
+        openFiles.closeFirst(DESCRIPTORS);
     }
 
     private <T> T pick(List<T> values) {
@@ -368,7 +356,7 @@ final class RandomOperations {
     }
 
     private int descriptor(Locks kind) {
-        return descriptors[random.nextInt(4) == 0 ? random.nextInt(DESCRIPTORS / 2) : lockSlot(kind)];
+        return openFiles.get(random.nextInt(4) == 0 ? random.nextInt(DESCRIPTORS / 2) : lockSlot(kind));
     }
 
     private long offset() {
@@ -392,7 +380,10 @@ final class RandomOperations {
         return pick(all);
     }
 
-    /** The kernel's form of an ACL with one named user (posix_acl_xattr.h): version, then tag, permissions and id of each entry. */
+    /**
+     * Returns an ACL with one named user in the kernel's format (posix_acl_xattr.h): version, then tag, permissions and
+     * id of each entry.
+     */
     private byte[] acl() {
         ByteBuffer acl =
                 ByteBuffer.allocate(4 + 5 * 8).order(ByteOrder.LITTLE_ENDIAN).putInt(2);
@@ -404,50 +395,7 @@ final class RandomOperations {
         return acl.array();
     }
 
-    private void reopen(int slot, Path path, int flags) throws IOException {
-        int opened = Posix.open(path, Posix.O_RDWR | Posix.O_NONBLOCK | flags, 0666);
-        try {
-            if (descriptors[slot] >= 0) {
-                close(slot);
-            }
-        } finally {
-            descriptors[slot] = opened;
-        }
-    }
-
-    private void close(int slot) throws IOException {
-        int descriptor = descriptors[slot];
-        descriptors[slot] = -1;
-        Posix.close(descriptor);
-    }
-
-    private interface LockRequest {
-        void on(int descriptor) throws IOException;
-    }
-
-    /** A thread waits for a lock and releases it as soon as it is granted. */
-    private void waitForLock(Locks kind, LockRequest request) throws IOException {
-        Path file = lockFile(kind);
-        if (!waiters.tryAcquire()) {
-            throw new IOException("enough threads are waiting");
-        }
-        Thread.ofPlatform().daemon().name("lock-waiter").start(() -> {
-            try {
-                int descriptor = Posix.open(file, Posix.O_RDWR, 0);
-                try {
-                    request.on(descriptor);
-                } finally {
-                    Posix.close(descriptor);
-                }
-            } catch (IOException refused) {
-                LOG.log(Level.DEBUG, "waiting for a lock: {0}", refused);
-            } finally {
-                waiters.release();
-            }
-        });
-    }
-
-    /** A mount takes a lock, and is then unmounted or killed. */
+    /** Creates a mount, acquires a lock through it, and then unmounts it or kills its mfsmount. */
     private void shortSession() throws IOException, InterruptedException, TimeoutException {
         Posix.actAs(0);
         boolean killed = random.nextInt(8) == 0;
@@ -476,7 +424,7 @@ final class RandomOperations {
 
     private long mount(Path directory, String... options) throws IOException, InterruptedException, TimeoutException {
         List<String> command = new ArrayList<>(List.of(
-                client.moosefs().program("mfsmount").toString(), directory.toString(), "-f", "-H", Lab.SHARED_ADDRESS));
+                client.moosefs().program("mfsmount").toString(), directory.toString(), "-f", "-H", Lab.VIRTUAL_IP));
         command.addAll(List.of(options));
         long pid = Commands.start(
                 client.namespace().inside(command), client.logDirectory().resolve("mfsmount.log"));
@@ -492,7 +440,10 @@ final class RandomOperations {
         tool(version4 ? "mfs" + action + "sclass" : "mfsscadmin", all.toArray());
     }
 
-    /** MooseFS's tools connect to the mount on its host's loopback interface. */
+    /**
+     * Runs a MooseFS tool in the client's namespace, because the tools connect to the mount through the loopback
+     * interface.
+     */
     private void tool(String name, Object... arguments) throws IOException, InterruptedException {
         Posix.actAs(0);
         List<String> command = new ArrayList<>(List.of(

@@ -1,5 +1,5 @@
 /**
- * The random-operation tester ({@code make fuzz}): does everything that clients can do to a real mfsmaster, and checks that a standby
- * replays all of it and has the same state after a takeover.
+ * Implements the random-operation tester ({@code make fuzz}). It performs every kind of client operation against a real
+ * mfsmaster, and checks that a standby replays all of them and has the same state after a takeover.
  */
 package org.mfsha.lab.fuzz;

@@ -23,7 +23,7 @@ import org.mfsha.lab.Host;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabException;
 import org.mfsha.lab.load.AppendedFile.Line;
-import org.mfsha.lab.load.Operation.Kind;
+import org.mfsha.lab.load.FileOperation.Kind;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
@@ -41,7 +41,7 @@ final class AppendLoad extends Load {
     /** Longer than a chunk lock that a reset connection leaves behind (LOCKTIMEOUT, 120 s, chunks.c, 4.59.2). */
     private static final Duration CHECK_TIMEOUT = Duration.ofMinutes(3);
 
-    /** How a writer uses its descriptor. One that is kept open is closed only before a check. */
+    /** The ways in which a writer uses its descriptor. A descriptor that is kept open is closed only before a check. */
     private enum Style {
         OPEN(true, false),
         OPEN_FSYNC(true, true),
@@ -62,13 +62,13 @@ final class AppendLoad extends Load {
     private AppendCounts counts = AppendCounts.NONE;
 
     /** Creates the directory and the files, and starts the writers on client1 and client2. */
-    AppendLoad(Lab lab, String directory, Turnstile turnstile, Duration rest, Consumer<Completion> observer)
+    AppendLoad(Lab lab, String directory, LoadBarrier barrier, Duration extraDelay, Consumer<Completion> observer)
             throws IOException, InterruptedException {
-        super(lab.mount("client1"), turnstile, observer);
+        super(lab.mount("client1"), barrier, observer);
         this.lab = lab;
-        List<Attempt> mounts = List.of(attempt(), new Attempt(lab.mount("client2"), ledger()));
-        Files.createDirectory(attempt().at(directory));
-        awaitTwoCopies(attempt().at(directory + "/probe"));
+        List<OperationRunner> mounts = List.of(runner(), new OperationRunner(lab.mount("client2"), ledger()));
+        Files.createDirectory(runner().resolve(directory));
+        awaitTwoCopies(runner().resolve(directory + "/probe"));
         for (Style style : Style.values()) {
             String name = directory + "/" + style.name().toLowerCase(Locale.ROOT);
             logs.add(new Log(name + "-single", style, List.of(style.fsyncs ? mounts.getFirst() : mounts.getLast())));
@@ -76,7 +76,7 @@ final class AppendLoad extends Load {
         }
         for (Log log : logs) {
             for (Writer writer : log.writers) {
-                work(log.name + "-" + writer.number, INTERVAL.plus(rest), writer::turn, writer::finish);
+                startWorker(log.name + "-" + writer.number, INTERVAL.plus(extraDelay), writer::iterate, writer::finish);
             }
         }
     }
@@ -106,7 +106,7 @@ final class AppendLoad extends Load {
         List<Writer> writers =
                 logs.stream().flatMap(log -> log.writers.stream()).toList();
         List<Long> targets =
-                writers.stream().map(writer -> writer.turns.get() + lines).toList();
+                writers.stream().map(writer -> writer.iterations.get() + lines).toList();
         long deadline = System.nanoTime() + timeout.toNanos();
         for (int i = 0; i < writers.size(); i++) {
             Writer writer = writers.get(i);
@@ -114,7 +114,7 @@ final class AppendLoad extends Load {
             Await.until(
                     lines + " appends to " + writer.log.name,
                     Duration.ofNanos(deadline - System.nanoTime()),
-                    () -> writer.turns.get() >= target);
+                    () -> writer.iterations.get() >= target);
         }
     }
 
@@ -122,8 +122,8 @@ final class AppendLoad extends Load {
      * Closes the descriptors, reads the files through a new mount and returns the defects not reported before. The writers must
      * be paused. A file with an operation in progress is skipped.
      */
-    List<Missing> check() throws IOException, InterruptedException {
-        Set<String> busy = ledger().unanswered().stream().map(Operation::path).collect(Collectors.toSet());
+    List<Anomaly> check() throws IOException, InterruptedException {
+        Set<String> busy = ledger().inFlight().stream().map(FileOperation::path).collect(Collectors.toSet());
         List<Log> idle =
                 logs.stream().filter(log -> !busy.contains(log.file().path())).toList();
         try {
@@ -133,7 +133,7 @@ final class AppendLoad extends Load {
         }
     }
 
-    private List<Missing> check(List<Log> idle) throws IOException, InterruptedException {
+    private List<Anomaly> check(List<Log> idle) throws IOException, InterruptedException {
         // Concurrently, because one writer's close waits for the chunk lock of the other writer.
         List<CompletableFuture<Void>> closing = idle.stream()
                 .flatMap(log -> log.writers.stream())
@@ -141,7 +141,7 @@ final class AppendLoad extends Load {
                         writer::finish, task -> Thread.ofPlatform().daemon().start(task)))
                 .toList();
         closing.forEach(CompletableFuture::join);
-        List<Missing> findings = new ArrayList<>(ledger().takeVanished());
+        List<Anomaly> findings = new ArrayList<>(ledger().takeAnomalies());
         try (Lab.TemporaryMount cold = lab.mountTemporarily("client2")) {
             for (Log log : idle) {
                 // A later takeover could damage a file that was intact at its own check.
@@ -183,7 +183,7 @@ final class AppendLoad extends Load {
         private final List<Writer> writers = new ArrayList<>();
         private final List<AppendedFile> files = new CopyOnWriteArrayList<>();
 
-        Log(String name, Style style, List<Attempt> mounts) throws IOException {
+        Log(String name, Style style, List<OperationRunner> mounts) throws IOException {
             this.name = name;
             this.style = style;
             startFile();
@@ -192,7 +192,7 @@ final class AppendLoad extends Load {
 
         void startFile() throws IOException {
             String path = name + "." + files.size();
-            Files.createFile(attempt().at(path));
+            Files.createFile(runner().resolve(path));
             files.add(new AppendedFile(path));
         }
 
@@ -205,20 +205,20 @@ final class AppendLoad extends Load {
     private final class Writer {
         private final Log log;
         private final int number;
-        private final Attempt mount;
+        private final OperationRunner mount;
         private final List<Line> unacknowledged = new ArrayList<>();
         private Optional<FileChannel> open = Optional.empty();
         private long openedNanos;
-        private final AtomicLong turns = new AtomicLong();
+        private final AtomicLong iterations = new AtomicLong();
 
-        Writer(Log log, int number, Attempt mount) {
+        Writer(Log log, int number, OperationRunner mount) {
             this.log = log;
             this.number = number;
             this.mount = mount;
         }
 
-        synchronized void turn() {
-            mount.make(Operation.on(Kind.APPEND, log.file().path()), () -> {
+        synchronized void iterate() {
+            mount.run(FileOperation.on(Kind.APPEND, log.file().path()), () -> {
                 try {
                     append();
                 } catch (IOException failure) {
@@ -231,12 +231,12 @@ final class AppendLoad extends Load {
                     throw failure;
                 }
             });
-            turns.incrementAndGet();
+            iterations.incrementAndGet();
         }
 
         private void append() throws IOException {
             if (open.isEmpty()) {
-                open = Optional.of(FileChannel.open(mount.at(log.file().path()), StandardOpenOption.APPEND));
+                open = Optional.of(FileChannel.open(mount.resolve(log.file().path()), StandardOpenOption.APPEND));
                 openedNanos = System.nanoTime();
             }
             Line line = log.file().next(number);
@@ -261,8 +261,8 @@ final class AppendLoad extends Load {
                 closeFile();
             } catch (IOException failure) {
                 unacknowledged.clear();
-                Operation append = Operation.on(Kind.APPEND, log.file().path());
-                ledger().find(new Missing(append, openedNanos, System.nanoTime(), "close failed: " + failure));
+                FileOperation append = FileOperation.on(Kind.APPEND, log.file().path());
+                ledger().reportAnomaly(new Anomaly(append, openedNanos, System.nanoTime(), "close failed: " + failure));
             }
         }
 

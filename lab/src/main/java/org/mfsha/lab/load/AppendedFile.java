@@ -60,7 +60,7 @@ final class AppendedFile {
     }
 
     /** The defects and counts that no earlier check has returned. */
-    record Report(List<Missing> findings, AppendCounts counts) {}
+    record Report(List<Anomaly> findings, AppendCounts counts) {}
 
     /** @param path relative to the mount point */
     AppendedFile(String path) {
@@ -105,7 +105,7 @@ final class AppendedFile {
     /** The state of one comparison. */
     private final class Check {
         private final String content;
-        private final List<Missing> findings = new ArrayList<>();
+        private final List<Anomaly> findings = new ArrayList<>();
         private final Map<Line, List<Integer>> intactAt = new HashMap<>();
         private final Map<Line, Integer> tornAt = new HashMap<>();
         private final NavigableSet<Integer> zeroedSlots = new TreeSet<>();
@@ -142,7 +142,7 @@ final class AppendedFile {
                     zeroedSlots.add(offset);
                 } else if (reportedCorruption.add(offset)) {
                     corrupt++;
-                    findings.add(new Missing(operation(), checkedNanos, "corrupt data at offset " + offset));
+                    findings.add(new Anomaly(operation(), checkedNanos, "corrupt data at offset " + offset));
                 }
             }
         }
@@ -195,15 +195,15 @@ final class AppendedFile {
 
         private void add(Line line, String defect) {
             line.reported = true;
-            findings.add(new Missing(
+            findings.add(new Anomaly(
                     operation(),
                     line.writtenNanos,
                     line.acknowledgedNanos.orElse(line.writtenNanos),
                     "line \"" + line.id().strip() + "\" " + defect));
         }
 
-        private Operation operation() {
-            return Operation.on(Operation.Kind.APPEND, path);
+        private FileOperation operation() {
+            return FileOperation.on(FileOperation.Kind.APPEND, path);
         }
 
         Report report() {

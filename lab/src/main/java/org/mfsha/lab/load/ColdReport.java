@@ -97,7 +97,7 @@ public record ColdReport(List<ColdOperation> operations) {
             List<String> command = new ArrayList<>(files);
             command.addFirst(client.moosefs().program("mfscheckfile").toString());
             // The exit status is not 0 if a file is missing; such files are counted below.
-            String output = Commands.attempt(client.namespace().inside(command)).output();
+            String output = Commands.tryRun(client.namespace().inside(command)).output();
             COPIES.matcher(output)
                     .results()
                     .forEach(line -> chunks.merge(Integer.valueOf(line.group(1)), 1L, Long::sum));

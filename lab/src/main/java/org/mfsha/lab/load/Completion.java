@@ -1,24 +1,27 @@
 package org.mfsha.lab.load;
 
 /**
- * An operation that ended.
+ * Records the outcome and timing of a completed file system operation.
  *
- * @param beginNanos when it was asked for ({@link System#nanoTime()})
- * @param endNanos when the application got the answer
+ * @param startNanos when the application started the operation ({@link System#nanoTime()})
+ * @param endNanos when the operation returned
  * @param detail the error message, or empty
  */
-public record Completion(Operation operation, long beginNanos, long endNanos, Outcome outcome, String detail) {
-    /** How it ended. */
+public record Completion(FileOperation operation, long startNanos, long endNanos, Outcome outcome, String detail) {
+    /** The possible outcomes of an operation. */
     public enum Outcome {
         ACKNOWLEDGED,
-        /** Done, but reported as done before: the answer to the first attempt was lost in a takeover. */
+        /**
+         * The operation took effect but returned EEXIST or ENOENT: the first reply was lost in a takeover, and mfsmount
+         * retried.
+         */
         REPEATED,
-        /** The application got an error. */
+        /** The operation returned an error to the application. */
         FAILED
     }
 
-    /** How long the application waited. */
+    /** Returns the duration of the operation in nanoseconds. */
     public long nanos() {
-        return endNanos - beginNanos;
+        return endNanos - startNanos;
     }
 }

@@ -14,20 +14,21 @@ import java.util.Deque;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
-import org.mfsha.lab.load.Operation.Kind;
+import org.mfsha.lab.load.FileOperation.Kind;
 
 /**
- * Data: one thread writes small files (4 to 64 KiB, fsynced), reads them back and reads older ones; another one appends
- * to a file that it keeps open, with fsync, and takes a new one when that is long.
+ * Generates a load of data operations with two threads. One writes and fsyncs small files (4 to 64 KiB), reads them
+ * back, and rereads older files. The other appends to an open file with fsync, and starts a new file when the current
+ * one is full.
  */
 final class DataLoad extends Load {
     private static final Logger LOG = System.getLogger(DataLoad.class.getName());
-    private static final int SMALLEST_BYTES = 4 << 10;
-    private static final int LARGEST_BYTES = 64 << 10;
+    private static final int MIN_FILE_BYTES = 4 << 10;
+    private static final int MAX_FILE_BYTES = 64 << 10;
     private static final int APPENDED_BYTES = 1 << 10;
-    private static final int RECORDS_APPENDED = 4000;
+    private static final int RECORDS_PER_FILE = 4000;
     private static final int FILES_KEPT = 300;
-    private static final Duration PAUSE = Duration.ofMillis(1);
+    private static final Duration INTERVAL = Duration.ofMillis(1);
 
     private final String directory;
 
@@ -35,14 +36,14 @@ final class DataLoad extends Load {
             Path mount,
             String directory,
             long seed,
-            Turnstile turnstile,
-            Duration rest,
+            LoadBarrier barrier,
+            Duration extraDelay,
             Consumer<Completion> observer) {
-        super(mount, turnstile, observer);
+        super(mount, barrier, observer);
         this.directory = directory;
-        work("data-files", PAUSE.plus(rest), new Writer(new SplittableRandom(seed))::turn);
+        startWorker("data-files", INTERVAL.plus(extraDelay), new Writer(new SplittableRandom(seed))::iterate);
         Appender appender = new Appender(seed);
-        work("data-append", PAUSE.plus(rest), appender::turn, appender::end);
+        startWorker("data-append", INTERVAL.plus(extraDelay), appender::iterate, appender::closeFile);
     }
 
     private static void write(FileChannel channel, byte[] bytes) throws IOException {
@@ -55,39 +56,40 @@ final class DataLoad extends Load {
 
     private final class Writer {
         private final SplittableRandom random;
-        private final Deque<Operation> kept = new ArrayDeque<>();
+        private final Deque<FileOperation> kept = new ArrayDeque<>();
         private int next;
 
         Writer(SplittableRandom random) {
             this.random = random;
         }
 
-        void turn() {
+        void iterate() {
             String path = directory + "/s" + next++;
-            Content content = new Content(random.nextLong(), random.nextInt(SMALLEST_BYTES, LARGEST_BYTES + 1), 1);
-            Operation write = Operation.content(Kind.WRITE, path, content);
-            if (create(path) && attempt().make(write, () -> write(path, content))) {
+            FileContent content =
+                    new FileContent(random.nextLong(), random.nextInt(MIN_FILE_BYTES, MAX_FILE_BYTES + 1), 1);
+            FileOperation write = FileOperation.content(Kind.WRITE, path, content);
+            if (create(path) && runner().run(write, () -> write(path, content))) {
                 kept.addLast(write);
                 read(write);
             }
             if (kept.size() > FILES_KEPT) {
-                Operation oldest = kept.removeFirst();
+                FileOperation oldest = kept.removeFirst();
                 read(oldest);
                 remove(Kind.UNLINK, oldest.path());
             }
         }
 
-        private void write(String path, Content content) throws IOException {
-            try (FileChannel channel = FileChannel.open(attempt().at(path), StandardOpenOption.WRITE)) {
+        private void write(String path, FileContent content) throws IOException {
+            try (FileChannel channel = FileChannel.open(runner().resolve(path), StandardOpenOption.WRITE)) {
                 DataLoad.write(channel, content.record(0));
             }
         }
 
-        private void read(Operation written) {
-            Content content = written.content().orElseThrow();
-            attempt().make(Operation.content(Kind.READ, written.path(), content), () -> {
-                if (!content.isAllOf(Files.readAllBytes(attempt().at(written.path())))) {
-                    ledger().spoiled(written.path(), "the application read something else");
+        private void read(FileOperation written) {
+            FileContent content = written.content().orElseThrow();
+            runner().run(FileOperation.content(Kind.READ, written.path(), content), () -> {
+                if (!content.matches(Files.readAllBytes(runner().resolve(written.path())))) {
+                    ledger().reportCorrupt(written.path(), "the application read something else");
                 }
             });
         }
@@ -97,52 +99,52 @@ final class DataLoad extends Load {
         private final SplittableRandom seeds;
         private int files;
         private String path;
-        private Content content;
+        private FileContent content;
         private Optional<FileChannel> open = Optional.empty();
 
         Appender(long seed) {
             this.seeds = new SplittableRandom(~seed);
-            next();
+            startFile();
         }
 
-        private void next() {
+        private void startFile() {
             path = directory + "/appended" + files++;
-            content = new Content(seeds.nextLong(), APPENDED_BYTES, 0);
+            content = new FileContent(seeds.nextLong(), APPENDED_BYTES, 0);
         }
 
-        void turn() {
-            if (content.records() > 0 && ledger().isOpen(path)) {
-                end(); // what it holds is not known any more
-                next();
+        void iterate() {
+            if (content.records() > 0 && ledger().isIndeterminate(path)) {
+                closeFile(); // The content of the file is now unknown.
+                startFile();
             }
-            Content longer = content.appended();
-            if (attempt().make(Operation.content(Kind.APPEND, path, longer), () -> append(longer))) {
+            FileContent longer = content.appended();
+            if (runner().run(FileOperation.content(Kind.APPEND, path, longer), () -> append(longer))) {
                 content = longer;
             }
-            if (content.records() == RECORDS_APPENDED) {
+            if (content.records() == RECORDS_PER_FILE) {
                 String full = path;
-                end();
-                next();
+                closeFile();
+                startFile();
                 remove(Kind.UNLINK, full);
             }
         }
 
-        void end() {
+        void closeFile() {
             try {
                 if (open.isPresent()) {
                     open.get().close();
                 }
             } catch (IOException error) {
-                // Every record was synced before: a close has nothing left to say about them.
-                LOG.log(Level.DEBUG, "closing " + path, error);
+                // Every record was already fsynced, so a failed close does not affect any of them.
+                LOG.log(Level.DEBUG, "could not close " + path, error);
             }
             open = Optional.empty();
         }
 
-        private void append(Content longer) throws IOException {
+        private void append(FileContent longer) throws IOException {
             if (open.isEmpty()) {
                 open = Optional.of(
-                        FileChannel.open(attempt().at(path), StandardOpenOption.CREATE, StandardOpenOption.WRITE));
+                        FileChannel.open(runner().resolve(path), StandardOpenOption.CREATE, StandardOpenOption.WRITE));
             }
             FileChannel channel = open.get();
             channel.position((long) APPENDED_BYTES * content.records());

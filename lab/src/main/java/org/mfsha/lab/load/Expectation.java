@@ -3,37 +3,45 @@ package org.mfsha.lab.load;
 import java.util.Optional;
 
 /**
- * What must be true of a name, by what was acknowledged last.
+ * The expected state of a path, according to the last acknowledged operation on it.
  *
- * @param present whether there must be such a name
- * @param content what it must hold, where known
- * @param cause the operation that made it so
- * @param acknowledgedNanos when that was acknowledged
- * @param naming the operation that made the name, or took it away
- * @param namedNanos when that one was acknowledged: who loses the name loses what was written to it later, too
+ * @param present whether the path must exist
+ * @param content the expected content, if known
+ * @param cause the operation that produced this state
+ * @param acknowledgedNanos when {@code cause} was acknowledged
+ * @param pathOperation the operation that created or removed the path
+ * @param pathAcknowledgedNanos when that operation was acknowledged. If it is lost, later writes to the file are lost as well
  */
 record Expectation(
         boolean present,
-        Optional<Content> content,
-        Operation cause,
+        Optional<FileContent> content,
+        FileOperation cause,
         long acknowledgedNanos,
-        Operation naming,
-        long namedNanos) {
-    /** What an operation that ended makes true of a name that it makes or takes away. */
-    static Expectation named(boolean present, Completion by) {
-        Operation operation = by.operation();
-        return new Expectation(present, operation.content(), operation, by.endNanos(), operation, by.endNanos());
+        FileOperation pathOperation,
+        long pathAcknowledgedNanos) {
+    /** Returns the expected state of a path that a completed operation has created or removed. */
+    static Expectation of(boolean present, Completion completion) {
+        FileOperation operation = completion.operation();
+        return new Expectation(
+                present, operation.content(), operation, completion.endNanos(), operation, completion.endNanos());
     }
 
-    /** The same name with what was written to it. */
-    Expectation holding(Completion by) {
-        return new Expectation(present, by.operation().content(), by.operation(), by.endNanos(), naming, namedNanos);
+    /** Returns the expected state of the same path after a completed write. */
+    Expectation afterWrite(Completion completion) {
+        return new Expectation(
+                present,
+                completion.operation().content(),
+                completion.operation(),
+                completion.endNanos(),
+                pathOperation,
+                pathAcknowledgedNanos);
     }
 
-    /** Whether it must be a file without a byte in it. */
+    /** Returns whether the path must be an empty file. */
     boolean isEmptyFile() {
         return present
                 && content.isEmpty()
-                && (naming.kind() == Operation.Kind.CREATE || naming.target().isPresent());
+                && (pathOperation.kind() == FileOperation.Kind.CREATE
+                        || pathOperation.target().isPresent());
     }
 }

@@ -10,50 +10,55 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** Everything the file system was asked for and answered, and what must be there by now. Thread-safe. */
+/**
+ * Records the operations of a load and their outcomes, and derives the expected state of each path from them.
+ * Thread-safe.
+ */
 public final class Ledger {
     private final List<Completion> completions = new ArrayList<>();
     private final Map<String, Expectation> expectations = new HashMap<>();
-    private final List<Missing> vanished = new ArrayList<>();
+    private final List<Anomaly> anomalies = new ArrayList<>();
     private final Set<String> lost = new HashSet<>();
-    private final List<Operation> begun = new ArrayList<>();
-    private final Set<String> open = new HashSet<>();
+    private final List<FileOperation> inFlight = new ArrayList<>();
+    private final Set<String> indeterminate = new HashSet<>();
     private final Map<String, List<Long>> appends = new HashMap<>();
     private final Consumer<Completion> observer;
 
-    /** An empty ledger. */
+    /** Creates an empty ledger. */
     public Ledger() {
         this(_ -> {});
     }
 
-    /** An empty ledger that passes every operation on as it ends; the observer must be quick. */
+    /**
+     * Creates an empty ledger that passes each completed operation to an observer. The observer must return quickly.
+     */
     Ledger(Consumer<Completion> observer) {
         this.observer = observer;
     }
 
-    /** An operation is asked for; {@link #end} follows when the answer is there. */
-    synchronized void begin(Operation operation) {
-        begun.add(operation);
+    /** Marks an operation as in flight. The caller must call {@link #markFinished} when the operation returns. */
+    synchronized void markStarted(FileOperation operation) {
+        inFlight.add(operation);
     }
 
-    /** The answer is there, and entered if it is one. */
-    synchronized void end(Operation operation) {
-        begun.remove(operation);
+    /** Marks an operation as no longer in flight. Its outcome, if any, must already be recorded. */
+    synchronized void markFinished(FileOperation operation) {
+        inFlight.remove(operation);
     }
 
-    /** Operations that were asked for and have not ended. */
-    synchronized List<Operation> unanswered() {
-        return List.copyOf(begun);
+    /** Returns the operations that have started but not returned. */
+    synchronized List<FileOperation> inFlight() {
+        return List.copyOf(inFlight);
     }
 
-    /** Enters an operation that ended; a failed one leaves the state of its names open. */
-    public synchronized void enter(Completion completion) {
+    /** Records a completed operation. After a failed operation, the state of its paths is indeterminate. */
+    public synchronized void recordCompletion(Completion completion) {
         completions.add(completion);
         observer.accept(completion);
-        Operation operation = completion.operation();
+        FileOperation operation = completion.operation();
         if (completion.outcome() == Completion.Outcome.FAILED) {
-            leaveOpen(operation.path());
-            operation.target().ifPresent(this::leaveOpen);
+            markIndeterminate(operation.path());
+            operation.target().ifPresent(this::markIndeterminate);
             return;
         }
         switch (operation.kind()) {
@@ -77,51 +82,54 @@ public final class Ledger {
     }
 
     /**
-     * Enters that an acknowledged name was found gone by the application itself. One loss is counted once,
-     * however often the application comes back to it.
+     * Records that the application found a path missing. The loss of an acknowledged path is counted once, however
+     * often the application accesses the path again.
      *
-     * @return whether it is a loss, found now or earlier; if not, it never was there
+     * @return true if the path is lost, whether detected now or earlier; false if it was not expected to exist
      */
-    public synchronized boolean vanished(String path, String finding) {
+    public synchronized boolean reportMissing(String path, String finding) {
         Expectation expected = expectations.get(path);
         if (expected != null && expected.present()) {
-            lose(path, new Missing(expected.naming(), expected.namedNanos(), finding));
+            recordLoss(path, new Anomaly(expected.pathOperation(), expected.pathAcknowledgedNanos(), finding));
         }
         return lost.contains(path);
     }
 
-    /** Enters that a name is not there because of another loss: no loss of its own, nor an error for who comes to it. */
-    synchronized void neverCame(String path) {
+    /**
+     * Records that a path is missing because of another loss. It does not count as a separate loss, and accessing it
+     * does not count as an error.
+     */
+    synchronized void markIndirectlyLost(String path) {
         lost.add(path);
     }
 
-    /** Enters that the application read something else than what it wrote. */
-    synchronized void spoiled(String path, String finding) {
+    /** Records that the application read different data than it had written. */
+    synchronized void reportCorrupt(String path, String finding) {
         Expectation expected = expectations.get(path);
         if (expected != null && expected.present()) {
-            lose(path, new Missing(expected.cause(), expected.acknowledgedNanos(), finding));
+            recordLoss(path, new Anomaly(expected.cause(), expected.acknowledgedNanos(), finding));
         }
     }
 
-    private void lose(String path, Missing loss) {
-        leaveOpen(path);
+    private void recordLoss(String path, Anomaly loss) {
+        markIndeterminate(path);
         lost.add(path);
-        vanished.add(loss);
+        anomalies.add(loss);
     }
 
-    /** How much the application got done between two moments. */
-    public synchronized Figures figures(long fromNanos, long toNanos) {
-        return Figures.of(completions, fromNanos, toNanos);
+    /** Returns the statistics of the operations that completed in a time interval. */
+    public synchronized LoadStats stats(long fromNanos, long toNanos) {
+        return LoadStats.of(completions, fromNanos, toNanos);
     }
 
-    /** The operations that were completed between two moments. */
+    /** Returns the operations that completed in a time interval. */
     public synchronized List<Completion> between(long fromNanos, long toNanos) {
         return completions.stream()
                 .filter(completion -> completion.endNanos() - fromNanos >= 0 && completion.endNanos() - toNanos <= 0)
                 .toList();
     }
 
-    /** How many operations were completed after a moment. */
+    /** Returns the number of operations that completed after the given time. */
     public synchronized long completedSince(long nanos) {
         long count = 0;
         for (int i = completions.size() - 1; i >= 0 && completions.get(i).endNanos() - nanos > 0; i--) {
@@ -130,43 +138,48 @@ public final class Ledger {
         return count;
     }
 
-    /** Drops the times of operations that ended before this moment; what must be there is not forgotten. */
-    public synchronized void forgetBefore(long nanos) {
+    /** Discards the records of operations that completed before the given time. The expected state is kept. */
+    public synchronized void discardBefore(long nanos) {
         completions.removeIf(completion -> completion.endNanos() - nanos < 0);
     }
 
-    /** Enters a finding that concerns no name's state. */
-    synchronized void find(Missing finding) {
-        vanished.add(finding);
+    /** Records an anomaly that does not affect the expected state of any path. */
+    synchronized void reportAnomaly(Anomaly finding) {
+        anomalies.add(finding);
     }
 
-    /** When this record of a file that was appended to was acknowledged; empty for any other file. */
-    synchronized OptionalLong appended(String path, int record) {
+    /** Returns when an appended record was acknowledged, or empty if no such append is recorded. */
+    synchronized OptionalLong appendAcknowledgedNanos(String path, int record) {
         List<Long> times = appends.getOrDefault(path, List.of());
         return record < times.size() ? OptionalLong.of(times.get(record)) : OptionalLong.empty();
     }
 
-    /** Whether nobody can say if this name must be there: an operation on it failed, or its loss is known. */
-    synchronized boolean isOpen(String path) {
-        return open.contains(path);
+    /**
+     * Returns whether the state of a path is unknown, because an operation on it failed or its loss was already
+     * reported.
+     */
+    synchronized boolean isIndeterminate(String path) {
+        return indeterminate.contains(path);
     }
 
     synchronized Map<String, Expectation> expectations() {
         return new TreeMap<>(expectations);
     }
 
-    /** Takes what the application found gone so far. */
-    synchronized List<Missing> takeVanished() {
-        List<Missing> taken = List.copyOf(vanished);
-        vanished.clear();
+    /** Returns and clears the anomalies that the application has detected so far. */
+    synchronized List<Anomaly> takeAnomalies() {
+        List<Anomaly> taken = List.copyOf(anomalies);
+        anomalies.clear();
         return taken;
     }
 
-    /** After a verification: what was missed is reported, so it is expected no longer; nor is absence to be recalled. */
-    synchronized void settle(Iterable<String> reported) {
+    /**
+     * Discards the expectations for the paths that a verification has reported, and for all paths that must not exist.
+     */
+    synchronized void finishVerification(Iterable<String> reported) {
         for (String path : reported) {
             Expectation expected = expectations.remove(path);
-            open.add(path);
+            indeterminate.add(path);
             if (expected != null && expected.present()) {
                 lost.add(path);
             }
@@ -174,26 +187,29 @@ public final class Ledger {
         expectations.values().removeIf(expectation -> !expectation.present());
     }
 
-    private void leaveOpen(String path) {
+    private void markIndeterminate(String path) {
         expectations.remove(path);
-        open.add(path);
+        indeterminate.add(path);
     }
 
     private void expect(String path, boolean present, Completion completion) {
-        expect(path, Expectation.named(present, completion));
+        expect(path, Expectation.of(present, completion));
     }
 
-    /** The name was made by an earlier operation, or by this one if nothing is known of one. */
+    /**
+     * Updates the expected content of a file. If no earlier operation is known to have created the file, this one
+     * counts as its creation.
+     */
     private void expectContent(Completion completion) {
         String path = completion.operation().path();
         Expectation before = expectations.get(path);
         boolean known = before != null && before.present();
-        expect(path, known ? before.holding(completion) : Expectation.named(true, completion));
+        expect(path, known ? before.afterWrite(completion) : Expectation.of(true, completion));
     }
 
     private void expect(String path, Expectation expectation) {
         lost.remove(path);
-        open.remove(path);
+        indeterminate.remove(path);
         expectations.put(path, expectation);
     }
 }

@@ -8,34 +8,39 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
-import org.mfsha.lab.load.Operation.Kind;
+import org.mfsha.lab.load.FileOperation.Kind;
 
-/** An application at work: threads that repeat a turn until told to end. */
+/**
+ * Base class for simulated applications. Runs worker threads that repeat file system operations until the load is
+ * closed.
+ */
 public abstract class Load implements AutoCloseable {
-    private static final Duration END_LIMIT = Duration.ofSeconds(5);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
     private final Ledger ledger;
-    private final Turnstile turnstile;
-    private final Attempt attempt;
+    private final LoadBarrier barrier;
+    private final OperationRunner runner;
     private final List<Thread> threads = new ArrayList<>();
-    private volatile boolean ending;
+    private volatile boolean stopping;
 
-    Load(Path mount, Turnstile turnstile, Consumer<Completion> observer) {
+    Load(Path mount, LoadBarrier barrier, Consumer<Completion> observer) {
         this.ledger = new Ledger(observer);
-        this.turnstile = turnstile;
-        this.attempt = new Attempt(mount, ledger);
+        this.barrier = barrier;
+        this.runner = new OperationRunner(mount, ledger);
     }
 
-    /** What it was promised so far. */
+    /** Returns the ledger in which this load records its operations. */
     public final Ledger ledger() {
         return ledger;
     }
 
-    /** Tells the threads to end and waits a few seconds; those that hang in the file system are left to it. */
+    /**
+     * Stops the worker threads and waits a few seconds for them. Threads that hang in the file system are abandoned.
+     */
     @Override
     public final void close() {
-        ending = true;
-        long deadline = System.nanoTime() + END_LIMIT.toNanos();
+        stopping = true;
+        long deadline = System.nanoTime() + STOP_TIMEOUT.toNanos();
         try {
             for (Thread thread : threads) {
                 thread.join(Math.max(1, TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime())));
@@ -45,35 +50,38 @@ public abstract class Load implements AutoCloseable {
         }
     }
 
-    final Attempt attempt() {
-        return attempt;
+    final OperationRunner runner() {
+        return runner;
     }
 
     final boolean create(String path) {
-        return attempt.make(Operation.on(Kind.CREATE, path), () -> Files.createFile(attempt.at(path)));
+        return runner.run(FileOperation.on(Kind.CREATE, path), () -> Files.createFile(runner.resolve(path)));
     }
 
     final boolean mkdir(String path) {
-        return attempt.make(Operation.on(Kind.MKDIR, path), () -> Files.createDirectory(attempt.at(path)));
+        return runner.run(FileOperation.on(Kind.MKDIR, path), () -> Files.createDirectory(runner.resolve(path)));
     }
 
     final boolean remove(Kind kind, String path) {
-        return attempt.make(Operation.on(kind, path), () -> Files.delete(attempt.at(path)));
+        return runner.run(FileOperation.on(kind, path), () -> Files.delete(runner.resolve(path)));
     }
 
-    /** Starts a thread that repeats this, held at the turnstile between two turns, with a pause after each. */
-    final void work(String name, Duration pause, Runnable turn) {
-        work(name, pause, turn, () -> {});
+    /**
+     * Starts a thread that repeats an iteration and sleeps after each one. The barrier can block the thread between
+     * iterations.
+     */
+    final void startWorker(String name, Duration interval, Runnable iteration) {
+        startWorker(name, interval, iteration, () -> {});
     }
 
-    /** The same, with something to do after the last turn. */
-    final void work(String name, Duration pause, Runnable turn, Runnable end) {
+    /** Starts a worker thread that runs a final action after its last iteration. */
+    final void startWorker(String name, Duration interval, Runnable iteration, Runnable onStop) {
         threads.add(Thread.ofPlatform().daemon().name(name).start(() -> {
-            while (!ending) {
-                turnstile.pass(turn);
-                LockSupport.parkNanos(pause.toNanos());
+            while (!stopping) {
+                barrier.runIteration(iteration);
+                LockSupport.parkNanos(interval.toNanos());
             }
-            end.run();
+            onStop.run();
         }));
     }
 }

@@ -5,35 +5,39 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.function.Consumer;
-import org.mfsha.lab.load.Operation.Kind;
+import org.mfsha.lab.load.FileOperation.Kind;
 
-/** Metadata only: two threads create, rename and unlink files and make and remove directories of their own names. */
+/**
+ * Generates a load of metadata operations. Two threads, each in its own directory, create, rename and unlink files, and
+ * create and remove directories.
+ */
 final class MetadataLoad extends Load {
     private static final int THREADS = 2;
     private static final int NAMES_PER_DIRECTORY = 250;
     private static final int REMOVED_AFTER = 40;
     private static final int KEPT_ONE_IN = 4;
     private static final int NONE_KEPT_AFTER = 1000;
-    private static final Duration PAUSE = Duration.ofNanos(500_000);
+    private static final Duration INTERVAL = Duration.ofNanos(500_000);
 
-    MetadataLoad(Path mount, String directory, Turnstile turnstile, Duration rest, Consumer<Completion> observer) {
-        super(mount, turnstile, observer);
+    MetadataLoad(
+            Path mount, String directory, LoadBarrier barrier, Duration extraDelay, Consumer<Completion> observer) {
+        super(mount, barrier, observer);
         for (int thread = 0; thread < THREADS; thread++) {
-            Walker walker = new Walker(directory + "/t" + thread);
-            work("metadata-" + thread, PAUSE.plus(rest), walker::turn);
+            Worker worker = new Worker(directory + "/t" + thread);
+            startWorker("metadata-" + thread, INTERVAL.plus(extraDelay), worker::iterate);
         }
     }
 
-    private final class Walker {
+    private final class Worker {
         private final String directory;
         private int next;
         private boolean started;
 
-        Walker(String directory) {
+        Worker(String directory) {
             this.directory = directory;
         }
 
-        void turn() {
+        void iterate() {
             if (!started) {
                 started = mkdir(directory);
                 return;
@@ -45,11 +49,12 @@ final class MetadataLoad extends Load {
             String created = bucket(number) + "/f" + number;
             if (create(created)) {
                 String renamed = renamed(number);
-                attempt()
-                        .make(
-                                Operation.rename(created, renamed),
+                runner().run(
+                                FileOperation.rename(created, renamed),
                                 () -> Files.move(
-                                        attempt().at(created), attempt().at(renamed), StandardCopyOption.ATOMIC_MOVE));
+                                        runner().resolve(created),
+                                        runner().resolve(renamed),
+                                        StandardCopyOption.ATOMIC_MOVE));
             }
             mkdir(subdirectory(number));
             int old = number - REMOVED_AFTER;

@@ -14,12 +14,12 @@ import org.mfsha.lab.system.Await;
 
 /** Runs the metadata, data and append loads on two mounts, and verifies everything that was acknowledged to them. */
 public final class Workload implements AutoCloseable {
-    private static final Duration QUIET_LIMIT = Duration.ofMinutes(1);
-    private static final int PROOF_OPERATIONS = 50;
+    private static final Duration PAUSE_TIMEOUT = Duration.ofMinutes(1);
+    private static final int LIVENESS_OPERATIONS = 50;
 
-    private final Turnstile turnstile = new Turnstile();
+    private final LoadBarrier barrier = new LoadBarrier();
     private final List<Load> loads = new ArrayList<>();
-    private final List<Turnstile.Quiet<List<Missing>>> checks = new ArrayList<>();
+    private final List<LoadBarrier.PausedTask<List<Anomaly>>> checks = new ArrayList<>();
     private Optional<Ledger> metadata = Optional.empty();
     private Optional<Ledger> data = Optional.empty();
     private Optional<AppendLoad> appends = Optional.empty();
@@ -39,21 +39,22 @@ public final class Workload implements AutoCloseable {
     /**
      * Starts only the metadata and data loads, at a lower rate.
      *
-     * @param rest additional pause of each thread after every iteration
+     * @param extraDelay additional pause of each thread after every iteration
      */
-    public Workload(Path metadataMount, Path dataMount, String name, long seed, Duration rest) throws IOException {
-        startFiles(metadataMount, dataMount, name, seed, rest, _ -> {});
+    public Workload(Path metadataMount, Path dataMount, String name, long seed, Duration extraDelay)
+            throws IOException {
+        startFiles(metadataMount, dataMount, name, seed, extraDelay, _ -> {});
     }
 
     /**
      * Starts the standard workload on client1 and client2: the metadata, data and append loads, each in a new directory.
      *
      * @param name of those directories; not used before on this file system
-     * @param rest additional pause of each thread after every iteration; zero for full load
+     * @param extraDelay additional pause of each thread after every iteration; zero for full load
      */
-    public static Workload standard(Lab lab, String name, long seed, Duration rest)
+    public static Workload standard(Lab lab, String name, long seed, Duration extraDelay)
             throws IOException, InterruptedException {
-        return standard(lab, name, seed, rest, _ -> {});
+        return standard(lab, name, seed, extraDelay, _ -> {});
     }
 
     /**
@@ -61,11 +62,11 @@ public final class Workload implements AutoCloseable {
      *
      * @param observer receives the operations as they complete, from several threads
      */
-    public static Workload standard(Lab lab, String name, long seed, Duration rest, Consumer<Completion> observer)
+    public static Workload standard(Lab lab, String name, long seed, Duration extraDelay, Consumer<Completion> observer)
             throws IOException, InterruptedException {
         Workload workload = new Workload();
-        workload.startAppends(lab, name, rest, observer);
-        workload.startFiles(lab.mount("client1"), lab.mount("client2"), name, seed, rest, observer);
+        workload.startAppends(lab, name, extraDelay, observer);
+        workload.startFiles(lab.mount("client1"), lab.mount("client2"), name, seed, extraDelay, observer);
         return workload;
     }
 
@@ -82,60 +83,67 @@ public final class Workload implements AutoCloseable {
      * @param otherMount the mount through which the data is verified
      */
     public static Workload dataOnly(
-            Path mount, Path otherMount, String name, long seed, Duration rest, Consumer<Completion> observer)
+            Path mount, Path otherMount, String name, long seed, Duration extraDelay, Consumer<Completion> observer)
             throws IOException {
         Workload workload = new Workload();
-        workload.startData(mount, otherMount, name, seed, rest, observer);
+        workload.startData(mount, otherMount, name, seed, extraDelay, observer);
         return workload;
     }
 
     private void startFiles(
-            Path metadataMount, Path dataMount, String name, long seed, Duration rest, Consumer<Completion> observer)
+            Path metadataMount,
+            Path dataMount,
+            String name,
+            long seed,
+            Duration extraDelay,
+            Consumer<Completion> observer)
             throws IOException {
         String metadataDirectory = "metadata-" + name;
         Files.createDirectory(metadataMount.resolve(metadataDirectory));
         metadata = add(
-                new MetadataLoad(metadataMount, metadataDirectory, turnstile, rest, observer),
-                new Verification(dataMount, metadataDirectory));
-        startData(dataMount, metadataMount, name, seed, rest, observer);
+                new MetadataLoad(metadataMount, metadataDirectory, barrier, extraDelay, observer),
+                new LoadVerifier(dataMount, metadataDirectory));
+        startData(dataMount, metadataMount, name, seed, extraDelay, observer);
     }
 
     private void startData(
-            Path mount, Path otherMount, String name, long seed, Duration rest, Consumer<Completion> observer)
+            Path mount, Path otherMount, String name, long seed, Duration extraDelay, Consumer<Completion> observer)
             throws IOException {
         String directory = "data-" + name;
         Files.createDirectory(mount.resolve(directory));
         data = add(
-                new DataLoad(mount, directory, seed, turnstile, rest, observer),
-                new Verification(otherMount, directory));
+                new DataLoad(mount, directory, seed, barrier, extraDelay, observer),
+                new LoadVerifier(otherMount, directory));
     }
 
-    private Optional<Ledger> add(Load load, Verification verification) {
+    private Optional<Ledger> add(Load load, LoadVerifier verifier) {
         loads.add(load);
-        checks.add(() -> verification.run(load.ledger()));
+        checks.add(() -> verifier.run(load.ledger()));
         return Optional.of(load.ledger());
     }
 
-    private void startAppends(Lab lab, String name, Duration rest, Consumer<Completion> observer)
+    private void startAppends(Lab lab, String name, Duration extraDelay, Consumer<Completion> observer)
             throws IOException, InterruptedException {
-        AppendLoad load = new AppendLoad(lab, "appends-" + name, turnstile, rest, observer);
+        AppendLoad load = new AppendLoad(lab, "appends-" + name, barrier, extraDelay, observer);
         loads.add(load);
         checks.add(load::check);
         appends = Optional.of(load);
     }
 
-    /** What the metadata application felt. */
-    public Figures metadataFigures(long fromNanos, long toNanos) {
-        return figures(metadata, fromNanos, toNanos);
+    /** Returns the statistics of the metadata load. */
+    public LoadStats metadataStats(long fromNanos, long toNanos) {
+        return stats(metadata, fromNanos, toNanos);
     }
 
-    /** Returns the figures of the data and append loads: counts are added, and times are those of the slower load. */
-    public Figures dataFigures(long fromNanos, long toNanos) {
-        return figures(data, fromNanos, toNanos).and(figures(appends.map(Load::ledger), fromNanos, toNanos));
+    /**
+     * Returns the statistics of the data and append loads: counts are added, and times are those of the slower load.
+     */
+    public LoadStats dataStats(long fromNanos, long toNanos) {
+        return stats(data, fromNanos, toNanos).merge(stats(appends.map(Load::ledger), fromNanos, toNanos));
     }
 
-    private static Figures figures(Optional<Ledger> ledger, long fromNanos, long toNanos) {
-        return ledger.map(present -> present.figures(fromNanos, toNanos)).orElse(Figures.NONE);
+    private static LoadStats stats(Optional<Ledger> ledger, long fromNanos, long toNanos) {
+        return ledger.map(present -> present.stats(fromNanos, toNanos)).orElse(LoadStats.NONE);
     }
 
     /** Returns the counts of appended lines from all verifications since the previous call. */
@@ -143,17 +151,17 @@ public final class Workload implements AutoCloseable {
         return appends.map(AppendLoad::takeCounts).orElse(AppendCounts.NONE);
     }
 
-    /** The metadata operations that were completed between two moments. */
+    /** Returns the metadata operations that completed in a time interval. */
     public List<Completion> metadataOperations(long fromNanos, long toNanos) {
         return metadata.map(ledger -> ledger.between(fromNanos, toNanos)).orElse(List.of());
     }
 
-    /** Waits until each application has completed this many operations since then. */
-    public void awaitProgress(long sinceNanos, int operations, Duration limit)
+    /** Waits until each load has completed this many operations since the given time. */
+    public void awaitProgress(long sinceNanos, int operations, Duration timeout)
             throws IOException, InterruptedException, TimeoutException {
         Await.until(
-                "progress of all applications",
-                limit,
+                "all loads to make progress",
+                timeout,
                 () -> loads.stream().allMatch(load -> load.ledger().completedSince(sinceNanos) >= operations));
     }
 
@@ -165,17 +173,18 @@ public final class Workload implements AutoCloseable {
     }
 
     /**
-     * Waits until they are well under way.
+     * Waits until all loads have warmed up and are still making progress.
      *
-     * @param sinceNanos when they began ({@link System#nanoTime()})
-     * @param operations how many each has completed by then
-     * @param age how long they have worked by then
+     * @param sinceNanos when the loads started ({@link System#nanoTime()})
+     * @param operations the minimum number of operations that each load must have completed
+     * @param minRuntime the minimum time that the loads must have run
      */
-    public void awaitWarm(long sinceNanos, int operations, Duration age, Duration limit)
+    public void awaitWarmup(long sinceNanos, int operations, Duration minRuntime, Duration timeout)
             throws IOException, InterruptedException, TimeoutException {
-        awaitProgress(sinceNanos, operations, limit);
-        Await.until("age of the applications", limit, () -> System.nanoTime() - sinceNanos > age.toNanos());
-        awaitProgress(System.nanoTime(), PROOF_OPERATIONS, limit);
+        awaitProgress(sinceNanos, operations, timeout);
+        Await.until(
+                "the end of the warm-up period", timeout, () -> System.nanoTime() - sinceNanos > minRuntime.toNanos());
+        awaitProgress(System.nanoTime(), LIVENESS_OPERATIONS, timeout);
     }
 
     /**
@@ -183,39 +192,41 @@ public final class Workload implements AutoCloseable {
      *
      * @throws TimeoutException if an operation hangs for a minute
      */
-    public List<Missing> verify() throws IOException, InterruptedException, TimeoutException {
-        return verify(QUIET_LIMIT);
+    public List<Anomaly> verify() throws IOException, InterruptedException, TimeoutException {
+        return verify(PAUSE_TIMEOUT);
     }
 
     /**
-     * The same with another limit.
+     * Like {@link #verify()}, with a custom timeout.
      *
-     * @throws TimeoutException if an operation hangs longer than this
+     * @throws TimeoutException if an operation hangs for longer than the timeout
      */
-    public List<Missing> verify(Duration hanging) throws IOException, InterruptedException, TimeoutException {
-        return turnstile.quiet(hanging, this::missing);
+    public List<Anomaly> verify(Duration timeout) throws IOException, InterruptedException, TimeoutException {
+        return barrier.runPaused(timeout, this::findAnomalies);
     }
 
-    /** The same, but operations that hang longer than this are told instead of waited for. */
-    public Verified verifyAllBut(Duration hanging) throws IOException, InterruptedException {
-        return turnstile.almostQuiet(hanging, () -> {
-            List<Operation> unanswered = new ArrayList<>();
-            loads.forEach(load -> unanswered.addAll(load.ledger().unanswered()));
-            return new Verified(missing(), unanswered);
+    /**
+     * Like {@link #verify(Duration)}, but reports operations that hang for longer than the timeout instead of failing.
+     */
+    public VerificationOutcome verifyIgnoringHangs(Duration timeout) throws IOException, InterruptedException {
+        return barrier.runPausedIgnoringHangs(timeout, () -> {
+            List<FileOperation> inFlight = new ArrayList<>();
+            loads.forEach(load -> inFlight.addAll(load.ledger().inFlight()));
+            return new VerificationOutcome(findAnomalies(), inFlight);
         });
     }
 
-    private List<Missing> missing() throws IOException, InterruptedException {
-        List<Missing> missing = new ArrayList<>();
-        for (Turnstile.Quiet<List<Missing>> check : checks) {
-            missing.addAll(check.run());
+    private List<Anomaly> findAnomalies() throws IOException, InterruptedException {
+        List<Anomaly> anomalies = new ArrayList<>();
+        for (LoadBarrier.PausedTask<List<Anomaly>> check : checks) {
+            anomalies.addAll(check.run());
         }
-        return missing;
+        return anomalies;
     }
 
-    /** Drops the times of operations that ended before this moment; what must be there is not forgotten. */
-    public void forgetBefore(long nanos) {
-        loads.forEach(load -> load.ledger().forgetBefore(nanos));
+    /** Discards the records of operations that completed before the given time. The expected state is kept. */
+    public void discardBefore(long nanos) {
+        loads.forEach(load -> load.ledger().discardBefore(nanos));
     }
 
     /** Stops all loads. */

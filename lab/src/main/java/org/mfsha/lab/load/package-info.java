@@ -1,17 +1,18 @@
 /**
- * An application that remembers what it was promised.
+ * Generates client load and verifies that the file system preserves every operation that it has acknowledged.
  *
- * <p>{@code MetadataLoad} and {@code DataLoad} work on mount points as any
- * application would. Whatever the file system acknowledged goes into a {@link org.mfsha.lab.load.Ledger}, with the
- * monotonic times of its begin and end. From that follow the figures (stall, longest operation, errors) and what must
- * be there now; {@code Verification} compares the latter with what another mount shows.
+ * <p>{@code MetadataLoad} and {@code DataLoad} access mount points like ordinary applications. They record each
+ * operation in a {@link org.mfsha.lab.load.Ledger}, with its monotonic start and end times. The ledger provides the
+ * statistics (longest stall, slowest operation, errors) and the expected state of the file system. {@code LoadVerifier}
+ * compares the expected state with what another mount shows.
  *
- * <p>{@code AppendLoad} appends lines with {@code O_APPEND} from one and from two mounts. {@code AppendedFile} compares them
- * with the content that a new mount reads.
+ * <p>{@code AppendLoad} appends lines with {@code O_APPEND} from one and from two mounts. {@code AppendedFile} compares
+ * them with the content that a new mount reads.
  *
- * <p>Repeated operations: when the master dies after it executed a request and before its answer arrived, mfsmount asks
- * the next master again (mfsclient/mastercomm.c, 3.0.117). An operation that works only once then reports EEXIST or
- * ENOENT although it succeeded. The loads use names of their own, so they can tell: if the effect is there and the
- * operation was long enough to have met a takeover, it counts as {@code repeated}; otherwise it is an error or a loss.
+ * <p>Repeated operations: if the master fails after executing a request but before its reply arrives, mfsmount resends
+ * the request to the next master (mfsclient/mastercomm.c, 3.0.117). A non-idempotent operation then reports EEXIST or
+ * ENOENT although it succeeded. The loads can detect this case because they use unique names. If the operation has
+ * taken effect and lasted long enough to have spanned a takeover, it counts as {@code repeated}. Otherwise it is an
+ * error or a loss.
  */
 package org.mfsha.lab.load;

@@ -10,67 +10,67 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Waits, with a deadline, for things that announce themselves nowhere. It looks often at first, then ever less, so that a
- * wait gets a tenth longer at most and looking does not take the processor from what is waited for.
+ * Waits for conditions that can only be polled, with a timeout. The polling interval grows with the elapsed time, so
+ * polling lengthens a long wait by at most a tenth and takes little CPU time from the awaited processes.
  */
 public final class Await {
-    private static final long LEAST_PAUSE_MILLIS = 10;
-    private static final long MOST_PAUSE_MILLIS = 100;
+    private static final long MIN_INTERVAL_MILLIS = 10;
+    private static final long MAX_INTERVAL_MILLIS = 100;
 
     private Await() {}
 
-    /** Something that may have happened by now. */
+    /** Polls for a value that may not be available yet. */
     @FunctionalInterface
-    public interface Observation<T> {
-        /** What happened, or empty. */
-        Optional<T> look() throws IOException, InterruptedException;
+    public interface ValueProbe<T> {
+        /** Returns the value, or empty if it is not available yet. */
+        Optional<T> poll() throws IOException, InterruptedException;
     }
 
-    /** A condition that may hold by now. */
+    /** A condition that can be polled. */
     @FunctionalInterface
     public interface Condition {
-        /** Whether it holds. */
+        /** Returns whether the condition holds now. */
         boolean holds() throws IOException, InterruptedException;
     }
 
-    /** Waits until the observation yields something. */
-    public static <T> T value(String what, Duration limit, Observation<T> observation)
+    /** Polls until a value is available, and returns it. */
+    public static <T> T value(String description, Duration timeout, ValueProbe<T> probe)
             throws IOException, InterruptedException, TimeoutException {
-        long begun = System.nanoTime();
+        long start = System.nanoTime();
         while (true) {
-            Optional<T> seen = observation.look();
-            if (seen.isPresent()) {
-                return seen.get();
+            Optional<T> result = probe.poll();
+            if (result.isPresent()) {
+                return result.get();
             }
-            long waited = System.nanoTime() - begun;
-            if (waited > limit.toNanos()) {
-                throw new TimeoutException(what + ": not within " + limit.toMillis() + " ms");
+            long waited = System.nanoTime() - start;
+            if (waited > timeout.toNanos()) {
+                throw new TimeoutException("timed out after " + timeout.toMillis() + " ms waiting for " + description);
             }
             TimeUnit.MILLISECONDS.sleep(
-                    Math.clamp(TimeUnit.NANOSECONDS.toMillis(waited) / 10, LEAST_PAUSE_MILLIS, MOST_PAUSE_MILLIS));
+                    Math.clamp(TimeUnit.NANOSECONDS.toMillis(waited) / 10, MIN_INTERVAL_MILLIS, MAX_INTERVAL_MILLIS));
         }
     }
 
-    /** Waits until the condition holds. */
-    public static void until(String what, Duration limit, Condition condition)
+    /** Polls until the condition holds. */
+    public static void until(String description, Duration timeout, Condition condition)
             throws IOException, InterruptedException, TimeoutException {
-        value(what, limit, () -> condition.holds() ? Optional.of(true) : Optional.empty());
+        value(description, timeout, () -> condition.holds() ? Optional.of(true) : Optional.empty());
     }
 
-    /** Does something that may hang, in a thread of its own, which is interrupted when the limit is over. */
-    public static <T> T within(String what, Duration limit, Callable<T> work)
+    /** Runs a task that may hang on a separate thread, and interrupts that thread when the timeout expires. */
+    public static <T> T within(String description, Duration timeout, Callable<T> work)
             throws IOException, InterruptedException, TimeoutException {
         FutureTask<T> task = new FutureTask<>(work);
-        Thread.ofPlatform().daemon().name(what).start(task);
+        Thread.ofPlatform().daemon().name(description).start(task);
         try {
-            return task.get(limit.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (TimeoutException late) {
-            throw new TimeoutException(what + ": not within " + limit.toMillis() + " ms");
+            return task.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (TimeoutException timedOut) {
+            throw new TimeoutException(description + ": timed out after " + timeout.toMillis() + " ms");
         } catch (ExecutionException failed) {
-            if (failed.getCause() instanceof TimeoutException late) {
-                throw late;
+            if (failed.getCause() instanceof TimeoutException timedOut) {
+                throw timedOut;
             }
-            throw new IOException(what + ": " + failed.getCause(), failed);
+            throw new IOException(description + ": " + failed.getCause(), failed);
         } finally {
             task.cancel(true);
         }

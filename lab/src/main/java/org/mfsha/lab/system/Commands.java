@@ -12,17 +12,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Runs external commands, through a helper process (see {@code HelperShell}). One at a time; safe for all threads. */
+/**
+ * Runs external commands through a helper process (see {@code HelperShell}). Thread-safe; commands run one at a time.
+ */
 public final class Commands {
-    private static final String LIMIT_SECONDS = "120";
+    private static final String TIMEOUT_SECONDS = "120";
     private static final int TIMED_OUT = 124;
 
     private Commands() {}
 
-    /** How a command ended: its exit status, and standard output and error together. */
+    /** The exit status of a command, and its combined standard output and standard error. */
     public record Result(int exit, String output) {}
 
-    /** Makes sure that commands can be run later, even while a FUSE mount hangs that this process uses. */
+    /** Starts the helper shell, so that commands can be run later even if a FUSE mount that this process uses hangs. */
     public static void prepare() throws IOException {
         HelperShell.instance().evaluate("echo ready");
     }
@@ -30,7 +32,7 @@ public final class Commands {
     /**
      * Runs a command and returns its output.
      *
-     * @throws IOException if the command ends with another status than 0 or runs for two minutes (it is killed then)
+     * @throws IOException if the command exits with a non-zero status, or is killed after running for two minutes
      */
     public static String run(String... command) throws IOException, InterruptedException {
         return run(List.of(command));
@@ -38,29 +40,29 @@ public final class Commands {
 
     /** Like {@link #run(String...)}. */
     public static String run(List<String> command) throws IOException, InterruptedException {
-        Result result = attempt(command);
+        Result result = tryRun(command);
         if (result.exit() != 0) {
             throw new IOException(
-                    "`" + String.join(" ", command) + "` ended with " + result.exit() + ": " + result.output());
+                    "`" + String.join(" ", command) + "` exited with status " + result.exit() + ": " + result.output());
         }
         return result.output();
     }
 
     /**
-     * Runs a command that may fail.
+     * Runs a command and returns its result, regardless of the exit status.
      *
-     * @throws IOException if it runs for two minutes (it is killed then)
+     * @throws IOException if the command is killed after running for two minutes
      */
-    public static Result attempt(List<String> command) throws IOException, InterruptedException {
-        List<String> limited = new ArrayList<>(List.of("timeout", "-k", "1", LIMIT_SECONDS));
-        limited.addAll(command);
+    public static Result tryRun(List<String> command) throws IOException, InterruptedException {
+        List<String> withTimeout = new ArrayList<>(List.of("timeout", "-k", "1", TIMEOUT_SECONDS));
+        withTimeout.addAll(command);
         Path output = Files.createTempFile("mfsha-lab", ".out");
         try {
             String target = HelperShell.quoted(List.of(output.toString()));
             String exit = HelperShell.instance()
-                    .evaluate(HelperShell.quoted(limited) + " </dev/null >" + target + " 2>&1; echo $?");
+                    .evaluate(HelperShell.quoted(withTimeout) + " </dev/null >" + target + " 2>&1; echo $?");
             if (Integer.parseInt(exit) == TIMED_OUT) {
-                throw new IOException("`" + String.join(" ", command) + "` still ran after " + LIMIT_SECONDS + " s");
+                throw new IOException("`" + String.join(" ", command) + "` timed out after " + TIMEOUT_SECONDS + " s");
             }
             return new Result(
                     Integer.parseInt(exit),
@@ -71,59 +73,62 @@ public final class Commands {
     }
 
     /**
-     * Starts a long-running program in the background, in a session of its own: it survives this process and its
+     * Starts a long-running program in the background. It runs in its own session, so it survives this process and its
      * terminal.
      *
-     * @param log gets what it prints, at the end
-     * @return its process id
+     * @param log the file to which the program's output is appended
+     * @return the process id
      */
     public static long start(List<String> command, Path log) throws IOException {
         String target = HelperShell.quoted(List.of(log.toString()));
-        // The log is there when this returns; the process opens it a moment later.
+        // Create the log file first, so that it exists on return. The process opens it slightly later.
         return Long.parseLong(HelperShell.instance()
                 .evaluate(": >>" + target + "; setsid " + HelperShell.quoted(command) + " </dev/null >>" + target
                         + " 2>&1 & echo $!"));
     }
 
     /**
-     * A shell that starts all other processes for this one.
+     * A shell that starts all external processes on behalf of this JVM.
      *
-     * <p>Why: a process that has files open on a FUSE mount cannot start another one while the mount hangs. The child gets
-     * a copy of all descriptors, and closing such a copy sends a FLUSH to the file system and waits for its answer (fuse,
-     * {@code fs/fuse/file.c}); the very command that would end the fault is never reached. This shell is started before any
-     * such file is open. It ends with its standard input, that is with this process.
+     * <p>A process that has files open on a FUSE mount cannot start another process while the mount hangs. The child
+     * inherits copies of all descriptors, and closing such a copy sends a FLUSH request to the file system and waits
+     * for the reply ({@code fs/fuse/file.c}). The command that would end the fault would therefore never run. This
+     * shell is started before any such file is opened. It exits when its standard input is closed, that is, when the
+     * JVM exits.
      */
     private static final class HelperShell {
         private static final String LOOP = "while IFS= read -r line; do eval \"$line\"; done";
 
         private final Writer requests;
-        private final BufferedReader answers;
+        private final BufferedReader replies;
 
         private HelperShell(Process shell) {
             this.requests = shell.outputWriter(StandardCharsets.UTF_8);
-            this.answers = new BufferedReader(new InputStreamReader(shell.getInputStream(), StandardCharsets.UTF_8));
+            this.replies = new BufferedReader(new InputStreamReader(shell.getInputStream(), StandardCharsets.UTF_8));
         }
 
-        /** The one of this process. In a session of its own, so that Ctrl-C does not end it before the clean-up. */
+        /**
+         * Returns the singleton. The shell runs in its own session, so that Ctrl-C does not kill it before the cleanup.
+         */
         static HelperShell instance() {
             return Holder.INSTANCE;
         }
 
-        /** Evaluates a line that prints one line, and returns that. */
+        /** Evaluates a shell command that prints exactly one line, and returns that line. */
         synchronized String evaluate(String line) throws IOException {
             if (line.indexOf('\n') >= 0) {
-                throw new IOException("a command cannot hold a line feed: " + line);
+                throw new IOException("a command must not contain a line feed: " + line);
             }
             requests.write(line + "\n");
             requests.flush();
-            String answer = answers.readLine();
-            if (answer == null) {
-                throw new IOException("the helper shell has ended");
+            String reply = replies.readLine();
+            if (reply == null) {
+                throw new IOException("the helper shell has exited");
             }
-            return answer;
+            return reply;
         }
 
-        /** These words as the shell must see them to take them literally. */
+        /** Quotes the words so that the shell interprets them literally. */
         static String quoted(List<String> words) {
             return words.stream()
                     .map(word -> "'" + word.replace("'", "'\\''") + "'")
@@ -136,7 +141,7 @@ public final class Commands {
                         .redirectError(ProcessBuilder.Redirect.DISCARD)
                         .start());
             } catch (IOException noShell) {
-                throw new UncheckedIOException("cannot start bash", noShell);
+                throw new UncheckedIOException("could not start bash", noShell);
             }
         }
 

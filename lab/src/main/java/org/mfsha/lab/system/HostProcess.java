@@ -5,9 +5,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A process as it was when looked at.
+ * Describes a process at the time when it was read from {@code /proc}.
  *
- * @param name the kernel's short name ({@code comm})
+ * @param name the short name that the kernel reports ({@code comm})
  * @param state one letter, as in proc(5): R, S, D, T (stopped), Z
  * @param arguments the command line
  */
@@ -16,8 +16,8 @@ public record HostProcess(long pid, String name, char state, List<String> argume
     private static final String LISTENING = "0A";
     private static final int USER_TICKS_PER_SECOND = 100; // sysconf(_SC_CLK_TCK) on every Linux in use
 
-    /** Looks at a process; empty if it is gone or a zombie. */
-    public static Optional<HostProcess> look(long pid) {
+    /** Reads the state of a process. Returns empty if the process has exited or is a zombie. */
+    public static Optional<HostProcess> read(long pid) {
         Optional<List<String>> stat = ProcFs.statFromState(pid);
         Optional<String> name = ProcFs.text(pid, "comm");
         Optional<String> commandLine = ProcFs.text(pid, "cmdline");
@@ -32,12 +32,12 @@ public record HostProcess(long pid, String name, char state, List<String> argume
                 pid, name.get().strip(), state, List.of(commandLine.get().split("\0", -1))));
     }
 
-    /** Whether somebody in the network namespace of a process listens on this TCP port. */
+    /** Returns whether any socket in the network namespace of a process listens on this TCP port. */
     public static boolean isListening(long pid, int port) {
         return tcp(pid).anyMatch(fields -> fields[3].equals(LISTENING) && port(fields[1]) == port);
     }
 
-    /** Whether somebody there has an established connection to this port of another host. */
+    /** Returns whether the network namespace of a process has an established TCP connection to this remote port. */
     public static boolean isConnected(long pid, int port) {
         return tcp(pid).anyMatch(fields -> fields[3].equals(ESTABLISHED) && port(fields[2]) == port);
     }
@@ -53,7 +53,7 @@ public record HostProcess(long pid, String name, char state, List<String> argume
         return Integer.parseInt(address.substring(address.indexOf(':') + 1), 16);
     }
 
-    /** Resident memory in KiB now, 0 if the process is gone. */
+    /** Returns the current resident memory in KiB, or 0 if the process has exited. */
     public long residentKib() {
         return ProcFs.text(pid, "status")
                 .flatMap(status ->
@@ -62,7 +62,7 @@ public record HostProcess(long pid, String name, char state, List<String> argume
                 .orElse(0L);
     }
 
-    /** Processor time used so far in milliseconds, user and system together; 0 if the process is gone. */
+    /** Returns the CPU time (user and system) used so far in milliseconds, or 0 if the process has exited. */
     public long cpuMillis() {
         return ProcFs.statFromState(pid)
                 .map(stat ->

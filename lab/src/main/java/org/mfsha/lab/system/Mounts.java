@@ -6,13 +6,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The mount points this process sees ({@code /proc/self/mountinfo}, proc(5)). */
+/** Lists and detaches the mounts that are visible to this process ({@code /proc/self/mountinfo}, proc(5)). */
 public final class Mounts {
     private static final int MOUNT_POINT_FIELD = 4;
 
     private Mounts() {}
 
-    /** Every mount point that is this directory or lies below it. Never touches the mounted file systems. */
+    /** Returns all mount points at or below a directory. Never accesses the mounted file systems. */
     public static List<Path> under(Path directory) throws IOException {
         List<Path> found = new ArrayList<>();
         for (String line : Files.readAllLines(Path.of("/proc/self/mountinfo"))) {
@@ -24,16 +24,16 @@ public final class Mounts {
         return found;
     }
 
-    /** Whether something is mounted exactly here. */
+    /** Returns whether a file system is mounted on exactly this directory. */
     public static boolean isMountPoint(Path directory) throws IOException {
         return under(directory).contains(directory);
     }
 
-    /** Detaches a mount even when it is busy or its server is dead; a mount that is gone is no error. */
+    /** Detaches a mount even if it is busy or its server is dead. Does nothing if it is no longer mounted. */
     public static void detach(Path mountPoint) throws IOException, InterruptedException {
-        Commands.Result result = Commands.attempt(List.of("umount", "--lazy", mountPoint.toString()));
+        Commands.Result result = Commands.tryRun(List.of("umount", "--lazy", mountPoint.toString()));
         if (result.exit() != 0 && isMountPoint(mountPoint)) {
-            throw new IOException("cannot unmount " + mountPoint + ": " + result.output());
+            throw new IOException("could not unmount " + mountPoint + ": " + result.output());
         }
     }
 

@@ -14,10 +14,10 @@ import java.util.stream.Stream;
 import org.mfsha.linux.FileDescriptor;
 import org.mfsha.linux.NativeFunction;
 
-/** A named network namespace, as {@code ip netns} keeps them under {@code /run/netns}. */
+/** Manages a named network namespace, which {@code ip netns} registers under {@code /run/netns}. */
 public record NetworkNamespace(String name) {
     private static final Path DIRECTORY = Path.of("/run/netns");
-    private static final Duration DEATH_LIMIT = Duration.ofSeconds(10);
+    private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration CALL_TIMEOUT = Duration.ofMinutes(1);
     private static final NativeFunction OPEN =
             NativeFunction.bind("open", NativeFunction.INT, NativeFunction.POINTER, NativeFunction.INT);
@@ -25,7 +25,7 @@ public record NetworkNamespace(String name) {
             NativeFunction.bind("setns", NativeFunction.INT, NativeFunction.INT, NativeFunction.INT);
     private static final int CLONE_NEWNET = 0x40000000;
 
-    /** All namespaces whose names start like this, by name. */
+    /** Returns all namespaces whose names start with this prefix, sorted by name. */
     public static List<NetworkNamespace> startingWith(String prefix) throws IOException {
         try (Stream<Path> entries = Files.list(DIRECTORY)) {
             return entries.map(entry -> entry.getFileName().toString())
@@ -33,22 +33,22 @@ public record NetworkNamespace(String name) {
                     .sorted()
                     .map(NetworkNamespace::new)
                     .toList();
-        } catch (NoSuchFileException noneEver) {
+        } catch (NoSuchFileException noDirectory) {
             return List.of();
         }
     }
 
-    /** Where {@code ip netns} keeps the handle of this namespace. */
+    /** Returns the path of the namespace's handle. */
     public Path path() {
         return DIRECTORY.resolve(name);
     }
 
-    /** Whether it exists now. */
+    /** Returns whether the namespace exists. */
     public boolean exists() {
         return Files.exists(path());
     }
 
-    /** Makes the namespace, brings {@code lo} up and turns IPv6 and binding to foreign addresses off. */
+    /** Creates the namespace, brings {@code lo} up, and disables IPv6 and binding to non-local addresses. */
     public void create() throws IOException, InterruptedException {
         Commands.run("ip", "netns", "add", name);
         ip("link", "set", "lo", "up");
@@ -66,7 +66,7 @@ public record NetworkNamespace(String name) {
         return Commands.run(command);
     }
 
-    /** The command that runs this command in the namespace. It shares the mounts of its caller. */
+    /** Wraps a command so that it runs in the namespace. The command shares the mount namespace of its caller. */
     public List<String> inside(List<String> command) {
         List<String> inside = new ArrayList<>(List.of("nsenter", "--net=" + path(), "--"));
         inside.addAll(command);
@@ -92,7 +92,10 @@ public record NetworkNamespace(String name) {
         }
     }
 
-    /** The ids of all processes in the namespace, zombies excepted. Empty when there is no such namespace. */
+    /**
+     * Returns the ids of all processes in the namespace except zombies, or an empty list if the namespace does not
+     * exist.
+     */
     public List<Long> pids() throws IOException {
         if (!exists()) {
             return List.of();
@@ -107,20 +110,23 @@ public record NetworkNamespace(String name) {
         return pids;
     }
 
-    /** Kills its processes until none is left: some may have been starting others. */
+    /** Kills all processes in the namespace. Repeats until none is left, because a process may fork in the meantime. */
     public void killAll() throws IOException, InterruptedException {
         try {
-            Await.until("processes in " + name + " to end", DEATH_LIMIT, () -> {
+            Await.until("processes in " + name + " to exit", KILL_TIMEOUT, () -> {
                 List<Long> pids = pids();
                 Signals.KILL.send(pids);
                 return pids.isEmpty();
             });
         } catch (TimeoutException stuck) {
-            throw new IOException("processes " + pids() + " in " + name + " do not die", stuck);
+            throw new IOException("processes " + pids() + " in " + name + " did not exit after SIGKILL", stuck);
         }
     }
 
-    /** Removes the namespace; its network devices go with it. Processes in it would keep it alive, namelessly. */
+    /**
+     * Deletes the namespace and its network devices. Any remaining process would keep the namespace alive without a
+     * name.
+     */
     public void delete() throws IOException, InterruptedException {
         if (exists()) {
             Commands.run("ip", "netns", "delete", name);

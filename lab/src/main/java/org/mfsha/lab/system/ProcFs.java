@@ -10,14 +10,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What {@code /proc/PID} tells (proc(5)). A process may end between two looks: answers are then empty, never errors.
+ * Reads {@code /proc/PID} (proc(5)). A process may exit at any time; the methods then return empty instead of failing.
  */
 public final class ProcFs {
     private static final Path PROC = Path.of("/proc");
 
     private ProcFs() {}
 
-    /** The ids of all processes. */
+    /** Returns the ids of all processes. */
     public static List<Long> pids() throws IOException {
         List<Long> pids = new ArrayList<>();
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(PROC, "[0-9]*")) {
@@ -28,7 +28,7 @@ public final class ProcFs {
         return pids;
     }
 
-    /** Where a link such as {@code ns/net} of a process points to. */
+    /** Returns the target of a process's symbolic link, such as {@code ns/net}. */
     public static Optional<String> link(long pid, String name) {
         try {
             return Optional.of(Files.readSymbolicLink(path(pid, name)).toString());
@@ -37,7 +37,7 @@ public final class ProcFs {
         }
     }
 
-    /** The text of a file such as {@code comm} of a process. */
+    /** Returns the content of a process's file, such as {@code comm}. */
     public static Optional<String> text(long pid, String name) {
         try {
             return Optional.of(Files.readString(path(pid, name), StandardCharsets.ISO_8859_1));
@@ -46,7 +46,10 @@ public final class ProcFs {
         }
     }
 
-    /** The fields of {@code stat} from the third one (the state) on: the name before them may hold anything. */
+    /**
+     * Returns the fields of {@code stat} from the third (the state) onwards. The preceding name may contain any
+     * character.
+     */
     public static Optional<List<String>> statFromState(long pid) {
         return text(pid, "stat")
                 .map(stat -> List.of(

@@ -1,8 +1,8 @@
 /**
- * The machine under a lab, as far as a lab touches it: commands, network namespaces, processes, mounts, listening
- * sockets. Nothing here knows MooseFS.
+ * Wraps the operating system facilities that a lab uses: external commands, network namespaces, processes, mounts and
+ * listening sockets. This package is independent of MooseFS.
  *
- * <p>Processes enter a namespace through {@code nsenter --net=...}. {@code ip netns exec} would also give them a mount
- * namespace of their own, and their FUSE mounts would be invisible to everybody else.
+ * <p>Processes enter a namespace through {@code nsenter --net=...}. {@code ip netns exec} would also give them a
+ * private mount namespace, which would hide their FUSE mounts from all other processes.
  */
 package org.mfsha.lab.system;

@@ -11,19 +11,22 @@ import org.mfsha.lab.Lab;
 import org.mfsha.lab.system.HostProcess;
 import org.mfsha.lab.system.ProcFs;
 
-/** Hosts that could answer a client now: mfsmaster runs, listens, and the shared address is theirs. */
+/**
+ * Finds the hosts that can currently serve clients: mfsmaster is running and listening, and the host holds the virtual
+ * IP.
+ */
 public final class ServingHosts {
-    /** proc(5): the ninth field of {@code stat}, here counted from the third. */
+    /** Index of the flags in {@code stat}: the ninth field (proc(5)), counted from the third. */
     private static final int FLAGS = 6;
 
-    /** linux/sched.h. */
+    /** From linux/sched.h. */
     private static final long PF_EXITING = 0x4;
 
     private static final long SIGKILL = 1L << (9 - 1);
 
     private ServingHosts() {}
 
-    /** Those of these hosts that serve. */
+    /** Returns those of the given hosts that are serving. */
     public static List<String> among(Lab lab, List<String> hosts) throws IOException {
         Map<String, String> byNamespace = new HashMap<>();
         for (String host : hosts) {
@@ -38,24 +41,30 @@ public final class ServingHosts {
             if (master) {
                 Optional.ofNullable(byNamespace.get(ProcFs.link(pid, "ns/net").orElse("")))
                         .filter(host -> !serving.contains(host)
-                                && serves(pid, lab.spec().ports().clients()))
+                                && isServing(pid, lab.spec().ports().clients()))
                         .ifPresent(serving::add);
             }
         }
         return serving;
     }
 
-    /** The kernel goes through every connection of the machine for its table of them: that is asked last. */
-    private static boolean serves(long pid, int port) {
-        return HostProcess.look(pid).filter(process -> process.state() != 'T').isPresent()
+    /**
+     * Checks the listening socket last, because the kernel scans all connections of the machine to produce the TCP
+     * table.
+     */
+    private static boolean isServing(long pid, int port) {
+        return HostProcess.read(pid).filter(process -> process.state() != 'T').isPresent()
                 && !isKilled(pid)
                 && ProcFs.text(pid, "net/fib_trie")
-                        .filter(routes -> routes.contains("-- " + Lab.SHARED_ADDRESS + "\n"))
+                        .filter(routes -> routes.contains("-- " + Lab.VIRTUAL_IP + "\n"))
                         .isPresent()
                 && HostProcess.isListening(pid, port);
     }
 
-    /** It does nothing any more, however long a busy machine takes to end it. */
+    /**
+     * Returns whether a process has a pending SIGKILL or is exiting. It can no longer act, even if its exit is slow on
+     * a busy machine.
+     */
     static boolean isKilled(long pid) {
         boolean signalled = ProcFs.text(pid, "status").stream()
                 .flatMap(String::lines)

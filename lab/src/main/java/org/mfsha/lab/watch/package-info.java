@@ -1,8 +1,8 @@
 /**
- * Sees whether a lab ever has two masters, without asking mfsha.
+ * Detects split brain (two masters serving at the same time) in a lab, without relying on mfsha.
  *
- * <p>{@link org.mfsha.lab.watch.Watch} looks in two ways. {@link org.mfsha.lab.watch.WireLog} is what passes the bridge:
- * who answers for the shared address, by hardware addresses. {@link
- * org.mfsha.lab.watch.ServingHosts} is what the hosts themselves are, also where no packet gets out.
+ * <p>{@link org.mfsha.lab.watch.SplitBrainMonitor} combines two methods. {@link org.mfsha.lab.watch.CaptureParser} analyzes the traffic
+ * on the bridge to find the MAC addresses that reply from the virtual IP. {@link org.mfsha.lab.watch.ServingHosts}
+ * inspects the hosts themselves, including isolated ones.
  */
 package org.mfsha.lab.watch;

@@ -18,28 +18,28 @@ class PlanTest {
             true);
 
     @Test
-    void aRunIsWholeBeforeTheNextOneBegins() {
+    void completesEachRunBeforeStartingTheNext() {
         assertThat(PLAN.trials().stream().map(Trial::run)).isSorted().contains(1, 2, 3);
     }
 
     @Test
-    void everyToolIsMeasuredInACaseBeforeTheNextCaseBeginsAndEachRunBeginsWithAnotherTool() {
-        assertThat(firstThree(1)).containsExactly(Tool.HOW_TO, Tool.KEEPALIVED, Tool.MFSHA);
-        assertThat(firstThree(2)).containsExactly(Tool.KEEPALIVED, Tool.MFSHA, Tool.HOW_TO);
-        assertThat(firstThree(3)).containsExactly(Tool.MFSHA, Tool.HOW_TO, Tool.KEEPALIVED);
+    void groupsTrialsByCaseAndRotatesToolOrderBetweenRuns() {
+        assertThat(firstThreeTools(1)).containsExactly(Tool.HOW_TO, Tool.KEEPALIVED, Tool.MFSHA);
+        assertThat(firstThreeTools(2)).containsExactly(Tool.KEEPALIVED, Tool.MFSHA, Tool.HOW_TO);
+        assertThat(firstThreeTools(3)).containsExactly(Tool.MFSHA, Tool.HOW_TO, Tool.KEEPALIVED);
     }
 
     @Test
-    void theHugeMetadataIsForMfshaAloneAndComesLastInARun() {
+    void endsRunWithMfshaTrialOnLargestMetadata() {
         assertThat(PLAN.trials().stream().filter(trial -> trial.run() == 1))
                 .last()
                 .isEqualTo(new Trial(1, Tool.MFSHA, Case.HOST_LOSS, Plan.HUGE));
     }
 
     @Test
-    void whatIsMeasuredIsNotMeasuredAgain() {
-        Results results =
-                Samples.costs(Samples.fault(Samples.NONE, Tool.HOW_TO, Case.HOST_LOSS, 9500, 9500), 1, 2000, 2000, 3);
+    void skipsTrialsThatAlreadyHaveResults() {
+        Results results = SampleResults.overhead(
+                SampleResults.fault(SampleResults.NONE, Tool.HOW_TO, Case.HOST_LOSS, 9500, 9500), 1, 2000, 2000, 3);
         assertThat(results.remaining(PLAN.trials()))
                 .hasSize(PLAN.trials().size() - 2)
                 .doesNotContain(
@@ -48,18 +48,18 @@ class PlanTest {
     }
 
     @Test
-    void whatAToolIsNotMadeToNoticeIsMeasuredOnce() {
+    void measuresFaultOnlyOnceIfToolCannotDetectIt() {
         assertThat(runsOf(Tool.HOW_TO, Case.MASTER_HUNG)).containsExactly(1);
         assertThat(runsOf(Tool.HOW_TO, Case.HOST_LOSS)).containsExactly(1, 2, 3);
         assertThat(runsOf(Tool.MFSHA, Case.MASTER_HUNG)).containsExactly(1, 2, 3);
     }
 
     @Test
-    void theTimeLeftIsWhatTheSameTookBefore() {
+    void estimatesRemainingTimeFromEarlierRunsOfSameTrial() {
         Plan plan = new Plan(3, List.of(Tool.HOW_TO), List.of(Case.HOST_LOSS), List.of(Plan.SMALL), false, false);
-        Results first = Samples.fault(Samples.NONE, Tool.HOW_TO, Case.HOST_LOSS, 9500, 9500);
+        Results first = SampleResults.fault(SampleResults.NONE, Tool.HOW_TO, Case.HOST_LOSS, 9500, 9500);
         assertThat(first.remainingSeconds(plan.trials())).isEqualTo(51.0);
-        assertThat(Samples.NONE.remainingSeconds(plan.trials())).isPositive();
+        assertThat(SampleResults.NONE.remainingSeconds(plan.trials())).isPositive();
     }
 
     private static List<Integer> runsOf(Tool tool, Case fault) {
@@ -69,7 +69,7 @@ class PlanTest {
                 .toList();
     }
 
-    private static List<Tool> firstThree(int run) {
+    private static List<Tool> firstThreeTools(int run) {
         return PLAN.trials().stream()
                 .filter(trial -> trial.run() == run)
                 .limit(3)

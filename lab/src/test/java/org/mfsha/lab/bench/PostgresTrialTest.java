@@ -8,9 +8,11 @@ import org.junit.jupiter.api.Test;
 
 class PostgresTrialTest {
     @Test
-    void theRateIsReadFromWhatPgbenchSays() throws IOException {
-        assertThat(PostgresTrial.rate("latency average = 0.4 ms\ntps = 2345.678 (without initial connection time)"))
+    void parsesTransactionRateFromPgbenchOutput() throws IOException {
+        assertThat(PostgresTrial.parseRate(
+                        "latency average = 0.4 ms\ntps = 2345.678 (without initial connection time)"))
                 .isEqualTo(2346);
-        assertThatThrownBy(() -> PostgresTrial.rate("connection refused")).hasMessageContaining("connection refused");
+        assertThatThrownBy(() -> PostgresTrial.parseRate("connection refused"))
+                .hasMessageContaining("connection refused");
     }
 }

@@ -34,7 +34,8 @@ class RecoveryPlanTest {
     void resumesSizesThatDifferOnlyInMountsSeparately() {
         List<Size> sizes = List.of(Size.parse("20000"), Size.parse("20000/4/100"));
         List<Trial> trials = new RecoveryPlan(1, List.of(), List.of(Case.HOST_LOSS), sizes, 0).trials();
-        Results results = Samples.NONE.with(trials.getFirst(), List.of(Map.of("outcome", RecoveryTrial.RECOVERED)));
+        Results results =
+                SampleResults.NONE.with(trials.getFirst(), List.of(Map.of("outcome", RecoveryTrial.RECOVERED)));
         assertThat(results.remaining(trials)).containsExactly(new Trial(1, Tool.MFSHA, Case.HOST_LOSS, 20_000, 4, 100));
     }
 
@@ -44,7 +45,7 @@ class RecoveryPlanTest {
     }
 
     @Test
-    void spreadsFiveRunsEvenlyOverTheSecond() {
+    void spreadsFaultTimesOfFiveRunsEvenlyOverOneSecond() {
         assertThat(IntStream.rangeClosed(1, 5).map(RecoveryTrial::phaseMillis))
                 .containsExactlyInAnyOrder(0, 200, 400, 600, 800);
     }

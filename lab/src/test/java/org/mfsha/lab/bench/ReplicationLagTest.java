@@ -11,34 +11,34 @@ class ReplicationLagTest {
     private static final long MILLI = 1_000_000;
 
     @Test
-    void aWriteIsBehindFromTheLastLookWithoutItUntilTheStandbyGrewByAsMuch() {
+    void measuresLagFromLastSampleBeforeWriteUntilStandbyCatchesUp() {
         List<Sample> samples = List.of(
                 new Sample(0, 1000, 70),
                 new Sample(1 * MILLI, 1100, 70),
                 new Sample(3 * MILLI, 1150, 170),
                 new Sample(4 * MILLI, 1150, 200),
                 new Sample(9 * MILLI, 1150, 220));
-        assertThat(ReplicationLag.lag(samples)).contains(new Lag(3, 8, 8, 2));
+        assertThat(ReplicationLag.computeLag(samples)).contains(new Lag(3, 8, 8, 2));
     }
 
     @Test
-    void aWriteThatTheStandbyHasInTheSameMomentIsBehindForOneLookAtMost() {
-        assertThat(ReplicationLag.lag(List.of(new Sample(0, 10, 10), new Sample(MILLI, 30, 30))))
+    void reportsOneSampleIntervalIfWriteIsReplicatedWithinSameSample() {
+        assertThat(ReplicationLag.computeLag(List.of(new Sample(0, 10, 10), new Sample(MILLI, 30, 30))))
                 .contains(new Lag(1, 1, 1, 1));
     }
 
     @Test
-    void aWriteThatTheStandbyDoesNotHaveAtTheEndIsLeftOut() {
-        assertThat(ReplicationLag.lag(
+    void ignoresWriteNotReplicatedByLastSample() {
+        assertThat(ReplicationLag.computeLag(
                         List.of(new Sample(0, 10, 10), new Sample(MILLI, 30, 30), new Sample(2 * MILLI, 40, 30))))
                 .contains(new Lag(1, 1, 1, 1));
     }
 
     @Test
-    void nothingIsSaidWhenAFileWasBegunAnewOrNothingChanged() {
-        assertThat(ReplicationLag.lag(List.of(new Sample(0, 1000, 1000), new Sample(MILLI, 20, 1000))))
+    void cannotMeasureLagIfChangelogWasRotatedOrDidNotGrow() {
+        assertThat(ReplicationLag.computeLag(List.of(new Sample(0, 1000, 1000), new Sample(MILLI, 20, 1000))))
                 .isEmpty();
-        assertThat(ReplicationLag.lag(List.of(new Sample(0, 10, 10), new Sample(MILLI, 10, 10))))
+        assertThat(ReplicationLag.computeLag(List.of(new Sample(0, 10, 10), new Sample(MILLI, 10, 10))))
                 .isEmpty();
     }
 }

@@ -19,7 +19,7 @@ import org.mfsha.lab.bench.Plan.Tool;
 import org.mfsha.lab.bench.Plan.Trial;
 import org.mfsha.lab.experiment.Experiment;
 
-/** What {@code bin/bench-report} makes of results. */
+/** Tests the report and the charts that {@code bin/bench-report} generates from benchmark results. */
 class ReportTest {
     private static final String LOSSES = """
             {"good": false, "broken": ["after fault 7: <no> leader"], "rounds": [{"number": 1}], "steps":
@@ -38,7 +38,7 @@ class ReportTest {
     private Path docs;
 
     @BeforeEach
-    void layOut() {
+    void setUpPaths() {
         build = directory.resolve("build");
         docs = directory.resolve("docs");
     }
@@ -49,55 +49,57 @@ class ReportTest {
         command.addAll(List.of(options));
         command.add(docs.toString());
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        return process.waitFor() == 0 ? Files.readString(docs.resolve("benchmarks.md")) : said;
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        return process.waitFor() == 0 ? Files.readString(docs.resolve("benchmarks.md")) : output;
     }
 
     private String report(Results results) throws IOException, InterruptedException {
-        Experiment.write(build.resolve("bench/results.json"), results.toJson());
+        Experiment.writeJson(build.resolve("bench/results.json"), results.toJson());
         return report("--no-charts");
     }
 
-    /** The line about a goal, with what was measured and whether that is enough. */
-    private String goal(Results results, String words) throws IOException, InterruptedException {
+    /** Returns the table row of a performance target, which shows the measured value and whether the target was met. */
+    private String targetRow(Results results, String text) throws IOException, InterruptedException {
         return report(results)
                 .lines()
-                .filter(line -> line.startsWith("|") && line.contains(words))
+                .filter(line -> line.startsWith("|") && line.contains(text))
                 .findFirst()
                 .orElseThrow();
     }
 
-    private static Results several() {
-        Results results = Samples.fault(Samples.NONE, Tool.HOW_TO, Case.HOST_LOSS, 9400, 9400);
-        results = Samples.fault(results, Tool.MFSHA, Case.HOST_LOSS, 600, 1100);
-        results = Samples.fault(results, Tool.MFSHA_UCARP, Case.HOST_LOSS, 4800, 5500);
-        results = Samples.unnoticed(results, new Trial(1, Tool.HOW_TO, Case.MASTER_HUNG, Plan.SMALL));
-        results = Samples.fault(results, Tool.MFSHA, Case.MASTER_HUNG, 3600, 4100);
-        return Samples.costs(results, 1, 2000, 1900, 4);
+    private static Results mixedResults() {
+        Results results = SampleResults.fault(SampleResults.NONE, Tool.HOW_TO, Case.HOST_LOSS, 9400, 9400);
+        results = SampleResults.fault(results, Tool.MFSHA, Case.HOST_LOSS, 600, 1100);
+        results = SampleResults.fault(results, Tool.MFSHA_UCARP, Case.HOST_LOSS, 4800, 5500);
+        results = SampleResults.undetected(results, new Trial(1, Tool.HOW_TO, Case.MASTER_HUNG, Plan.SMALL));
+        results = SampleResults.fault(results, Tool.MFSHA, Case.MASTER_HUNG, 3600, 4100);
+        return SampleResults.overhead(results, 1, 2000, 1900, 4);
     }
 
     @Test
-    void theDocumentHasRatiosBeforeTimesAndEveryRun() throws Exception {
-        String text = report(several());
+    void reportShowsRatiosBeforeAbsoluteTimesAndListsEveryRun() throws Exception {
+        String text = report(mixedResults());
         assertThat(text)
                 .contains("| host lost | 10 thousand | how-to | 16 | 8.5 |")
                 .contains("| host lost | 10 thousand | mfsha-ucarp | 8.0 | 5.0 |")
-                .contains("| mfsmaster hung | 10 thousand | how-to | not noticed | not noticed |")
+                .contains("| mfsmaster hung | 10 thousand | how-to | not detected | not detected |")
                 .contains("| host lost | 10 thousand | how-to | 1 | 9.4 | 9.4 |")
                 .contains("| 1 | host lost | 10 thousand | mfsha | recovered | 600 | 1100 |")
                 .contains("MISSED")
                 .contains("| kernel | 6.18 |");
-        assertThat(text.indexOf("How many times longer")).isLessThan(text.indexOf("## How long applications"));
+        assertThat(text.indexOf("| metadata stall ratio |"))
+                .isPositive()
+                .isLessThan(text.indexOf("## Application stalls"));
         assertThat(text.lines()).noneMatch(line -> line.contains("None") || line.contains("nan"));
     }
 
     @Test
-    void whatOtherExperimentsFoundIsASectionOfItsOwnAndStaysWhenItIsNotMeasuredHere() throws Exception {
+    void includesLossAndDemoResultsAndKeepsThemWhenNotRerun() throws Exception {
         Files.createDirectories(build.resolve("losses"));
         Files.createDirectories(build.resolve("demo-runs"));
         Files.writeString(build.resolve("losses/summary.json"), LOSSES);
         Files.writeString(build.resolve("demo-runs/summary.json"), DEMO);
-        String text = report(several());
+        String text = report(mixedResults());
         assertThat(text)
                 .contains("| master-killed | 200 | 116 / 140 / 166 | 123,456 |", "after fault 7: <no> leader")
                 .contains("| host-loss | 10 |", "572 / 650");
@@ -110,15 +112,15 @@ class ReportTest {
     }
 
     @Test
-    void withoutAnyResultsThereIsNothingToTell() throws Exception {
-        assertThat(report("--no-charts")).contains("`make bench` measures it");
+    void writesNoReportWithoutResults() throws Exception {
+        assertThat(report("--no-charts")).contains("run `make bench` first");
         assertThat(docs.resolve("benchmarks.md")).doesNotExist();
     }
 
     @Test
-    void chartsAreWholeNeedNothingFromOutsideAndKnowDarkPages() throws Exception {
+    void chartsAreWellFormedSelfContainedAndSupportDarkMode() throws Exception {
         assumeGnuplot();
-        Experiment.write(build.resolve("bench/results.json"), several().toJson());
+        Experiment.writeJson(build.resolve("bench/results.json"), mixedResults().toJson());
         report();
         for (String chart : new String[] {"stalls.svg", "takeover.svg"}) {
             Path file = docs.resolve("benchmarks").resolve(chart);
@@ -127,16 +129,16 @@ class ReportTest {
                     .doesNotContain("http", "url(")
                     .contains("prefers-color-scheme: dark");
         }
-        assertThat(docs.resolve("benchmarks/stalls.svg")).content().contains("not noticed in 20 s", "0.60 / 1.1");
+        assertThat(docs.resolve("benchmarks/stalls.svg")).content().contains("not detected in 20 s", "0.60 / 1.1");
         assertThat(docs.resolve("benchmarks/takeover.svg")).content().contains("open-gate-to-listening");
     }
 
     @Test
-    void whatHasNoFiguresHasNoChart() throws Exception {
+    void omitsChartWithoutData() throws Exception {
         assumeGnuplot();
-        Experiment.write(
-                build.resolve("bench/results.json"), Samples.idle(20, 20).toJson());
-        assertThat(report()).contains("| reached |");
+        Experiment.writeJson(
+                build.resolve("bench/results.json"), SampleResults.idle(20, 20).toJson());
+        assertThat(report()).contains("| met |");
         assertThat(docs.resolve("benchmarks/stalls.svg")).doesNotExist();
     }
 
@@ -147,52 +149,56 @@ class ReportTest {
     }
 
     @Test
-    void nothingIsReachedThatWasNotMeasured() throws Exception {
-        assertThat(report(Samples.NONE))
-                .contains("| not measured | not known |")
-                .doesNotContain("| reached |", "| MISSED |");
+    void reportsUnmeasuredTargetsAsNeitherMetNorMissed() throws Exception {
+        assertThat(report(SampleResults.NONE))
+                .contains("| not measured | unknown |")
+                .doesNotContain("| met |", "| MISSED |");
     }
 
     @Test
-    void aHostLossIsComparedByTheMedians() throws Exception {
-        assertThat(goal(hostLoss(8000, 1000), "10 thousand inodes, at least 8")).endsWith("| reached |");
-        assertThat(goal(hostLoss(7900, 1000), "10 thousand inodes, at least 8"))
+    void evaluatesHostLossTargetByRatioOfMedians() throws Exception {
+        assertThat(targetRow(hostLoss(8000, 1000), "10 thousand inodes: at least 8"))
+                .endsWith("| met |");
+        assertThat(targetRow(hostLoss(7900, 1000), "10 thousand inodes: at least 8"))
                 .endsWith("| 7.9 times (1.0 s instead of 7.9 s) | MISSED |");
     }
 
     @Test
-    void tenMillionInodesMayTakeTheGateTwiceAsLongAndAllCasesAreJudgedTogether() throws Exception {
-        assertThat(goal(gates(5, 10), "from the gate")).endsWith("| reached |");
-        assertThat(goal(gates(5, 11), "from the gate")).endsWith("| MISSED |");
-        Results more = Samples.fault(gates(5, 11), new Trial(1, Tool.MFSHA, Case.HANDOVER, Plan.SMALL), 600, 900, 0, 6);
-        more = Samples.fault(more, new Trial(1, Tool.MFSHA, Case.MASTER_HUNG, Plan.SMALL), 600, 900, 0, 7);
-        assertThat(goal(more, "from the gate")).contains("| 1.8 times (11 ms, 6.0 ms) |");
+    void allowsTwiceTheGateTimeAtTenMillionInodesAndPoolsAllCases() throws Exception {
+        assertThat(targetRow(gateTimes(5, 10), "opening the gate")).endsWith("| met |");
+        assertThat(targetRow(gateTimes(5, 11), "opening the gate")).endsWith("| MISSED |");
+        Results more = SampleResults.fault(
+                gateTimes(5, 11), new Trial(1, Tool.MFSHA, Case.HANDOVER, Plan.SMALL), 600, 900, 0, 6);
+        more = SampleResults.fault(more, new Trial(1, Tool.MFSHA, Case.MASTER_HUNG, Plan.SMALL), 600, 900, 0, 7);
+        assertThat(targetRow(more, "opening the gate")).contains("| 1.8 times (11 ms, 6.0 ms) |");
     }
 
     @Test
-    void oneHangThatIsNotNoticedIsAGoalMissed() throws Exception {
-        Results noticed = Samples.fault(Samples.NONE, Tool.MFSHA, Case.MASTER_HUNG, 4000, 4000);
-        assertThat(goal(noticed, "hung")).endsWith("| reached |");
-        Results one = Samples.unnoticed(noticed, new Trial(1, Tool.MFSHA, Case.MASTER_HUNG, Plan.LARGE));
-        assertThat(goal(one, "hung")).endsWith("| 1 of 2 times | MISSED |");
+    void singleUndetectedHangMissesTarget() throws Exception {
+        Results detected = SampleResults.fault(SampleResults.NONE, Tool.MFSHA, Case.MASTER_HUNG, 4000, 4000);
+        assertThat(targetRow(detected, "hung")).endsWith("| met |");
+        Results oneUndetected =
+                SampleResults.undetected(detected, new Trial(1, Tool.MFSHA, Case.MASTER_HUNG, Plan.LARGE));
+        assertThat(targetRow(oneUndetected, "hung")).endsWith("| 1 of 2 trials | MISSED |");
     }
 
     @Test
-    void throughputIsComparedWithinARunAndJudgedByTheMedianLikeTheLag() throws Exception {
+    void comparesThroughputWithinRunAndEvaluatesThroughputAndLagByMedian() throws Exception {
         // The machine was twice as fast in the second run.
-        Results twice = Samples.costs(Samples.costs(Samples.NONE, 1, 1000, 980, 1), 2, 2000, 1960, 1);
-        assertThat(goal(twice, "four threads")).contains("| 98.0 % (98.0 to 98.0, 2 runs) |");
-        Results good = Samples.costs(Samples.NONE, 1, 1000, 970, 5);
-        assertThat(goal(good, "four threads")).endsWith("| reached |");
-        assertThat(goal(good, "replication lag")).endsWith("| reached |");
-        Results bad = Samples.costs(Samples.NONE, 1, 1000, 969, 5.1);
-        assertThat(goal(bad, "four threads")).endsWith("| MISSED |");
-        assertThat(goal(bad, "replication lag")).endsWith("| MISSED |");
+        Results twice =
+                SampleResults.overhead(SampleResults.overhead(SampleResults.NONE, 1, 1000, 980, 1), 2, 2000, 1960, 1);
+        assertThat(targetRow(twice, "four threads")).contains("| 98.0 % (98.0 to 98.0, 2 runs) |");
+        Results good = SampleResults.overhead(SampleResults.NONE, 1, 1000, 970, 5);
+        assertThat(targetRow(good, "four threads")).endsWith("| met |");
+        assertThat(targetRow(good, "replication lag")).endsWith("| met |");
+        Results bad = SampleResults.overhead(SampleResults.NONE, 1, 1000, 969, 5.1);
+        assertThat(targetRow(bad, "four threads")).endsWith("| MISSED |");
+        assertThat(targetRow(bad, "replication lag")).endsWith("| MISSED |");
     }
 
     @Test
-    void whatWaitingForAStandbyCostsStandsBesideWhatItCostsADatabase() throws Exception {
-        Results results = Samples.speeds(Map.of(
+    void comparesSynchronousReplicationOverheadWithPostgres() throws Exception {
+        Results results = SampleResults.throughputs(Map.of(
                 "mfsha-asynchronous",
                 1000.0,
                 "mfsha-synchronous",
@@ -204,52 +210,56 @@ class ReportTest {
         assertThat(report(results))
                 .contains("| 1 | mfsha | 1,000 | 600 | 60.0 % (1 run) |")
                 .contains("| 4 | postgresql | 500 | 400 | 80.0 % (1 run) |");
-        assertThat(goal(results, "synchronous replication, one thread")).endsWith("| MISSED |");
+        assertThat(targetRow(results, "synchronous replication, one thread")).endsWith("| MISSED |");
     }
 
     @Test
-    void noIdleAgentMayTakeMoreThanAFiftiethOfAProcessor() throws Exception {
-        assertThat(goal(Samples.idle(20, 20), "idle agent")).endsWith("| reached |");
-        assertThat(goal(Samples.idle(12, 21), "idle agent")).endsWith("| at most 2.1 % | MISSED |");
+    void missesTargetIfAnyIdleAgentExceedsTwoPercentCpu() throws Exception {
+        assertThat(targetRow(SampleResults.idle(20, 20), "idle agent")).endsWith("| met |");
+        assertThat(targetRow(SampleResults.idle(12, 21), "idle agent")).endsWith("| up to 2.1 % | MISSED |");
     }
 
     @Test
-    void whereARivalDoesBetterIsTold() throws Exception {
-        Results results = Samples.fault(Samples.NONE, Tool.KEEPALIVED, Case.HANDOVER, 3000, 3000);
-        results = Samples.fault(results, Tool.MFSHA_UCARP, Case.HANDOVER, 3000, 3000);
-        results = Samples.fault(results, Tool.MFSHA, Case.HANDOVER, 100, 3500);
-        results = Samples.fault(results, new Trial(1, Tool.HOW_TO, Case.HOST_LOSS, Plan.SMALL), 9000, 9000, 1, 0);
-        results = Samples.fault(results, new Trial(1, Tool.MFSHA, Case.HOST_LOSS, Plan.SMALL), 600, 900, 2, 5);
+    void listsCasesInWhichAnotherToolPerformsBetter() throws Exception {
+        Results results = SampleResults.fault(SampleResults.NONE, Tool.KEEPALIVED, Case.HANDOVER, 3000, 3000);
+        results = SampleResults.fault(results, Tool.MFSHA_UCARP, Case.HANDOVER, 3000, 3000);
+        results = SampleResults.fault(results, Tool.MFSHA, Case.HANDOVER, 100, 3500);
+        results = SampleResults.fault(results, new Trial(1, Tool.HOW_TO, Case.HOST_LOSS, Plan.SMALL), 9000, 9000, 1, 0);
+        results = SampleResults.fault(results, new Trial(1, Tool.MFSHA, Case.HOST_LOSS, Plan.SMALL), 600, 900, 2, 5);
         assertThat(report(results))
-                .contains("Planned handover, 10 thousand inodes: the data stall is 3.5 s, with keepalived 3.0 s.")
-                .contains("Planned handover, 10 thousand inodes: the data stall is 3.5 s, with mfsha-ucarp 3.0 s.")
                 .contains(
-                        "Host lost, 10 thousand inodes: lost 2 of 10,000 acknowledged operations, how-to 1 of 10,000.")
+                        "Case *switchover*, 10 thousand inodes: the data stall is 3.5 s with mfsha and 3.0 s with keepalived.")
+                .contains(
+                        "Case *switchover*, 10 thousand inodes: the data stall is 3.5 s with mfsha and 3.0 s with mfsha-ucarp.")
+                .contains(
+                        "Case *host lost*, 10 thousand inodes: mfsha lost 2 of 10,000 acknowledged operations, how-to lost 1 of 10,000.")
                 .doesNotContain("metadata stall is");
     }
 
     @Test
-    void aRivalThatNoticesNothingIsNotComparedAndMfshaIsBlamedForItWhoeverElects() throws Exception {
-        Results results = Samples.unnoticed(Samples.NONE, new Trial(1, Tool.HOW_TO, Case.MASTER_HUNG, Plan.SMALL));
-        results = Samples.unnoticed(results, new Trial(1, Tool.MFSHA_UCARP, Case.MASTER_HUNG, Plan.SMALL));
-        results = Samples.fault(results, new Trial(1, Tool.MFSHA, Case.MASTER_HUNG, Plan.SMALL), 4000, 4000, 3, 5);
+    void skipsToolThatMissedFaultButReportsSameMissForMfshaWithUcarp() throws Exception {
+        Results results =
+                SampleResults.undetected(SampleResults.NONE, new Trial(1, Tool.HOW_TO, Case.MASTER_HUNG, Plan.SMALL));
+        results = SampleResults.undetected(results, new Trial(1, Tool.MFSHA_UCARP, Case.MASTER_HUNG, Plan.SMALL));
+        results =
+                SampleResults.fault(results, new Trial(1, Tool.MFSHA, Case.MASTER_HUNG, Plan.SMALL), 4000, 4000, 3, 5);
         assertThat(report(results))
                 .contains(
-                        "Mfsmaster hung, 10 thousand inodes, mfsha-ucarp: applications did not go on within the limit in 1"
-                                + " runs.")
-                .doesNotContain(", with how-to", "operations, how-to");
+                        "Case *mfsmaster hung*, 10 thousand inodes, mfsha-ucarp: applications did not resume before the"
+                                + " timeout in 1 runs.")
+                .doesNotContain(" s with how-to", "operations, how-to");
     }
 
     @Test
     void recoveryDataSetsAreRenderedSideBySideWithoutOtherResults() throws Exception {
-        Results small = recovery(Samples.NONE, 1, 20_000, 1000, Map.of("2", 40));
+        Results small = recovery(SampleResults.NONE, 1, 20_000, 1000, Map.of("2", 40));
         Results after = recovery(recovery(small, 1, 10_000_000, 1200, Map.of("2", 40)), 2, 10_000_000, 1400, Map.of());
-        Experiment.write(build.resolve("bench/recovery.json"), after.toJson());
-        Experiment.write(
+        Experiment.writeJson(build.resolve("bench/recovery.json"), after.toJson());
+        Experiment.writeJson(
                 docs.resolve("benchmarks/recovery-before.json"),
                 recovery(small, 1, 10_000_000, 1000, Map.of("1", 3, "2", 37)).toJson());
         assertThat(report("--no-charts"))
-                .contains("| current | 10 million | 4 | 2 | host lost | mfsha | 2 | 1.3 / 1.4 | 1.3 | 1.30 | reached |")
+                .contains("| current | 10 million | 4 | 2 | host lost | mfsha | 2 | 1.3 / 1.4 | 1.3 | 1.30 | met |")
                 .contains("| before | 10 million | 4 | 2 | host lost | mfsha | 1 | 1.0 | 1.0 | 1.00 | MISSED |")
                 .contains("| 2 EEXIST | 0 | 0 of 40 |", "| 1 EEXIST | 0 | 3 of 40 |")
                 .contains("| 20.0 / 20.0 | 3.2 | 1.00 | 340 |");
@@ -282,28 +292,29 @@ class ReportTest {
         Files.writeString(
                 build.resolve("demo-runs/summary.json"),
                 "{\"steps\": {\"host-loss\": {\"runs\": 10, \"io_errors\": 1, \"repeated\": 2}}}");
-        assertThat(report(several())).contains("| host-loss | 10 | 3 |");
+        assertThat(report(mixedResults())).contains("| host-loss | 10 | 3 |");
     }
 
     @Test
-    void trialsThatBrokeAreCounted() throws Exception {
+    void reportsNumberOfFailedTrials() throws Exception {
         Trial trial = new Trial(1, Tool.MFSHA, Case.HOST_LOSS, Plan.SMALL);
         Map<String, Object> broken = Map.of("outcome", Results.BROKEN, "note", "why", "seconds", 1);
-        assertThat(report(Samples.NONE.with(trial, List.of(broken)))).contains("- 1 trials could not be made");
+        assertThat(report(SampleResults.NONE.with(trial, List.of(broken))))
+                .contains("- 1 trials could not be completed");
     }
 
     private static Results hostLoss(long howTo, long mfsha) {
-        return Samples.fault(
-                Samples.fault(Samples.NONE, Tool.HOW_TO, Case.HOST_LOSS, howTo, howTo),
+        return SampleResults.fault(
+                SampleResults.fault(SampleResults.NONE, Tool.HOW_TO, Case.HOST_LOSS, howTo, howTo),
                 Tool.MFSHA,
                 Case.HOST_LOSS,
                 mfsha,
                 mfsha);
     }
 
-    private static Results gates(long small, long huge) {
-        Results results =
-                Samples.fault(Samples.NONE, new Trial(1, Tool.MFSHA, Case.HOST_LOSS, Plan.SMALL), 600, 900, 0, small);
-        return Samples.fault(results, new Trial(1, Tool.MFSHA, Case.HOST_LOSS, Plan.HUGE), 600, 900, 0, huge);
+    private static Results gateTimes(long small, long huge) {
+        Results results = SampleResults.fault(
+                SampleResults.NONE, new Trial(1, Tool.MFSHA, Case.HOST_LOSS, Plan.SMALL), 600, 900, 0, small);
+        return SampleResults.fault(results, new Trial(1, Tool.MFSHA, Case.HOST_LOSS, Plan.HUGE), 600, 900, 0, huge);
     }
 }

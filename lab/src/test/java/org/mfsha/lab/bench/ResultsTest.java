@@ -21,17 +21,18 @@ class ResultsTest {
     private Path directory;
 
     @Test
-    void whatIsWrittenIsReadAgain() throws IOException {
-        Results results = Samples.costs(
-                Samples.unnoticed(Samples.fault(Samples.NONE, Tool.MFSHA, Case.HOST_LOSS, 600, 1000), TRIAL),
+    void roundTripsResultsThroughJsonFile() throws IOException {
+        Results results = SampleResults.overhead(
+                SampleResults.undetected(
+                        SampleResults.fault(SampleResults.NONE, Tool.MFSHA, Case.HOST_LOSS, 600, 1000), TRIAL),
                 1,
                 2500,
                 2400,
                 3);
         Path file = directory.resolve("results.json");
-        Experiment.write(file, results.toJson());
+        Experiment.writeJson(file, results.toJson());
         String written = Files.readString(file);
-        Experiment.write(file, Results.read(file).orElseThrow().toJson());
+        Experiment.writeJson(file, Results.read(file).orElseThrow().toJson());
         assertThat(file)
                 .hasContent(written)
                 .content()
@@ -40,17 +41,17 @@ class ResultsTest {
     }
 
     @Test
-    void noFileIsNoResults() throws IOException {
+    void returnsEmptyIfResultsFileIsMissing() throws IOException {
         assertThat(Results.read(directory.resolve("results.json"))).isEmpty();
     }
 
     @Test
-    void aTrialThatBrokeIsNotMadeAndALaterResultTakesItsPlace() {
-        Results broken = Samples.NONE.with(TRIAL, List.of(Map.of("outcome", Results.BROKEN, "note", "why")));
-        assertThat(broken.has(TRIAL)).isFalse();
+    void treatsFailedTrialAsPendingAndReplacesItWithLaterResult() {
+        Results broken = SampleResults.NONE.with(TRIAL, List.of(Map.of("outcome", Results.BROKEN, "note", "why")));
+        assertThat(broken.hasResult(TRIAL)).isFalse();
         assertThat(broken.seconds(TRIAL)).isEmpty();
-        Results made = Samples.fault(broken, Tool.MFSHA, Case.HOST_LOSS, 600, 1000);
-        assertThat(made.has(TRIAL)).isTrue();
-        assertThat(made.faults()).hasSize(1);
+        Results completed = SampleResults.fault(broken, Tool.MFSHA, Case.HOST_LOSS, 600, 1000);
+        assertThat(completed.hasResult(TRIAL)).isTrue();
+        assertThat(completed.faults()).hasSize(1);
     }
 }

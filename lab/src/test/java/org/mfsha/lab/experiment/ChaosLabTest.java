@@ -20,45 +20,54 @@ import org.mfsha.lab.TestLabs;
 import org.mfsha.lab.experiment.Violation.Rule;
 import org.mfsha.lab.failover.Cluster;
 
-/** Little more than half a minute of chaos each, another one each time. What it leaves is in {@code build/chaos-test} and {@code build/chaos-test-synchronous}. */
+/**
+ * Runs short chaos experiments of about 35 s each, with a new random seed every time. The output is written to
+ * {@code build/chaos-test} and {@code build/chaos-test-synchronous}.
+ */
 @Tag("long")
 @RequiresLab
 @Timeout(400)
 class ChaosLabTest {
-    private static final Duration LENGTH = Duration.ofSeconds(35);
-    private static final int MOST_ROUNDS = 20;
+    private static final Duration DURATION = Duration.ofSeconds(35);
+    private static final int MAX_ROUNDS = 20;
 
-    /** Left to longer runs: after a refusal MooseFS may let a write wait for two minutes ({@link Bounds}). */
-    private static final Set<Kind> KINDS = EnumSet.complementOf(EnumSet.of(Kind.ADDRESS_STOLEN, Kind.MASTER_BUSY));
+    /**
+     * Excludes faults that only suit longer runs: after a refused connection, MooseFS may delay a write for two minutes
+     * ({@link OutageBounds}).
+     */
+    private static final Set<FaultKind> KINDS =
+            EnumSet.complementOf(EnumSet.of(FaultKind.ADDRESS_STOLEN, FaultKind.MASTER_BUSY));
 
-    /** What no second try excuses. */
-    private static final Set<Rule> PROMISES = EnumSet.of(Rule.ONE_MASTER, Rule.ACKNOWLEDGED_STAYS);
+    /** Safety invariants. A violation is a real defect and must not be dismissed because a second run passes. */
+    private static final Set<Rule> SAFETY_RULES = EnumSet.of(Rule.SINGLE_MASTER, Rule.NO_ACKNOWLEDGED_LOSS);
 
     @Test
-    void chaosViolatesNothing() throws Exception {
+    void randomFaultsViolateNoInvariant() throws Exception {
         run(KINDS, false);
     }
 
-    /** mfsmaster answers for changes that it could not write down (changelog.c, changelog_mr). */
+    /**
+     * mfsmaster acknowledges operations even if it could not write their changelog entries (changelog.c, changelog_mr).
+     */
     @Test
-    void fullDisksViolateNothingWhileClientsWaitForTheStandby() throws Exception {
-        run(EnumSet.of(Kind.DISK_FULL, Kind.STANDBY_DISK_FULL), true);
+    void fullDisksViolateNoInvariantWithSynchronousReplication() throws Exception {
+        run(EnumSet.of(FaultKind.DISK_FULL, FaultKind.STANDBY_DISK_FULL), true);
     }
 
-    private static void run(Set<Kind> kinds, boolean synchronous) throws Exception {
+    private static void run(Set<FaultKind> kinds, boolean synchronous) throws Exception {
         long seed = ThreadLocalRandom.current().nextLong(1_000_000_000);
         Path output = Path.of(System.getProperty("mfsha.root", ""))
                 .resolve("build")
                 .resolve(synchronous ? "chaos-test-synchronous" : "chaos-test");
-        List<Kind> possible = DiskFaults.possible(kinds);
-        System.out.println(Chaos.again(seed, 1, possible, synchronous, false, 0));
-        List<Result> results = new ArrayList<>();
+        List<FaultKind> supportedKinds = DiskFaults.supportedKinds(kinds);
+        System.out.println(Chaos.reproductionCommand(seed, 1, supportedKinds, synchronous, false, 0));
+        List<RoundResult> results = new ArrayList<>();
         try (Lab lab = Lab.up(
-                        LabSpec.named(TestLabs.freshName()).withMetaloggers(1),
-                        made -> Chaos.prepare(made, synchronous, false));
+                        LabSpec.named(TestLabs.uniqueName()).withMetaloggers(1),
+                        created -> Chaos.prepare(created, synchronous, false));
                 ChaosRun run = new ChaosRun(lab, output, seed, false)) {
             try {
-                run.run(Schedule.draw(seed, MOST_ROUNDS, possible), LENGTH, result -> {
+                run.run(Schedule.generate(seed, MAX_ROUNDS, supportedKinds), DURATION, result -> {
                     results.add(result);
                     System.out.println(result);
                 });
@@ -66,8 +75,8 @@ class ChaosLabTest {
                 assertThat(results).isNotEmpty();
                 assertThat(results.stream()
                                 .flatMap(result -> result.violations().stream())
-                                .filter(violation -> PROMISES.contains(violation.rule())))
-                        .as("%s; seed %d; see %s", Cluster.PROMISE_BROKEN, seed, output)
+                                .filter(violation -> SAFETY_RULES.contains(violation.rule())))
+                        .as("%s; seed %d; see %s", Cluster.SAFETY_VIOLATION, seed, output)
                         .isEmpty();
                 assertThat(new Summary(Map.of(), results, List.of()).violations())
                         .as("seed %d; see %s", seed, output)

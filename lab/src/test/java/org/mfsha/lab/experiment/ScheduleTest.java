@@ -6,39 +6,39 @@ import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.mfsha.lab.experiment.Scene.Role;
-import org.mfsha.lab.experiment.Schedule.Planned;
+import org.mfsha.lab.experiment.Schedule.PlannedFault;
 import org.mfsha.lab.experiment.Schedule.Round;
+import org.mfsha.lab.experiment.Topology.Role;
 
 class ScheduleTest {
-    private static final List<Kind> ALL = Arrays.asList(Kind.values());
+    private static final List<FaultKind> ALL = Arrays.asList(FaultKind.values());
 
     @Test
-    void theSameSeedDrawsTheSameSchedule() {
-        assertThat(Schedule.draw(7, 100, ALL).toString())
-                .isEqualTo(Schedule.draw(7, 100, ALL).toString());
-        assertThat(Schedule.draw(7, 100, ALL).toString())
-                .isNotEqualTo(Schedule.draw(8, 100, ALL).toString());
+    void sameSeedProducesSameSchedule() {
+        assertThat(Schedule.generate(7, 100, ALL).toString())
+                .isEqualTo(Schedule.generate(7, 100, ALL).toString());
+        assertThat(Schedule.generate(7, 100, ALL).toString())
+                .isNotEqualTo(Schedule.generate(8, 100, ALL).toString());
     }
 
     @Test
-    void aLongerScheduleBeginsWithTheShorterOne() {
-        assertThat(Schedule.draw(7, 90, ALL).rounds().subList(0, 30))
+    void shorterScheduleIsPrefixOfLongerScheduleWithSameSeed() {
+        assertThat(Schedule.generate(7, 90, ALL).rounds().subList(0, 30))
                 .asString()
-                .isEqualTo(Schedule.draw(7, 30, ALL).rounds().toString());
+                .isEqualTo(Schedule.generate(7, 30, ALL).rounds().toString());
     }
 
     @Test
-    void everyKindComesOnceBeforeAnyComesTwice() {
+    void schedulesEveryFaultKindBeforeRepeatingAny() {
         for (long seed = 0; seed < 50; seed++) {
-            EnumSet<Kind> seen = EnumSet.noneOf(Kind.class);
-            for (Round round : Schedule.draw(seed, ALL.size(), ALL).rounds()) {
+            EnumSet<FaultKind> seen = EnumSet.noneOf(FaultKind.class);
+            for (Round round : Schedule.generate(seed, ALL.size(), ALL).rounds()) {
                 if (seen.size() == ALL.size()) {
                     break;
                 }
                 round.faults()
                         .forEach(planned -> assertThat(seen.add(planned.kind()))
-                                .as("%s is new", planned.kind())
+                                .as("%s was not scheduled before", planned.kind())
                                 .isTrue());
             }
             assertThat(seen).hasSize(ALL.size());
@@ -46,34 +46,34 @@ class ScheduleTest {
     }
 
     @Test
-    void faultsThatOverlapLeaveAQuorumAndACandidate() {
-        for (Round round : Schedule.draw(7, 2000, ALL).rounds()) {
+    void overlappingFaultsLeaveQuorumAndOneCandidate() {
+        for (Round round : Schedule.generate(7, 2000, ALL).rounds()) {
             List<Role> roles =
                     round.faults().stream().map(planned -> planned.kind().role).toList();
             assertThat(roles).doesNotHaveDuplicates();
             assertThat(roles.containsAll(List.of(Role.LEADER, Role.STANDBY))).isFalse();
             assertThat(round.faults().stream()
-                            .filter(planned -> planned.kind().takesVote)
+                            .filter(planned -> planned.kind().disablesVoter)
                             .count())
                     .isLessThanOrEqualTo(1);
         }
     }
 
     @Test
-    void someFaultsOverlapAndMostDoNot() {
-        List<Round> rounds = Schedule.draw(7, 1000, ALL).rounds();
+    void schedulesOverlappingFaultsInMinorityOfRounds() {
+        List<Round> rounds = Schedule.generate(7, 1000, ALL).rounds();
 
         assertThat(rounds.stream().filter(round -> round.faults().size() == 2).count())
                 .isBetween(20L, 400L);
     }
 
     @Test
-    void onlyKindsThatWereAskedForAreDrawn() {
-        assertThat(Schedule.draw(7, 20, EnumSet.of(Kind.HOST_LOST, Kind.LINK_CUT))
+    void schedulesOnlyRequestedFaultKinds() {
+        assertThat(Schedule.generate(7, 20, EnumSet.of(FaultKind.HOST_LOST, FaultKind.LINK_CUT))
                         .rounds())
                 .allSatisfy(round -> assertThat(round.faults())
-                        .extracting(Planned::kind)
-                        .containsAnyOf(Kind.HOST_LOST, Kind.LINK_CUT)
+                        .extracting(PlannedFault::kind)
+                        .containsAnyOf(FaultKind.HOST_LOST, FaultKind.LINK_CUT)
                         .hasSize(1));
     }
 }

@@ -11,29 +11,29 @@ import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.lab.experiment.Violation.Rule;
-import org.mfsha.lab.load.Figures;
+import org.mfsha.lab.load.LoadStats;
 import tools.jackson.jr.ob.JSON;
 
 class SummaryTest {
-    private static Result result(String... steps) {
-        return new Result(
-                List.of(steps), "something happens", Figures.NONE, Figures.NONE, Figures.NONE, List.of(), List.of());
+    private static RoundResult result(String... steps) {
+        return new RoundResult(
+                List.of(steps), "test fault", LoadStats.NONE, LoadStats.NONE, LoadStats.NONE, List.of(), List.of());
     }
 
     @Test
-    void itHoldsTheNumbersAProgramLooksFor(@TempDir Path directory) throws Exception {
-        Result bad = new Result(
+    void jsonContainsSettingsTotalsAndViolations(@TempDir Path directory) throws Exception {
+        RoundResult bad = new RoundResult(
                 List.of("link-cut"),
-                "something happens",
-                Figures.NONE,
-                Figures.NONE,
-                Figures.NONE,
+                "test fault",
+                LoadStats.NONE,
+                LoadStats.NONE,
+                LoadStats.NONE,
                 List.of(),
-                List.of(new Violation(Rule.CALM_RETURNS, "nobody leads")));
+                List.of(new Violation(Rule.STEADY_STATE_RETURNS, "the cluster has no leader")));
         Path file = directory.resolve("deep").resolve("summary.json");
 
         Summary summary = new Summary(Map.of("seed", 42, "minutes", 0.5), List.of(bad), List.of());
-        Experiment.write(file, summary.toJson());
+        Experiment.writeJson(file, summary.toJson());
 
         Map<String, Object> json = JSON.std.mapFrom(Files.readString(file));
         assertThat(json)
@@ -46,12 +46,15 @@ class SummaryTest {
                 .containsEntry("io_errors", 0)
                 .containsEntry("io_errors_without_excuse", 0)
                 .containsKeys("metadata_stall_ms", "data_stall_ms");
-        assertThat(json.get("violations")).asString().contains("no calm").contains("nobody leads");
+        assertThat(json.get("violations"))
+                .asString()
+                .contains("no steady state")
+                .contains("the cluster has no leader");
         assertThat(json.get("steps")).asString().contains("link-cut");
     }
 
     @Test
-    void kindsOfStepsAreCountedApartAndARoundOfTwoCountsForBoth() {
+    void aggregatesPerStepAndCountsRoundWithTwoStepsForBoth() {
         Summary summary = new Summary(
                 Map.of(),
                 List.of(
@@ -67,37 +70,37 @@ class SummaryTest {
                                 .asInstanceOf(InstanceOfAssertFactories.map(String.class, Object.class))
                                 .containsEntry("runs", 2)
                                 .containsEntry("takeovers", 3L)
-                                .containsEntry("takeover_ms", new Spread(3, 7, 9, 9)))
+                                .containsEntry("takeover_ms", new Percentiles(3, 7, 9, 9)))
                 .hasEntrySatisfying(
                         "other",
                         other -> assertThat(other)
                                 .asInstanceOf(InstanceOfAssertFactories.map(String.class, Object.class))
                                 .containsEntry("takeovers", 2L));
-        assertThat(summary.good()).isTrue();
+        assertThat(summary.passed()).isTrue();
         assertThat(summary.table()).contains("7 / 9 / 9");
     }
 
     @Test
-    void aClusterThatDidNotComeToItsEndBreaksThePromise() {
-        assertThat(new Summary(Map.of(), List.of(result("one")), List.of("no leader")).good())
+    void failsExperimentIfClusterRunWasAborted() {
+        assertThat(new Summary(Map.of(), List.of(result("one")), List.of("no leader")).passed())
                 .isFalse();
     }
 
     @Test
-    void theMedianIsTheMiddleNumberOrTheMeanOfBothMiddleOnesAndOthersWereMeasured() {
-        assertThat(Spread.of(List.of(9, 1, 5)).median()).isEqualTo(5);
-        assertThat(Spread.of(List.of(9, 1, 5, 6)).median()).isEqualTo(5.5);
+    void interpolatesMedianButNotOtherPercentiles() {
+        assertThat(Percentiles.of(List.of(9, 1, 5)).median()).isEqualTo(5);
+        assertThat(Percentiles.of(List.of(9, 1, 5, 6)).median()).isEqualTo(5.5);
         List<Integer> numbers = IntStream.rangeClosed(1, 40).boxed().toList();
-        assertThat(Spread.of(numbers)).isEqualTo(new Spread(40, 20.5, 38, 40));
-        assertThat(Spread.of(List.of(7))).isEqualTo(new Spread(1, 7, 7, 7));
-        assertThat(Spread.of(List.<Integer>of())).isEqualTo(new Spread(0, 0, 0, 0));
+        assertThat(Percentiles.of(numbers)).isEqualTo(new Percentiles(40, 20.5, 38, 40));
+        assertThat(Percentiles.of(List.of(7))).isEqualTo(new Percentiles(1, 7, 7, 7));
+        assertThat(Percentiles.of(List.<Integer>of())).isEqualTo(new Percentiles(0, 0, 0, 0));
     }
 
     @Test
-    void aQuantileIsTheSmallestNumberThatSoManyDoNotExceed() {
+    void computesQuantileByNearestRank() {
         double[] hundred = IntStream.rangeClosed(1, 100).asDoubleStream().toArray();
-        assertThat(Spread.quantile(hundred, 0.99)).isEqualTo(99);
-        assertThat(Spread.quantile(hundred, 1)).isEqualTo(100);
-        assertThat(Spread.quantile(new double[] {7}, 0.01)).isEqualTo(7);
+        assertThat(Percentiles.quantile(hundred, 0.99)).isEqualTo(99);
+        assertThat(Percentiles.quantile(hundred, 1)).isEqualTo(100);
+        assertThat(Percentiles.quantile(new double[] {7}, 0.01)).isEqualTo(7);
     }
 }

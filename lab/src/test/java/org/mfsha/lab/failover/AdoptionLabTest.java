@@ -26,31 +26,34 @@ import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.HostProcess;
 
-/** A MooseFS that had one master becomes a cluster: its files stay, and so do its own directories. */
+/**
+ * Tests the conversion of a single-master MooseFS installation into a cluster. All files must survive, and the original
+ * data directories must remain unchanged.
+ */
 @Tag("moosefs")
 @RequiresLab
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class AdoptionLabTest {
-    private static final int FILES = 50;
+    private static final int FILE_COUNT = 50;
 
-    private Path masters;
-    private Path chunks;
+    private Path masterData;
+    private Path chunkserverData;
     private Cluster cluster;
 
-    /** What an installation without mfsha leaves behind when its daemons are stopped. */
+    /** Runs MooseFS without mfsha, writes files, stops the daemons and saves a copy of their data directories. */
     @BeforeAll
-    void makeInstallation(@TempDir Path installation) throws Exception {
+    void createInstallation(@TempDir Path installation) throws Exception {
         LabSpec spec = Cluster.spec().asBare().withHosts(1, 0, 1, 1);
         try (Lab bare = Lab.up(spec)) {
             Path mount = bare.mount("client1");
-            for (int i = 0; i < FILES; i++) {
+            for (int i = 0; i < FILE_COUNT; i++) {
                 Files.writeString(mount.resolve("file" + i), "content of " + i);
             }
             stop(bare, "client1");
             stop(bare, "cs1");
             stop(bare, "m1");
-            masters = copy(bare.host("m1").var("mfs"), installation.resolve("master"));
-            chunks = copy(bare.host("cs1").var(""), installation.resolve("chunkserver"));
+            masterData = copy(bare.host("m1").var("mfs"), installation.resolve("master"));
+            chunkserverData = copy(bare.host("cs1").var(""), installation.resolve("chunkserver"));
         }
     }
 
@@ -63,26 +66,26 @@ class AdoptionLabTest {
     }
 
     @Test
-    void itsFilesAreThereAfterTheAdoptionAndAfterATakeoverAndItsDirectoryIsUnchanged() throws Exception {
+    void filesSurviveAdoptionAndTakeoverAndOriginalDirectoryIsUnchanged() throws Exception {
         prepare("m1");
         Map<String, String> before = contents(cluster.lab().host("m1").var("mfs"));
 
         cluster.lab().startAll();
 
         Path mount = cluster.lab().mount("client1");
-        assertThat(mount).satisfies(AdoptionLabTest::holdsEverything);
-        cluster.calm();
+        assertThat(mount).satisfies(AdoptionLabTest::assertAllFilesPresent);
+        cluster.restoreSteadyState();
         AgentStatus status = cluster.leader();
         cluster.lab().powerOff(status.node());
         cluster.awaitLeaderAbove(status.epoch());
-        assertThat(mount).satisfies(AdoptionLabTest::holdsEverything);
+        assertThat(mount).satisfies(AdoptionLabTest::assertAllFilesPresent);
         Files.writeString(mount.resolve("new"), "new");
         assertThat(contents(cluster.lab().host("m1").var("mfs"))).isEqualTo(before);
     }
 
     @Tag("long")
     @Test
-    void aMasterThatRunsIsLeftAloneAndWhatItHadIsAdoptedOnceItHasEnded(@TempDir Path directory) throws Exception {
+    void leavesUnmanagedMasterRunningAndAdoptsItsDataAfterItExits(@TempDir Path directory) throws Exception {
         prepare("m1");
         Host host = cluster.lab().host("m1");
         long pid = Commands.start(
@@ -95,60 +98,63 @@ class AdoptionLabTest {
                                 host.etc("mfsmaster.cfg").toString())),
                 directory.resolve("mfsmaster.log"));
         Await.until(
-                "its own master",
-                Cluster.LIMIT,
+                "the unmanaged mfsmaster to start",
+                Cluster.TIMEOUT,
                 () -> Files.readString(directory.resolve("mfsmaster.log")).contains("daemon initialized properly"));
 
         for (String agent : List.of("m1", "m2", "w1")) {
             cluster.lab().start(agent);
         }
-        cluster.awaitProblem("m1", "m1 is not hot", "mfsmaster " + pid, "ready to take over");
+        cluster.awaitProblem("m1", "m1 is not a hot standby", "mfsmaster (pid " + pid + ")", "is ready to adopt it");
         assertThat(cluster.lab().leader()).isEmpty();
 
         Commands.run("kill", Long.toString(pid));
-        cluster.calm();
+        cluster.restoreSteadyState();
         cluster.lab().startAll();
-        assertThat(cluster.lab().mount("client1")).satisfies(AdoptionLabTest::holdsEverything);
+        assertThat(cluster.lab().mount("client1")).satisfies(AdoptionLabTest::assertAllFilesPresent);
     }
 
     @Tag("long")
     @Test
-    void anotherCandidateDoesNotBeginAnEmptyFileSystemWhileTheInstallationIsStillBeingLoaded(@TempDir Path directory)
+    void otherCandidateDoesNotCreateEmptyFileSystemWhileExistingMetadataIsLoading(@TempDir Path directory)
             throws Exception {
         prepare("m2");
-        Path slow = directory.resolve("mfsmaster");
-        Files.writeString(slow, "#!/bin/sh\nsleep 3\nexec mfsmaster \"$@\"\n"); // as with much metadata
-        Files.setPosixFilePermissions(slow, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Path slowMaster = directory.resolve("mfsmaster");
+        Files.writeString(
+                slowMaster, "#!/bin/sh\nsleep 3\nexec mfsmaster \"$@\"\n"); // simulates loading large metadata
+        Files.setPosixFilePermissions(slowMaster, PosixFilePermissions.fromString("rwxr-xr-x"));
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
-        cluster.set("m2", "MASTER_PROGRAM", slow.toString());
+        cluster.set("m2", "MASTER_PROGRAM", slowMaster.toString());
 
         cluster.lab().startAll();
 
-        assertThat(cluster.lab().mount("client1")).satisfies(AdoptionLabTest::holdsEverything);
-        cluster.calm();
+        assertThat(cluster.lab().mount("client1")).satisfies(AdoptionLabTest::assertAllFilesPresent);
+        cluster.restoreSteadyState();
     }
 
-    /** A cluster whose one chunkserver and whose one candidate have what the installation had. */
+    /**
+     * Prepares a cluster in which the given candidate and the only chunkserver have the data of the saved installation.
+     */
     private void prepare(String candidate) throws Exception {
         cluster = Cluster.prepare(Cluster.spec().withHosts(2, 1, 1, 1));
-        copy(masters, cluster.lab().host(candidate).var("mfs"));
-        copy(chunks, cluster.lab().host("cs1").var(""));
+        copy(masterData, cluster.lab().host(candidate).var("mfs"));
+        copy(chunkserverData, cluster.lab().host("cs1").var(""));
     }
 
-    private static void holdsEverything(Path mount) throws IOException {
-        for (int i = 0; i < FILES; i++) {
+    private static void assertAllFilesPresent(Path mount) throws IOException {
+        for (int i = 0; i < FILE_COUNT; i++) {
             assertThat(mount.resolve("file" + i)).hasContent("content of " + i);
         }
     }
 
-    /** Asks the host's daemon to end and waits until it has. */
+    /** Sends SIGTERM to all processes of a host and waits until they have exited. */
     private static void stop(Lab lab, String host) throws Exception {
         for (HostProcess process : lab.processes(host, ProcessSelector.ALL)) {
-            Commands.attempt(List.of("kill", Long.toString(process.pid())));
+            Commands.tryRun(List.of("kill", Long.toString(process.pid())));
         }
         Await.until(
-                "end of " + host,
-                Cluster.LIMIT,
+                "all processes to exit on " + host,
+                Cluster.TIMEOUT,
                 () -> lab.processes(host, ProcessSelector.ALL).isEmpty());
     }
 

@@ -24,15 +24,20 @@ import org.junit.jupiter.api.Timeout;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
-/** What was done by mistake is undone: the metadata goes back to a moment before it, with real clients and data. */
+/**
+ * Tests point-in-time restore with real clients and data: an accidental deletion is undone by restoring the metadata to
+ * an earlier time.
+ */
 @Tag("long")
 @Timeout(300)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ArchiveLabTest extends SharedClusterTests {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
-    private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss", Locale.ROOT);
-    private static final Pattern VERSION = Pattern.compile("metadata\\.mfs, version ([0-9]+), checked");
-    private static final int FILES = 20;
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final DateTimeFormatter TIME_FORMAT =
+            DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss", Locale.ROOT);
+    private static final Pattern RESTORED_VERSION =
+            Pattern.compile("Restored and verified .*metadata\\.mfs, version ([0-9]+)\\.");
+    private static final int FILE_COUNT = 20;
 
     private Path tree;
 
@@ -43,75 +48,75 @@ class ArchiveLabTest extends SharedClusterTests {
 
     @Test
     @Order(1)
-    void everyCandidateArchivesByItself() throws Exception {
+    void everyCandidateArchivesAutomatically() throws Exception {
         for (String candidate : cluster.candidates()) {
             Await.until(
-                    "an archived base on " + candidate,
-                    LIMIT,
-                    () -> hasArchivedBase(candidate)); // Asking mfsha again and again would starve whoever archives.
-            assertThat(cluster.mfsha(candidate, "archive", "list").output()).contains("base-");
-            assertThat(cluster.mfsha(candidate, "archive", "verify").output()).contains(" 0 damaged");
+                    "an archived checkpoint on " + candidate,
+                    TIMEOUT,
+                    () -> hasArchivedCheckpoint(candidate)); // Polling with mfsha would starve the archive thread.
+            assertThat(cluster.mfsha(candidate, "archive", "list").output()).contains("checkpoint-");
+            assertThat(cluster.mfsha(candidate, "archive", "verify").output()).contains(" 0 corrupt");
         }
         cluster.awaitNoProblem(cluster.leader().node(), "archive");
     }
 
-    private boolean hasArchivedBase(String candidate) throws IOException, InterruptedException {
+    private boolean hasArchivedCheckpoint(String candidate) throws IOException, InterruptedException {
         Path archive = cluster.lab().host(candidate).var("mfsha").resolve("archive");
-        return cluster.on(candidate, "sh", "-c", "ls " + archive + "/epoch-*/base-*.zst")
+        return cluster.on(candidate, "sh", "-c", "ls " + archive + "/epoch-*/checkpoint-*.zst")
                         .exit()
                 == 0;
     }
 
     @Test
     @Order(2)
-    void aRemovedTreeComesBackWithItsContentsFromTheMomentBefore() throws Exception {
-        for (int i = 0; i < FILES; i++) {
+    void restoresDeletedTreeWithContentsFromTimeBeforeDeletion() throws Exception {
+        for (int i = 0; i < FILE_COUNT; i++) {
             Path file = tree.resolve("directory-" + i % 4).resolve("file-" + i);
             Commands.run("mkdir", "-p", file.getParent().toString());
             Commands.run("sh", "-c", "echo content " + i + " > '" + file + "' && sync '" + file + "'");
         }
-        String before = nextSecond();
-        nextSecond();
+        String before = awaitNextSecond();
+        awaitNextSecond();
         Commands.run("rm", "-rf", tree.toString());
         assertThat(tree).doesNotExist();
-        String first = cluster.candidates().getFirst();
-        Path restored = cluster.lab().host(first).var("restored");
+        String firstCandidate = cluster.candidates().getFirst();
+        Path restored = cluster.lab().host(firstCandidate).var("restored");
 
-        // On the standby, while the cluster goes on; into a directory of the host that comes first.
+        // Restore on the standby while the cluster keeps running, into a directory of the first candidate.
         Commands.Result result = cluster.mfsha(standby, "restore", "--at", before, "--into", restored.toString());
 
         assertThat(result.output()).contains("At " + before).contains("Stop the agents on ALL nodes");
-        Matcher version = VERSION.matcher(result.output());
+        Matcher version = RESTORED_VERSION.matcher(result.output());
         assertThat(version.find()).as(result.output()).isTrue();
         assertThat(java.nio.ByteBuffer.wrap(Files.readAllBytes(restored.resolve("metadata.mfs")))
                         .getLong(8))
                 .isEqualTo(Long.parseLong(version.group(1)));
 
-        startFrom(restored, first);
+        restartClusterFrom(restored, firstCandidate);
 
-        cluster.calm();
-        for (int i = 0; i < FILES; i++) {
+        cluster.restoreSteadyState();
+        for (int i = 0; i < FILE_COUNT; i++) {
             Path file = tree.resolve("directory-" + i % 4).resolve("file-" + i);
-            assertThat(content(file)).isEqualTo("content " + i + "\n");
+            assertThat(awaitContent(file)).isEqualTo("content " + i + "\n");
         }
     }
 
-    /** What {@code mfsha restore} advises. */
-    private void startFrom(Path restored, String first) throws Exception {
+    /** Restarts the cluster from the restored metadata, following the steps that {@code mfsha restore} prints. */
+    private void restartClusterFrom(Path restored, String firstCandidate) throws Exception {
         for (String host : List.of("m1", "m2", "w1")) {
             cluster.lab().kill(host, org.mfsha.lab.ProcessSelector.AGENT);
         }
         for (String host : List.of("m1", "m2", "w1")) {
             Await.until(
-                    "end of everything on " + host,
-                    LIMIT,
+                    "all processes to exit on " + host,
+                    TIMEOUT,
                     () -> cluster.lab()
                             .processes(host, org.mfsha.lab.ProcessSelector.ALL)
                             .isEmpty());
             Path data = cluster.lab().host(host).var("mfsha");
             Files.move(data, data.resolveSibling("mfsha.before"));
         }
-        Path installation = cluster.lab().host(first).var("mfs");
+        Path installation = cluster.lab().host(firstCandidate).var("mfs");
         if (Files.exists(installation)) {
             Files.move(installation, installation.resolveSibling("mfs.before"));
         }
@@ -121,23 +126,26 @@ class ArchiveLabTest extends SharedClusterTests {
         }
     }
 
-    private static String content(Path file) throws Exception {
-        return Await.value("content of " + file, LIMIT, () -> {
+    private static String awaitContent(Path file) throws Exception {
+        return Await.value("the content of " + file, TIMEOUT, () -> {
             try {
                 return Optional.of(Files.readString(file));
             } catch (IOException e) {
-                return Optional.empty(); // The client is still on its way to the new master.
+                return Optional.empty(); // The client is still reconnecting to the new master.
             }
         });
     }
 
-    /** The second that was, once it is over: changes carry whole seconds. */
-    private static String nextSecond() throws Exception {
+    /**
+     * Waits until the current second has passed and returns its timestamp. Changelog timestamps have a resolution of
+     * one second.
+     */
+    private static String awaitNextSecond() throws Exception {
         LocalDateTime now = LocalDateTime.now(ZoneId.systemDefault());
         Await.until(
-                "next second",
-                LIMIT,
+                "the next second",
+                TIMEOUT,
                 () -> LocalDateTime.now(ZoneId.systemDefault()).getSecond() != now.getSecond());
-        return TIME.format(now);
+        return TIME_FORMAT.format(now);
     }
 }

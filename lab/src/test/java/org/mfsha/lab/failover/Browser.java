@@ -22,39 +22,40 @@ import org.mfsha.lab.system.NetworkNamespace;
 import tools.jackson.jr.ob.JSON;
 
 /**
- * Chromium without a window on a host of a lab. chromedriver, outside the lab, is told what to do over HTTP (W3C WebDriver)
- * and reaches the browser through a pair of pipes.
+ * Runs headless Chromium on a lab host. Commands are sent over HTTP (W3C WebDriver) to chromedriver, which runs outside
+ * the lab and communicates with the browser through a pair of pipes.
  */
 final class Browser implements AutoCloseable {
     static final Path DRIVER = Path.of("/usr/bin/chromedriver");
 
     private static final Path CHROMIUM = Path.of("/usr/bin/chromium");
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Pattern PORT = Pattern.compile("successfully on port (\\d+)");
 
     private final HttpClient client = HttpClient.newHttpClient();
     private final Process driver;
     private final String session;
 
-    private Browser(Process driver, String base, Map<String, Object> options) throws IOException, InterruptedException {
+    private Browser(Process driver, String baseUrl, Map<String, Object> options)
+            throws IOException, InterruptedException {
         this.driver = driver;
-        Object made = send(
+        Object newSession = send(
                 "POST",
-                base,
+                baseUrl,
                 Map.of(
                         "capabilities",
                         Map.of(
                                 "alwaysMatch",
                                 Map.of("goog:chromeOptions", options, "goog:loggingPrefs", Map.of("browser", "ALL")))));
-        this.session = base + "/" + ((Map<?, ?>) made).get("sessionId");
+        this.session = baseUrl + "/" + ((Map<?, ?>) newSession).get("sessionId");
     }
 
     /**
-     * Starts one.
+     * Starts a browser in the given network namespace.
      *
-     * @param directory an empty one, for its profile
+     * @param directory an empty directory for the browser profile
      */
-    static Browser on(NetworkNamespace host, Path directory)
+    static Browser start(NetworkNamespace host, Path directory)
             throws IOException, InterruptedException, TimeoutException {
         String inside = String.join(" ", host.inside(List.of(CHROMIUM.toString())));
         Path program = Files.writeString(directory.resolve("chromium"), "#!/bin/sh\nexec " + inside + " \"$@\"\n");
@@ -65,7 +66,7 @@ final class Browser implements AutoCloseable {
                 .redirectOutput(log.toFile())
                 .start();
         try {
-            String port = Await.value("port of chromedriver", LIMIT, () -> port(log));
+            String port = Await.value("the port of chromedriver", TIMEOUT, () -> port(log));
             List<String> arguments = List.of(
                     "--headless",
                     "--remote-debugging-pipe",
@@ -75,7 +76,7 @@ final class Browser implements AutoCloseable {
                     "--disable-background-networking",
                     "--disable-component-update",
                     "--disable-sync",
-                    "--no-sandbox", // A lab needs root, and Chromium's sandbox somebody else.
+                    "--no-sandbox", // A lab needs root; Chromium's sandbox does not run as root.
                     "--user-data-dir=" + directory.resolve("profile"));
             return new Browser(
                     driver,
@@ -88,14 +89,12 @@ final class Browser implements AutoCloseable {
     }
 
     private static Optional<String> port(Path log) throws IOException {
-        Matcher told = PORT.matcher(Files.readString(log));
-        return told.find() ? Optional.of(told.group(1)) : Optional.empty();
+        Matcher matcher = PORT.matcher(Files.readString(log));
+        return matcher.find() ? Optional.of(matcher.group(1)) : Optional.empty();
     }
 
-    private Object send(String method, String address, Map<String, ?> content)
-            throws IOException, InterruptedException {
-        HttpRequest.Builder request =
-                HttpRequest.newBuilder(URI.create(address)).timeout(LIMIT);
+    private Object send(String method, String url, Map<String, ?> content) throws IOException, InterruptedException {
+        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url)).timeout(TIMEOUT);
         HttpRequest.BodyPublisher body = content.isEmpty() && !method.equals("POST")
                 ? HttpRequest.BodyPublishers.noBody()
                 : HttpRequest.BodyPublishers.ofString(JSON.std.asString(content));
@@ -103,32 +102,32 @@ final class Browser implements AutoCloseable {
                 request.method(method, body).build(), HttpResponse.BodyHandlers.ofString(StandardCharsets.UTF_8));
         Object value = JSON.std.mapFrom(response.body()).get("value");
         if (response.statusCode() != 200) {
-            throw new IOException(method + " " + address + ": " + value);
+            throw new IOException(method + " " + url + ": " + value);
         }
         return value;
     }
 
-    void open(String address) throws IOException, InterruptedException {
-        send("POST", session + "/url", Map.of("url", address));
+    void open(String url) throws IOException, InterruptedException {
+        send("POST", session + "/url", Map.of("url", url));
     }
 
-    /** What a script returns in the page. */
+    /** Runs a script in the page and returns its result. */
     Object run(String script) throws IOException, InterruptedException {
         return send("POST", session + "/execute/sync", Map.of("script", script, "args", List.of()));
     }
 
-    /** The text that a reader sees there; empty where there is none. */
+    /** Returns the visible text of the first matching element, or an empty string if there is none. */
     String text(String selector) throws IOException, InterruptedException {
         return String.valueOf(run("return document.querySelector('" + selector + "')?.innerText ?? ''"));
     }
 
-    /** Gives a command of Chromium's own protocol. */
+    /** Sends a Chrome DevTools Protocol command. */
     Map<?, ?> command(String name, Map<String, ?> parameters) throws IOException, InterruptedException {
         return (Map<?, ?>) send("POST", session + "/goog/cdp/execute", Map.of("cmd", name, "params", parameters));
     }
 
-    /** What the browser complained of: everything but addresses that do not answer. */
-    List<String> complaints() throws IOException, InterruptedException {
+    /** Returns the messages in the browser's console log, except for network errors. */
+    List<String> consoleMessages() throws IOException, InterruptedException {
         List<?> entries = (List<?>) send("POST", session + "/se/log", Map.of("type", "browser"));
         return entries.stream()
                 .map(entry -> String.valueOf(((Map<?, ?>) entry).get("message")))
@@ -136,15 +135,16 @@ final class Browser implements AutoCloseable {
                 .toList();
     }
 
-    /** A picture of the whole page, as wide as a screen. */
-    void picture(Path file, int width, boolean phone, String scheme) throws IOException, InterruptedException {
+    /** Saves a screenshot of the whole page at the given viewport width. */
+    void saveScreenshot(Path file, int width, boolean phone, String colorScheme)
+            throws IOException, InterruptedException {
         command(
                 "Emulation.setEmulatedMedia",
                 Map.of(
                         "features",
                         List.of(
-                                Map.of("name", "prefers-color-scheme", "value", scheme),
-                                Map.of("name", "prefers-reduced-motion", "value", "reduce")))); // Nothing half way.
+                                Map.of("name", "prefers-color-scheme", "value", colorScheme),
+                                Map.of("name", "prefers-reduced-motion", "value", "reduce")))); // No animations.
         command(
                 "Emulation.setDeviceMetricsOverride",
                 Map.of(
@@ -156,10 +156,10 @@ final class Browser implements AutoCloseable {
                         phone ? 2 : 1,
                         "mobile",
                         phone));
-        Object taken = command("Page.captureScreenshot", Map.of("captureBeyondViewport", true))
+        Object base64Image = command("Page.captureScreenshot", Map.of("captureBeyondViewport", true))
                 .get("data");
         Files.createDirectories(file.getParent());
-        Files.write(file, Base64.getDecoder().decode(taken.toString()));
+        Files.write(file, Base64.getDecoder().decode(base64Image.toString()));
     }
 
     @Override

@@ -14,16 +14,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.HostKind;
-import org.mfsha.lab.watch.Watch;
+import org.mfsha.lab.watch.SplitBrainMonitor;
 
-/** A network in which only a router knows where the shared address is, and a hook tells it, as in a cloud. */
+/**
+ * Tests failover in a cloud-like network, where the virtual IP is reachable only through a router whose route is
+ * updated by a hook.
+ */
 @Tag("long")
 class CloudLabTest extends SharedClusterTests {
-    /** What a cloud may take for an order. */
-    private static final int ORDER_SECONDS = 2;
+    /** Simulated duration of the cloud API call that updates the route. */
+    private static final int API_DELAY_SECONDS = 2;
 
     @AutoClose
-    private Applications applications;
+    private ClientWorkload workload;
 
     @Override
     protected Cluster startCluster() throws Exception {
@@ -31,7 +34,7 @@ class CloudLabTest extends SharedClusterTests {
     }
 
     private static void addHooks(Cluster cluster) throws IOException, InterruptedException {
-        Router router = Router.putInto(cluster);
+        Router router = Router.addTo(cluster);
         for (Host host : cluster.lab().hosts(HostKind.CANDIDATE)) {
             Path hook =
                     Files.createDirectory(host.etc("mfsha.d").resolve("leader")).resolve("10-address");
@@ -40,50 +43,51 @@ class CloudLabTest extends SharedClusterTests {
                     #!/bin/sh -e
                     [ "$1" = start ] || exit 0
                     sleep %d
-                    ip -n %s route replace "$MFSHA_SHARED_ADDRESS" via %s
-                    """.formatted(ORDER_SECONDS, router.namespace().name(), host.address()));
+                    ip -n %s route replace "$MFSHA_VIRTUAL_IP" via %s
+                    """.formatted(API_DELAY_SECONDS, router.namespace().name(), host.address()));
             Files.setPosixFilePermissions(hook, PosixFilePermissions.fromString("rwxr-xr-x"));
         }
     }
 
     private Router router() {
-        return new Router(cluster.lab().wire());
+        return new Router(cluster.lab().bridgeNamespace());
     }
 
     @BeforeAll
-    void startWork() throws Exception {
-        applications = new Applications(cluster);
+    void startWorkload() throws Exception {
+        workload = new ClientWorkload(cluster);
     }
 
     @Test
-    void clientsGoOnWhereTheHookSendsThem(@TempDir Path temporary) throws Exception {
-        try (Watch watch = Watch.begin(cluster.lab(), temporary.resolve("wire"))) {
+    void clientsContinueWhenHookReroutesVirtualIp(@TempDir Path temporary) throws Exception {
+        try (SplitBrainMonitor monitor = SplitBrainMonitor.start(cluster.lab(), temporary.resolve("wire"))) {
             long fault = System.nanoTime();
             cluster.lab().powerOff(leader);
             assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
-            applications.tellStalls("host lost, address moved by a hook in " + ORDER_SECONDS + " s", fault);
-            applications.assertOnlyLastMomentLostSince(fault);
-            assertThat(router().wayToMaster())
+            workload.printStalls("host failure, virtual IP moved by a hook in " + API_DELAY_SECONDS + " s", fault);
+            workload.assertOnlyLastOperationsLostSince(fault);
+            assertThat(router().nextHops())
                     .containsExactly(cluster.lab().host(standby).address());
 
-            cluster.calm();
-            long handover = System.nanoTime();
+            cluster.restoreSteadyState();
+            long switchoverStart = System.nanoTime();
             cluster.lab().agent(standby).switchover(Optional.empty());
-            applications.tellStalls("switchover, address moved by a hook in " + ORDER_SECONDS + " s", handover);
-            applications.assertNothingLostSince(handover);
-            assertThat(watch.together()).as(Cluster.PROMISE_BROKEN).isEmpty();
+            workload.printStalls(
+                    "switchover, virtual IP moved by a hook in " + API_DELAY_SECONDS + " s", switchoverStart);
+            workload.assertNothingLostSince(switchoverStart);
+            assertThat(monitor.overlaps()).as(Cluster.SAFETY_VIOLATION).isEmpty();
         }
     }
 
     @Test
-    void anOrderOfAFormerLeaderThatTheCloudCarriesOutLateIsCorrected() throws Exception {
+    void leaderCorrectsDelayedRouteUpdateOfFormerLeader() throws Exception {
         long fault = System.nanoTime();
-        String wrong = cluster.lab().host(standby).address();
-        router().namespace().ip("route", "replace", Router.SHARED, "via", wrong);
+        String wrongNextHop = cluster.lab().host(standby).address();
+        router().namespace().ip("route", "replace", Router.VIRTUAL_IP_CIDR, "via", wrongNextHop);
 
-        applications.tellStalls("address moved away", fault);
-        applications.assertNothingLostSince(fault);
-        assertThat(router().wayToMaster())
+        workload.printStalls("virtual IP routed to the wrong host", fault);
+        workload.assertNothingLostSince(fault);
+        assertThat(router().nextHops())
                 .containsExactly(cluster.lab().host(leader).address());
         assertThat(cluster.leader().epoch()).isEqualTo(epoch);
     }

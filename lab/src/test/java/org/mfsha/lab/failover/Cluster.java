@@ -21,14 +21,17 @@ import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
-/** A lab with agents, asked the way tests ask. */
+/** Test fixture for a lab that runs agents, with methods to query and control the cluster and to wait for its state. */
 public final class Cluster implements AutoCloseable {
-    public static final Duration LIMIT = Duration.ofSeconds(40);
+    public static final Duration TIMEOUT = Duration.ofSeconds(40);
 
-    /** Begins the description of what must never happen at all: two masters, something acknowledged that is missing. */
-    public static final String PROMISE_BROKEN = "PROMISE BROKEN";
+    /**
+     * Prefix for the description of assertions that check a safety property: there are never two masters, and no
+     * acknowledged operation is lost.
+     */
+    public static final String SAFETY_VIOLATION = "SAFETY VIOLATION";
 
-    public static final String SHARED_ADDRESS = "10.77.0.100";
+    public static final String VIRTUAL_IP = "10.77.0.100";
 
     private final Lab lab;
 
@@ -36,30 +39,30 @@ public final class Cluster implements AutoCloseable {
         this.lab = lab;
     }
 
-    /** Everything is there and nothing runs. */
+    /** Creates the lab without starting any process. */
     public static Cluster prepare(LabSpec spec) throws IOException, InterruptedException {
         return new Cluster(Lab.prepare(spec));
     }
 
-    /** What has to be done to a cluster before anything runs there. */
+    /** Customizes a cluster before any of its processes is started. */
     public interface Preparation {
-        /** Changes files of its hosts. */
-        void of(Cluster cluster) throws IOException, InterruptedException;
+        /** Modifies the files of the cluster's hosts. */
+        void apply(Cluster cluster) throws IOException, InterruptedException;
     }
 
-    /** A running cluster with hot standbys. */
+    /** Starts a cluster and waits until it has a leader and hot standbys. */
     public static Cluster start(LabSpec spec) throws IOException, InterruptedException, TimeoutException {
         return start(spec, _ -> {});
     }
 
-    /** The same with hosts that are not all as they come. */
+    /** Like {@link #start(LabSpec)}, but customizes the hosts first. */
     public static Cluster start(LabSpec spec, Preparation preparation)
             throws IOException, InterruptedException, TimeoutException {
         Cluster cluster = prepare(spec);
         try {
-            preparation.of(cluster);
+            preparation.apply(cluster);
             cluster.lab().startAll();
-            cluster.calm();
+            cluster.restoreSteadyState();
             return cluster;
         } catch (IOException | InterruptedException | TimeoutException | RuntimeException failure) {
             cluster.close();
@@ -67,29 +70,35 @@ public final class Cluster implements AutoCloseable {
         }
     }
 
-    /** Two candidates, a witness, two chunkservers, two clients, under a name nobody else uses. */
+    /**
+     * Returns the specification of a uniquely named lab with two candidates, a witness, two chunkservers and two
+     * clients.
+     */
     public static LabSpec spec() {
         return LabSpec.named(
-                "f" + ProcessHandle.current().pid() + TestLabs.freshName().substring(0, 6));
+                "f" + ProcessHandle.current().pid() + TestLabs.uniqueName().substring(0, 6));
     }
 
     public Lab lab() {
         return lab;
     }
 
-    /** Every host is there, linked and unfrozen, somebody leads, every other candidate is hot. */
-    public void calm() throws IOException, InterruptedException, TimeoutException {
+    /**
+     * Reconnects, unfreezes and starts all nodes, then waits until there is a leader and all other candidates are hot
+     * standbys.
+     */
+    public void restoreSteadyState() throws IOException, InterruptedException, TimeoutException {
         for (Host host : lab.hosts()) {
             if (host.hasAgent()) {
                 lab.heal(host.name());
                 lab.thaw(host.name(), ProcessSelector.ALL);
-                Commands.attempt(host.namespace().inside(List.of("nft", "delete", "table", "ip", "fault")));
+                Commands.tryRun(host.namespace().inside(List.of("nft", "delete", "table", "ip", "fault")));
                 lab.start(host.name());
             }
         }
         Await.until(
                 "a leader and hot standbys",
-                LIMIT,
+                TIMEOUT,
                 () -> lab.leader()
                         .filter(status -> status.nodes().stream()
                                 .allMatch(node -> node.reachable()
@@ -100,10 +109,10 @@ public final class Cluster implements AutoCloseable {
     }
 
     public AgentStatus leader() throws IOException, InterruptedException, TimeoutException {
-        return lab.awaitLeader(0, LIMIT);
+        return lab.awaitLeader(0, TIMEOUT);
     }
 
-    /** The leader's recovery after its takeover. */
+    /** Returns the status of the leader's recovery after its takeover. */
     public AgentStatus.Recovery recovery() throws IOException, InterruptedException {
         try {
             return leader().recovery();
@@ -113,11 +122,11 @@ public final class Cluster implements AutoCloseable {
     }
 
     public AgentStatus awaitLeaderAbove(long epoch) throws IOException, InterruptedException, TimeoutException {
-        return lab.awaitLeader(epoch, LIMIT);
+        return lab.awaitLeader(epoch, TIMEOUT);
     }
 
-    /** The first candidate that is not this one. */
-    public String besides(String candidate) {
+    /** Returns the first candidate other than the given one. */
+    public String otherCandidate(String candidate) {
         return candidates().stream()
                 .filter(name -> !name.equals(candidate))
                 .findFirst()
@@ -132,82 +141,90 @@ public final class Cluster implements AutoCloseable {
     }
 
     public void awaitHot(String host) throws IOException, InterruptedException, TimeoutException {
-        lab.awaitHot(host, LIMIT);
+        lab.awaitHot(host, TIMEOUT);
     }
 
-    /** What one agent says, once it says what is waited for; the failure tells what it said last. */
-    public AgentStatus awaitStatus(String host, String what, Predicate<AgentStatus> wanted)
+    /**
+     * Waits until the status of an agent matches a condition, and returns that status. On a timeout, the exception
+     * includes the last status received.
+     */
+    public AgentStatus awaitStatus(String host, String description, Predicate<AgentStatus> condition)
             throws IOException, InterruptedException, TimeoutException {
-        List<String> last = new ArrayList<>();
+        List<String> lastStatus = new ArrayList<>();
         try {
-            return Await.value(host + " says " + what, LIMIT, () -> {
+            return Await.value(host + " to report " + description, TIMEOUT, () -> {
                 Optional<AgentStatus> status = status(host);
-                last.clear();
-                last.add(status.toString());
-                return status.filter(wanted);
+                lastStatus.clear();
+                lastStatus.add(status.toString());
+                return status.filter(condition);
             });
-        } catch (TimeoutException late) {
-            TimeoutException telling = new TimeoutException(late.getMessage() + "; it says " + last);
-            telling.initCause(late);
-            throw telling;
+        } catch (TimeoutException timeout) {
+            TimeoutException detailed = new TimeoutException(timeout.getMessage() + "; last status: " + lastStatus);
+            detailed.initCause(timeout);
+            throw detailed;
         }
     }
 
-    public void awaitProblem(String host, String... words) throws IOException, InterruptedException, TimeoutException {
+    public void awaitProblem(String host, String... fragments)
+            throws IOException, InterruptedException, TimeoutException {
         awaitStatus(
                 host,
-                String.join(" ", words),
+                "a problem that contains " + List.of(fragments),
                 status -> status.problems().stream()
-                        .anyMatch(problem -> List.of(words).stream().allMatch(problem::contains)));
+                        .anyMatch(problem -> List.of(fragments).stream().allMatch(problem::contains)));
     }
 
-    public void awaitNoProblem(String host, String word) throws IOException, InterruptedException, TimeoutException {
+    public void awaitNoProblem(String host, String fragment)
+            throws IOException, InterruptedException, TimeoutException {
         awaitStatus(
                 host,
-                "nothing of " + word,
-                status -> status.problems().stream().noneMatch(problem -> problem.contains(word)));
+                "no problem that contains " + fragment,
+                status -> status.problems().stream().noneMatch(problem -> problem.contains(fragment)));
     }
 
     private Optional<AgentStatus> status(String host) throws IOException {
         try {
             return Optional.of(lab.agent(host).status());
-        } catch (IOException silent) {
+        } catch (IOException unreachable) {
             if (!Files.exists(lab.host(host).etc("mfsha.cfg"))) {
-                throw silent;
+                throw unreachable;
             }
             return Optional.empty();
         }
     }
 
-    /** Ends the agent of a host, and so its mfsmaster, and waits until both are gone and the leader, if any, knows. */
+    /**
+     * Kills the agent of a host, which also stops its mfsmaster. Waits until both have exited and the leader, if there
+     * is one, reports the node as unreachable.
+     */
     public void stopAgent(String host) throws IOException, InterruptedException, TimeoutException {
         lab.kill(host, ProcessSelector.AGENT);
         Await.until(
-                "end of everything on " + host,
-                LIMIT,
+                "all processes to exit on " + host,
+                TIMEOUT,
                 () -> lab.processes(host, ProcessSelector.ALL).isEmpty());
         Await.until(
-                "leader to miss " + host,
-                LIMIT,
+                "the leader to lose contact with " + host,
+                TIMEOUT,
                 () -> lab.leader()
                         .flatMap(status -> status.node(host))
                         .filter(AgentStatus.Node::reachable)
                         .isEmpty());
     }
 
-    /** The agent's whole log. */
+    /** Returns the complete log of an agent. */
     public String log(String host) throws IOException {
         return Files.readString(lab.host(host).logDirectory().resolve("agent.log"), StandardCharsets.UTF_8);
     }
 
-    public void awaitLog(String host, String words) throws IOException, InterruptedException, TimeoutException {
+    public void awaitLog(String host, String text) throws IOException, InterruptedException, TimeoutException {
         Await.until(
-                "\"" + words + "\" in the log of " + host,
-                LIMIT,
-                () -> log(host).contains(words));
+                "\"" + text + "\" in the log of " + host,
+                TIMEOUT,
+                () -> log(host).contains(text));
     }
 
-    /** Changes a setting of an agent's configuration; it is read at the next start. */
+    /** Sets a key in an agent's configuration file. The agent reads it at its next start. */
     public void set(String host, String key, String value) throws IOException {
         Path file = lab.host(host).etc("mfsha.cfg");
         List<String> lines = Files.readAllLines(file).stream()
@@ -217,14 +234,14 @@ public final class Cluster implements AutoCloseable {
         Files.write(file, lines);
     }
 
-    /** Changes a setting of every candidate's agent; see {@link #set}. */
+    /** Sets a key in the configuration file of every candidate; see {@link #set}. */
     public void setOnCandidates(String key, String value) throws IOException {
         for (String candidate : candidates()) {
             set(candidate, key, value);
         }
     }
 
-    /** Types {@code mfsha ARGUMENTS} on a host. */
+    /** Runs {@code mfsha ARGUMENTS} on a host. */
     public Commands.Result mfsha(String host, String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>();
         command.add(lab.spec().agentProgram().toString());
@@ -235,15 +252,15 @@ public final class Cluster implements AutoCloseable {
 
     /** Runs a command on a host. */
     public Commands.Result on(String host, String... command) throws IOException, InterruptedException {
-        return Commands.attempt(lab.host(host).namespace().inside(List.of(command)));
+        return Commands.tryRun(lab.host(host).namespace().inside(List.of(command)));
     }
 
     @Override
     public void close() throws IOException {
-        Path kept =
+        Path savedLogs =
                 Path.of(System.getProperty("mfsha.root", "")).resolve("build").resolve("failover-logs");
         try {
-            lab.copyLogs(kept.resolve(lab.spec().name()));
+            lab.copyLogs(savedLogs.resolve(lab.spec().name()));
         } finally {
             lab.close();
         }

@@ -18,12 +18,15 @@ import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.Mounts;
 import org.mfsha.lab.system.NetworkNamespace;
 
-/** An mfsmount in a container on a candidate, behind Docker's masquerade rule, is reset whenever the leader changes. */
+/**
+ * Tests that the connection of an mfsmount in a container on a candidate, behind Docker's masquerade rule, is reset
+ * whenever the leader changes.
+ */
 @Tag("long")
 class ContainerMountLabTest extends SharedClusterTests {
     private static final String HOST = "m1";
-    private static final String OTHER = "m2";
-    private static final String INNER_ADDRESS = "172.17.0.2";
+    private static final String OTHER_HOST = "m2";
+    private static final String CONTAINER_ADDRESS = "172.17.0.2";
 
     private NetworkNamespace container;
     private Path mountPoint;
@@ -43,7 +46,7 @@ class ContainerMountLabTest extends SharedClusterTests {
         outside.ip("link", "add", "docker0", "type", "veth", "peer", "name", "eth0", "netns", container.name());
         outside.ip("addr", "add", "172.17.0.1/16", "dev", "docker0");
         outside.ip("link", "set", "docker0", "up");
-        container.ip("addr", "add", INNER_ADDRESS + "/16", "dev", "eth0");
+        container.ip("addr", "add", CONTAINER_ADDRESS + "/16", "dev", "eth0");
         container.ip("link", "set", "eth0", "up");
         container.ip("route", "add", "default", "via", "172.17.0.1");
         Commands.run(outside.inside(List.of("sh", "-c", "echo 1 > /proc/sys/net/ipv4/ip_forward")));
@@ -56,9 +59,8 @@ class ContainerMountLabTest extends SharedClusterTests {
         mountPoint = Files.createDirectory(directory.resolve("mnt"));
         log = host.logDirectory().resolve("container-mfsmount.log");
         String mfsmount = host.moosefs().program("mfsmount").toString();
-        Commands.start(
-                container.inside(List.of(mfsmount, mountPoint.toString(), "-f", "-H", Cluster.SHARED_ADDRESS)), log);
-        Await.until("the container's mount", Cluster.LIMIT, () -> Mounts.isMountPoint(mountPoint));
+        Commands.start(container.inside(List.of(mfsmount, mountPoint.toString(), "-f", "-H", Cluster.VIRTUAL_IP)), log);
+        Await.until("the container's mount", Cluster.TIMEOUT, () -> Mounts.isMountPoint(mountPoint));
     }
 
     @AfterAll
@@ -70,19 +72,19 @@ class ContainerMountLabTest extends SharedClusterTests {
 
     @Test
     void resetsTheMountWhenItsHostSwitchesOver() throws Exception {
-        lead(HOST);
-        assertResetBy(() -> cluster.lab().switchover(Optional.of(OTHER)));
+        makeLeader(HOST);
+        assertResetBy(() -> cluster.lab().switchover(Optional.of(OTHER_HOST)));
     }
 
     @Test
     void resetsTheMountWhenMfsmasterOnItsHostIsKilled() throws Exception {
-        lead(HOST);
+        makeLeader(HOST);
         assertResetBy(() -> cluster.lab().kill(HOST, ProcessSelector.MFSMASTER));
     }
 
     @Test
     void resetsTheMountWhenItsHostBecomesTheLeader() throws Exception {
-        lead(OTHER);
+        makeLeader(OTHER_HOST);
         assertResetBy(() -> cluster.lab().switchover(Optional.of(HOST)));
     }
 
@@ -90,10 +92,10 @@ class ContainerMountLabTest extends SharedClusterTests {
     void doctorWarnsIfTheExportsAdmitOnlyTheHost() throws Exception {
         Path exports = cluster.lab().host(HOST).etc("mfsexports.cfg");
         String original = Files.readString(exports);
-        assertThat(cluster.mfsha(HOST, "doctor").output()).doesNotContain(INNER_ADDRESS);
+        assertThat(cluster.mfsha(HOST, "doctor").output()).doesNotContain(CONTAINER_ADDRESS);
         try {
             Files.writeString(exports, "10.77.0.0/24 / rw,alldirs,maproot=0\n");
-            assertThat(cluster.mfsha(HOST, "doctor").output()).contains(INNER_ADDRESS, "172.17.0.0/16");
+            assertThat(cluster.mfsha(HOST, "doctor").output()).contains(CONTAINER_ADDRESS, "172.17.0.0/16");
         } finally {
             Files.writeString(exports, original);
         }
@@ -106,7 +108,7 @@ class ContainerMountLabTest extends SharedClusterTests {
     /** Without a reset, mfsmount reconnects only after 10 s, and logs a timeout (mastercomm.c, 4.57.5). */
     private void assertResetBy(Fault fault) throws Exception {
         long before = cluster.leader().epoch();
-        int logged = Files.readString(log).length();
+        int logOffset = Files.readString(log).length();
         long start = System.nanoTime();
 
         fault.inject();
@@ -115,26 +117,32 @@ class ContainerMountLabTest extends SharedClusterTests {
 
         System.out.println(
                 "container mount: usable " + (System.nanoTime() - start) / 1_000_000 + " ms after the fault");
-        assertThat(Files.readString(log).substring(logged))
+        assertThat(Files.readString(log).substring(logOffset))
                 .contains("registered to master")
                 .doesNotContain("tcp recv error: ETIMEDOUT");
     }
 
-    /** Returns when the node is the leader and the mount has a direct connection that the leader knows. */
-    private void lead(String node) throws Exception {
+    /**
+     * Makes the node the leader, and waits until the mount has a direct connection that is listed in the leader's
+     * firewall rules.
+     */
+    private void makeLeader(String node) throws Exception {
         if (!leader.equals(node)) {
             cluster.lab().switchover(Optional.of(node));
         }
-        cluster.calm();
+        cluster.restoreSteadyState();
         useMount();
         cluster.awaitStatus(node, "that its recovery has completed", status -> !status.recovering());
         useMount();
-        Await.until("the mount's connection in the leader's firewall", Cluster.LIMIT, () -> isKnownTo(node));
+        Await.until(
+                "the mount's connection in the leader's firewall",
+                Cluster.TIMEOUT,
+                () -> isConnectionInFirewallOf(node));
     }
 
-    private boolean isKnownTo(String node) throws IOException, InterruptedException {
+    private boolean isConnectionInFirewallOf(String node) throws IOException, InterruptedException {
         String socket = Commands.run(container.inside(List.of("ss", "-Htn", "state", "established", "dport", "9421")));
-        String port = socket.replaceFirst("(?s).*" + INNER_ADDRESS + ":(\\d+).*", "$1");
+        String port = socket.replaceFirst("(?s).*" + CONTAINER_ADDRESS + ":(\\d+).*", "$1");
         return !socket.isBlank()
                 && cluster.on(node, "nft", "list", "ruleset").output().contains(" . " + port);
     }

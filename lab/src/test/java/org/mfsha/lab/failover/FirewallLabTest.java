@@ -13,7 +13,10 @@ import org.mfsha.lab.Host;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.system.Commands;
 
-/** Every host has a firewall that tracks connections, as firewalld, ufw and Proxmox VE make it, with the ports that the guide names. */
+/**
+ * Tests failover with a stateful firewall on every host, like those set up by firewalld, ufw and Proxmox VE. Only the
+ * ports listed in the guide are open.
+ */
 @Tag("long")
 class FirewallLabTest extends SharedClusterTests {
     private static final String RULES = """
@@ -28,7 +31,7 @@ class FirewallLabTest extends SharedClusterTests {
             """.replace('\n', ';');
 
     @AutoClose
-    private Applications applications;
+    private ClientWorkload workload;
 
     @Override
     protected Cluster startCluster() throws Exception {
@@ -40,47 +43,47 @@ class FirewallLabTest extends SharedClusterTests {
     }
 
     private static void addFirewall(Host host) throws IOException, InterruptedException {
-        String open = switch (host.kind()) {
+        String openPorts = switch (host.kind()) {
             case CANDIDATE -> "udp . 9430, tcp . 9430, tcp . 9419, tcp . 9420, tcp . 9421";
             case WITNESS -> "udp . 9430";
             case CHUNKSERVER -> "tcp . 9422";
             case CLIENT, METALOGGER -> "tcp . 22";
         };
-        Commands.run(host.namespace().inside(List.of("nft", RULES.formatted(open))));
+        Commands.run(host.namespace().inside(List.of("nft", RULES.formatted(openPorts))));
     }
 
     @BeforeAll
-    void startWork() throws Exception {
-        applications = new Applications(cluster);
+    void startWorkload() throws Exception {
+        workload = new ClientWorkload(cluster);
     }
 
     @Test
-    void clientsGoOnWhenTheHostIsLost() throws Exception {
+    void clientsContinueWhenLeaderHostFails() throws Exception {
         long fault = System.nanoTime();
         cluster.lab().powerOff(leader);
-        addFirewall(cluster.lab().host(leader)); // As at its next boot.
+        addFirewall(cluster.lab().host(leader)); // The host would load these rules at its next boot.
 
         assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
-        applications.tellStalls("host lost, firewalls everywhere", fault);
-        applications.assertOnlyLastMomentLostSince(fault);
+        workload.printStalls("host failure, firewalls on all hosts", fault);
+        workload.assertOnlyLastOperationsLostSince(fault);
     }
 
     @Test
-    void clientsGoOnWhenMfsmasterIsKilled() throws Exception {
+    void clientsContinueWhenMfsmasterIsKilled() throws Exception {
         long fault = System.nanoTime();
         cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
 
         cluster.awaitLeaderAbove(epoch);
-        applications.tellStalls("mfsmaster killed, firewalls everywhere", fault);
-        applications.assertNothingLostSince(fault);
+        workload.printStalls("mfsmaster killed, firewalls on all hosts", fault);
+        workload.assertNothingLostSince(fault);
     }
 
     @Test
-    void clientsGoOnAfterASwitchover() throws Exception {
-        long begun = System.nanoTime();
+    void clientsContinueAfterSwitchover() throws Exception {
+        long startNanos = System.nanoTime();
         cluster.lab().agent(leader).switchover(Optional.empty());
 
-        applications.tellStalls("switchover, firewalls everywhere", begun);
-        applications.assertNothingLostSince(begun);
+        workload.printStalls("switchover, firewalls on all hosts", startNanos);
+        workload.assertNothingLostSince(startNanos);
     }
 }

@@ -11,9 +11,9 @@ import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.watch.ServingHosts;
-import org.mfsha.lab.watch.Watch;
+import org.mfsha.lab.watch.SplitBrainMonitor;
 
-/** A cluster that has never had a leader begins. */
+/** Tests the first start of a cluster that has never had a leader. */
 @Tag("long")
 @RequiresLab
 class FirstStartLabTest {
@@ -25,73 +25,76 @@ class FirstStartLabTest {
     }
 
     @Test
-    void nobodyLeadsWhileAStrangerHasTheSharedAddressAndSomebodyDoesOnceItIsGone() throws Exception {
+    void electsNoLeaderUntilUnknownHostReleasesVirtualIp() throws Exception {
         prepare(Cluster.spec().withHosts(2, 1, 0, 1));
-        cluster.on("client1", "ip", "address", "add", Cluster.SHARED_ADDRESS + "/24", "dev", "eth0");
-        String stranger = Watch.hardwareAddress(cluster.lab(), "client1");
+        cluster.on("client1", "ip", "address", "add", Cluster.VIRTUAL_IP + "/24", "dev", "eth0");
+        String conflictingMac = SplitBrainMonitor.hardwareAddress(cluster.lab(), "client1");
 
         startAgents();
 
-        cluster.awaitProblem("m1", Cluster.SHARED_ADDRESS, stranger);
-        cluster.awaitProblem("w1", Cluster.SHARED_ADDRESS, stranger);
-        AgentStatus status =
-                cluster.awaitStatus("w1", "no leader", seen -> seen.leader().isEmpty());
-        assertThat(status.whyNoLeader()).contains("no node is ready to lead");
+        cluster.awaitProblem("m1", Cluster.VIRTUAL_IP, conflictingMac);
+        cluster.awaitProblem("w1", Cluster.VIRTUAL_IP, conflictingMac);
+        AgentStatus status = cluster.awaitStatus(
+                "w1", "no leader", current -> current.leader().isEmpty());
+        assertThat(status.noLeaderReason()).contains("no node is ready to become the leader");
         assertThat(status.epoch()).isZero();
 
-        cluster.on("client1", "ip", "address", "del", Cluster.SHARED_ADDRESS + "/24", "dev", "eth0");
-        cluster.calm();
-        cluster.awaitNoProblem("m1", stranger);
+        cluster.on("client1", "ip", "address", "del", Cluster.VIRTUAL_IP + "/24", "dev", "eth0");
+        cluster.restoreSteadyState();
+        cluster.awaitNoProblem("m1", conflictingMac);
     }
 
     @Test
-    void theFirstLeadershipNeedsEveryNodeOnce() throws Exception {
+    void firstElectionRequiresAllNodes() throws Exception {
         prepare(Cluster.spec().withHosts(2, 1, 0, 0));
         cluster.lab().start("m1");
         cluster.lab().start("w1");
 
         AgentStatus status = cluster.awaitStatus(
                 "m1",
-                "who is missing",
-                seen -> seen.whyNoLeader()
-                        .filter(why -> why.contains("the first start needs every node once; missing: m2"))
+                "which node is unreachable",
+                current -> current.noLeaderReason()
+                        .filter(reason -> reason.contains("the first election requires all nodes; unreachable: m2"))
                         .isPresent());
         assertThat(status.leader()).isEmpty();
 
         cluster.lab().start("m2");
-        cluster.calm();
+        cluster.restoreSteadyState();
     }
 
     @Test
-    void aMasterThatCannotStartReleasesEverythingAndTheNextCandidateServes() throws Exception {
+    void nextCandidateTakesOverIfPreferredCandidateCannotStartMfsmaster() throws Exception {
         prepare(Cluster.spec().withHosts(3, 0, 0, 0));
         cluster.lab().startAll();
-        cluster.calm();
+        cluster.restoreSteadyState();
         AgentStatus before = cluster.leader();
-        String bad = cluster.besides(before.node()); // preferred, as it is listed first
-        String good = cluster.candidates().stream()
-                .filter(name -> !name.equals(bad) && !name.equals(before.node()))
+        String blocked = cluster.otherCandidate(before.node()); // preferred because it is listed first
+        String healthy = cluster.candidates().stream()
+                .filter(name -> !name.equals(blocked) && !name.equals(before.node()))
                 .findFirst()
                 .orElseThrow();
-        listen(bad);
+        occupyClientPort(blocked);
 
         cluster.lab().powerOff(before.node());
 
         AgentStatus after = cluster.awaitStatus(
-                good, "that it leads", status -> status.leads() && status.leaseRemainingMillis() > 0);
+                healthy, "that it is the leader", status -> status.isLeader() && status.leaseRemainingMillis() > 0);
         assertThat(after.epoch())
                 .as(
-                        "one attempt, unless it was noticed before, then the next one; a machine that stands still costs more")
+                        "epoch after at most one failed takeover and one successful takeover; stalls of the test machine can add more")
                 .isBetween(before.epoch() + 1, before.epoch() + 4);
-        assertThat(ServingHosts.among(cluster.lab(), cluster.candidates())).containsExactly(good);
-        cluster.awaitProblem(good, bad + " is not hot", "another program listens here on [9421]");
-        cluster.lab().kill(bad, new ProcessSelector.Named("perl"));
-        cluster.awaitHot(bad);
-        assertThat(cluster.leader()).returns(good, AgentStatus::node).returns(after.epoch(), AgentStatus::epoch);
+        assertThat(ServingHosts.among(cluster.lab(), cluster.candidates())).containsExactly(healthy);
+        cluster.awaitProblem(
+                healthy,
+                blocked + " is not a hot standby",
+                "another program, probably an unmanaged mfsmaster, is listening on ports [9421]");
+        cluster.lab().kill(blocked, new ProcessSelector.Named("perl"));
+        cluster.awaitHot(blocked);
+        assertThat(cluster.leader()).returns(healthy, AgentStatus::node).returns(after.epoch(), AgentStatus::epoch);
     }
 
-    /** A foreign program has MooseFS's port for clients on this host, from now on. */
-    private void listen(String host) throws Exception {
+    /** Starts an unrelated program that listens on the MooseFS client port of a host. */
+    private void occupyClientPort(String host) throws Exception {
         String program =
                 "use IO::Socket::INET; my $s = IO::Socket::INET->new(Listen => 1, LocalPort => 9421) or die $!;"
                         + " if (fork) { exit 0 } open STDOUT, '>', '/dev/null'; open STDERR, '>', '/dev/null'; sleep 600";

@@ -11,39 +11,40 @@ import org.mfsha.lab.HostKind;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.Commands;
 
-/** The witness has IPv6 only. The candidates have it in a second network. */
+/** Tests a cluster whose witness has only an IPv6 address. The candidates have IPv6 addresses in a second network. */
 @Tag("long")
 class Ipv6LabTest extends SharedClusterTests {
     @AutoClose
-    private Applications applications;
+    private ClientWorkload workload;
 
     @Override
     protected Cluster startCluster() throws Exception {
         return Cluster.start(Cluster.spec(), prepared -> {
-            NodesNetwork.add(
+            PrivateNodeNetwork.add(
                     prepared,
-                    host -> (host.kind() == HostKind.CANDIDATE ? host.address() + "+" : "") + NodesNetwork.ipv6(host));
+                    host -> (host.kind() == HostKind.CANDIDATE ? host.address() + "+" : "")
+                            + PrivateNodeNetwork.ipv6(host));
             prepared.set("w1", "HTTP_LISTEN", "::");
         });
     }
 
     @BeforeAll
-    void startWork() throws Exception {
-        applications = new Applications(cluster);
+    void startWorkload() throws Exception {
+        workload = new ClientWorkload(cluster);
     }
 
     @Test
-    void theVoteOfTheWitnessIsEnoughForATakeover() throws Exception {
+    void voteOfIpv6OnlyWitnessIsSufficientForTakeover() throws Exception {
         long fault = System.nanoTime();
         cluster.lab().powerOff(leader);
 
         assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
-        applications.tellStalls("host lost, the witness with IPv6", fault);
-        applications.assertOnlyLastMomentLostSince(fault);
+        workload.printStalls("host failure, IPv6-only witness", fault);
+        workload.assertOnlyLastOperationsLostSince(fault);
     }
 
     @Test
-    void aStandbyStaysHotOverIpv6AndTheWitnessAsksForASwitchover() throws Exception {
+    void standbyStaysHotOverIpv6AndWitnessCanRequestSwitchover() throws Exception {
         long fault = System.nanoTime();
         String address = cluster.lab().host(leader).address();
         assertThat(cluster.on(
@@ -53,23 +54,29 @@ class Ipv6LabTest extends SharedClusterTests {
                                         + address + " drop")
                         .exit())
                 .isZero();
-        cluster.awaitProblem(standby, leader + " does not answer at " + address);
-        applications.awaitProgress();
+        cluster.awaitProblem(standby, leader + " is unreachable at " + address);
+        workload.awaitProgress();
 
-        long made = version(cluster.leader(), leader);
-        cluster.awaitStatus(standby, "that it has later changes", status -> version(status, standby) > made);
+        long leaderVersion = version(cluster.leader(), leader);
+        cluster.awaitStatus(
+                standby,
+                "that it has received newer changelog entries",
+                status -> version(status, standby) > leaderVersion);
         cluster.awaitHot(standby);
         assertThat(cluster.mfsha("w1", "switchover")).returns(0, Commands.Result::exit);
-        applications.assertNothingLostSince(fault);
+        workload.assertNothingLostSince(fault);
     }
 
     @Test
-    void aStandbyThatHasLostItsIpv4AddressIsNotHandedOverTo() throws Exception {
+    void refusesSwitchoverToStandbyThatLostItsIpv4Address() throws Exception {
         Host host = cluster.lab().host(standby);
         host.namespace().ip("addr", "flush", "dev", "eth0");
-        host.namespace().ip("addr", "add", "169.254.0.1/16", "dev", "eth0"); // As when no DHCP server answers.
+        host.namespace().ip("addr", "add", "169.254.0.1/16", "dev", "eth0"); // Simulates a DHCP failure.
         try {
-            cluster.awaitProblem(leader, standby + " is not hot", "lacks the node's address " + host.address());
+            cluster.awaitProblem(
+                    leader,
+                    standby + " is not a hot standby",
+                    "does not have the configured address " + host.address());
 
             assertThat(cluster.mfsha("w1", "switchover").exit()).isNotZero();
             assertThat(cluster.leader().epoch()).isEqualTo(epoch);
@@ -83,13 +90,13 @@ class Ipv6LabTest extends SharedClusterTests {
     }
 
     @Test
-    void httpIsAnsweredOverIpv6OnlyWhereThatIsAskedFor() throws Exception {
-        assertThat(answersHttp("w1", "::1")).isTrue();
-        assertThat(answersHttp(leader, "127.0.0.1")).isTrue();
-        assertThat(answersHttp(leader, "::1")).isFalse();
+    void acceptsHttpOverIpv6OnlyIfConfigured() throws Exception {
+        assertThat(acceptsHttpConnection("w1", "::1")).isTrue();
+        assertThat(acceptsHttpConnection(leader, "127.0.0.1")).isTrue();
+        assertThat(acceptsHttpConnection(leader, "::1")).isFalse();
     }
 
-    private boolean answersHttp(String host, String address) throws Exception {
+    private boolean acceptsHttpConnection(String host, String address) throws Exception {
         return cluster.on(host, "bash", "-c", ": </dev/tcp/" + address + "/9431")
                         .exit()
                 == 0;

@@ -7,26 +7,26 @@ import org.mfsha.lab.Host;
 import org.mfsha.lab.Keepalived;
 import org.mfsha.lab.system.Commands;
 
-/** keepalived as the elector, with the configuration that mfsha ships. */
-class KeepalivedLabTest extends ElectorLabTests {
+/** Tests external election with keepalived, using the configuration that mfsha ships. */
+class KeepalivedLabTest extends ExternalElectionLabTests {
     KeepalivedLabTest() {
         super("keepalived");
     }
 
     @Override
-    List<String> elector(Host host, int place) throws IOException {
-        return Keepalived.configure(host, place);
+    List<String> failoverManagerCommand(Host host, int rank) throws IOException {
+        return Keepalived.configure(host, rank);
     }
 
-    /** Ends it in good order: it tells the others that it goes. */
+    /** Stops keepalived cleanly, so that it notifies its peers of the shutdown. */
     @Override
-    void takeTheAddressFrom(Host host, List<Long> electors) throws IOException, InterruptedException {
-        Commands.run(Stream.concat(Stream.of("kill"), electors.stream().map(Object::toString))
+    void moveVirtualIpFrom(Host host, List<Long> pids) throws IOException, InterruptedException {
+        Commands.run(Stream.concat(Stream.of("kill"), pids.stream().map(Object::toString))
                 .toList());
     }
 
     @Override
-    String steppingBack() {
+    String releaseLogMessage() {
         return "Entering FAULT STATE";
     }
 }

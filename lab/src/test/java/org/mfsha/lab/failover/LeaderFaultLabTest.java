@@ -17,78 +17,81 @@ import org.mfsha.lab.Lab;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.Await;
-import org.mfsha.lab.watch.Watch;
+import org.mfsha.lab.watch.SplitBrainMonitor;
 
-/** Something of the leader dies, freezes, hangs or is cut off, and never are there two masters. */
+/**
+ * Tests that there are never two masters when the leader's agent, mfsmaster or host crashes, freezes, hangs or is
+ * partitioned from the network.
+ */
 @Timeout(400)
 class LeaderFaultLabTest extends SharedClusterTests {
     private static final Duration SHORTER_THAN_THE_LEASE = Duration.ofMillis(100);
-    private static final long LONG_MILLIS = 3_000;
+    private static final long LONG_FREEZE_MILLIS = 3_000;
 
     @AutoClose
-    private Applications applications;
+    private ClientWorkload workload;
 
-    private long fault;
+    private long faultNanos;
 
     @BeforeAll
-    void beginToWork() throws Exception {
-        applications = new Applications(cluster);
+    void startWorkload() throws Exception {
+        workload = new ClientWorkload(cluster);
     }
 
     @BeforeEach
     void awaitProgress() throws Exception {
-        applications.awaitProgress();
+        workload.awaitProgress();
     }
 
-    /** A fault after which another leads. */
+    /** A fault that must cause a takeover. */
     private interface Fault {
-        void happen() throws Exception;
+        void inject() throws Exception;
     }
 
-    private void assertTheOtherTakesOver(Path directory, Fault what) throws Exception {
-        try (Watch watch = Watch.begin(cluster.lab(), directory.resolve("wire"))) {
-            fault = System.nanoTime();
-            what.happen();
+    private void assertStandbyTakesOver(Path directory, Fault failure) throws Exception {
+        try (SplitBrainMonitor monitor = SplitBrainMonitor.start(cluster.lab(), directory.resolve("wire"))) {
+            faultNanos = System.nanoTime();
+            failure.inject();
             assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
-            cluster.calm();
-            applications.assertOnlyLastMomentLostSince(fault);
-            assertThat(watch.servers())
+            cluster.restoreSteadyState();
+            workload.assertOnlyLastOperationsLostSince(faultNanos);
+            assertThat(monitor.servingSequence())
                     .isSubsetOf(leader, standby)
                     .endsWith(standby)
                     .hasSizeLessThanOrEqualTo(2);
-            assertThat(watch.together()).as(Cluster.PROMISE_BROKEN).isEmpty();
+            assertThat(monitor.overlaps()).as(Cluster.SAFETY_VIOLATION).isEmpty();
         }
         assertThat(cluster.leader()).returns(standby, AgentStatus::node);
         assertThat(cluster.leader().node(leader)).get().returns("standby", AgentStatus.Node::role);
     }
 
     @Test
-    void whatThePacketFilterShouldSayIsThereAgainAfterSomebodyFlushedIt() throws Exception {
+    void restoresFirewallTableAfterRulesetIsFlushed() throws Exception {
         assertThat(cluster.on(leader, "nft", "flush", "ruleset").exit()).isZero();
 
-        String table = "mfsha-" + Lab.SHARED_ADDRESS;
+        String table = "mfsha-" + Lab.VIRTUAL_IP;
         Await.until(
-                "the packet filter's table",
-                Cluster.LIMIT,
+                "the agent's nftables table",
+                Cluster.TIMEOUT,
                 () -> cluster.on(leader, "nft", "list", "table", "inet", table).exit() == 0);
     }
 
     @Test
-    void aKilledAgentTakesItsMasterWithIt(@TempDir Path directory) throws Exception {
-        assertTheOtherTakesOver(directory, () -> cluster.lab().kill(leader, ProcessSelector.AGENT));
+    void mfsmasterStopsAndStandbyTakesOverWhenAgentIsKilled(@TempDir Path directory) throws Exception {
+        assertStandbyTakesOver(directory, () -> cluster.lab().kill(leader, ProcessSelector.AGENT));
     }
 
     @Test
-    void aFrozenAgentsMasterStopsInTimeAndTheThawedAgentBecomesAStandby(@TempDir Path directory) throws Exception {
-        assertTheOtherTakesOver(directory, () -> {
+    void mfsmasterOfFrozenAgentIsFencedAndThawedAgentBecomesStandby(@TempDir Path directory) throws Exception {
+        assertStandbyTakesOver(directory, () -> {
             cluster.lab().freeze(leader, ProcessSelector.AGENT);
-            TimeUnit.MILLISECONDS.sleep(LONG_MILLIS);
+            TimeUnit.MILLISECONDS.sleep(LONG_FREEZE_MILLIS);
         });
     }
 
     @Test
-    void aFrozenHostThatThawsHasBeenReplacedAndBecomesAStandby(@TempDir Path directory) throws Exception {
-        assertTheOtherTakesOver(directory, () -> {
+    void frozenLeaderHostIsReplacedAndBecomesStandbyWhenThawed(@TempDir Path directory) throws Exception {
+        assertStandbyTakesOver(directory, () -> {
             cluster.lab().freeze(leader, ProcessSelector.ALL);
             cluster.awaitLeaderAbove(epoch);
             cluster.lab().thaw(leader, ProcessSelector.ALL);
@@ -96,8 +99,8 @@ class LeaderFaultLabTest extends SharedClusterTests {
     }
 
     @Test
-    void aLeaderCutOffForLongerThanItsLeaseIsReplaced(@TempDir Path directory) throws Exception {
-        assertTheOtherTakesOver(directory, () -> {
+    void replacesLeaderThatIsPartitionedForLongerThanItsLease(@TempDir Path directory) throws Exception {
+        assertStandbyTakesOver(directory, () -> {
             cluster.lab().cut(leader);
             cluster.awaitLeaderAbove(epoch);
             cluster.lab().heal(leader);
@@ -106,122 +109,131 @@ class LeaderFaultLabTest extends SharedClusterTests {
 
     @Tag("long")
     @Test
-    void aLeaderThatHearsButIsNotHeardIsReplaced(@TempDir Path directory) throws Exception {
-        assertTheOtherTakesOver(directory, () -> drop("output"));
+    void replacesLeaderThatCanReceiveButNotSend(@TempDir Path directory) throws Exception {
+        assertStandbyTakesOver(directory, () -> dropPackets("output"));
     }
 
     @Tag("long")
     @Test
-    void aLeaderThatIsHeardButDoesNotHearIsReplaced(@TempDir Path directory) throws Exception {
-        assertTheOtherTakesOver(directory, () -> drop("input"));
+    void replacesLeaderThatCanSendButNotReceive(@TempDir Path directory) throws Exception {
+        assertStandbyTakesOver(directory, () -> dropPackets("input"));
     }
 
-    /** Everything the leader's kernel would send or receive is lost, until calm() removes the table. */
-    private void drop(String direction) throws IOException, InterruptedException {
+    /**
+     * Drops all incoming or all outgoing packets of the leader's host, except on loopback, until {@link Cluster#restoreSteadyState}
+     * removes the table.
+     */
+    private void dropPackets(String direction) throws IOException, InterruptedException {
         String rules = "add table ip fault; add chain ip fault cut { type filter hook " + direction
                 + " priority -500; policy drop; }; add rule ip fault cut "
                 + (direction.equals("input") ? "iifname" : "oifname") + " lo accept";
         assertThat(cluster.on(leader, "nft", rules)).returns(0, result -> result.exit());
     }
 
-    /** To put the shared address back at once would serve clients while nothing reaches the standby. */
+    /**
+     * If the virtual IP were restored immediately, the leader would serve clients while it cannot replicate to the
+     * standby.
+     */
     @Test
-    void aLeaderWhoseHostRestartsItsNetworkAcknowledgesNothingThatIsLost() throws Exception {
-        String own = cluster.lab().host(leader).address() + "/24";
+    void losesNoOperationAcknowledgedAfterLeaderHostRestartsItsNetwork() throws Exception {
+        String nodeAddress = cluster.lab().host(leader).address() + "/24";
         cluster.on(leader, "ip", "address", "flush", "dev", "eth0", "scope", "global");
-        long gone = System.nanoTime();
+        long flushedNanos = System.nanoTime();
 
         assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
-        assertThat(cluster.on(leader, "ip", "address", "add", own, "dev", "eth0"))
+        assertThat(cluster.on(leader, "ip", "address", "add", nodeAddress, "dev", "eth0"))
                 .returns(0, result -> result.exit());
-        cluster.calm();
-        applications.assertNothingLostAfter(gone);
+        cluster.restoreSteadyState();
+        workload.assertNothingLostAfter(flushedNanos);
     }
 
     @Test
-    void aMasterThatHangsIsNoticedAndReplacedThoughItsHostLives(@TempDir Path directory) throws Exception {
-        assertTheOtherTakesOver(directory, () -> cluster.lab().freeze(leader, ProcessSelector.MFSMASTER));
+    void detectsAndReplacesHungMfsmasterOnHealthyHost(@TempDir Path directory) throws Exception {
+        assertStandbyTakesOver(directory, () -> cluster.lab().freeze(leader, ProcessSelector.MFSMASTER));
     }
 
     @Test
-    void aStrangerThatAnnouncesTheSharedAddressIsContradictedAtOnce() throws Exception {
+    void defendsVirtualIpAgainstArpAnnouncementFromUnknownHost() throws Exception {
         // A reset from that host could discard the grant of a chunk lock, which would then block a writer
-        // for two minutes (docs/safety.md, Known gaps).
+        // for two minutes (docs/reference/limitations.md, "Chunk lock after a connection reset").
         String dropTcp = "add table ip fault; add chain ip fault tcp_in { type filter hook input priority -500; };"
-                + " add rule ip fault tcp_in ip daddr " + Cluster.SHARED_ADDRESS + " meta l4proto tcp drop";
+                + " add rule ip fault tcp_in ip daddr " + Cluster.VIRTUAL_IP + " meta l4proto tcp drop";
         assertThat(cluster.on("client2", "nft", dropTcp)).returns(0, result -> result.exit());
-        takeSharedAddress("client2");
+        claimVirtualIp("client2");
         try {
-            awaitThatClientsBelieveTheLeader();
+            awaitClientArpEntryForLeader();
         } finally {
-            cluster.on("client2", "ip", "address", "delete", Cluster.SHARED_ADDRESS + "/24", "dev", "eth0");
+            cluster.on("client2", "ip", "address", "delete", Cluster.VIRTUAL_IP + "/24", "dev", "eth0");
             cluster.on("client2", "nft", "delete", "table", "ip", "fault");
         }
-        applications.assertNothingLostSince(System.nanoTime());
-        assertTheLeaderStayed();
+        workload.assertNothingLostSince(System.nanoTime());
+        assertLeaderUnchanged();
     }
 
-    /** As it happens when agent and guard are killed together. */
+    /** A node is left in this state if its agent and its guard are killed at the same time. */
     @Tag("long")
     @Test
-    void aDeadNodeThatStillHasTheSharedAddressIsContradictedAndNamed() throws Exception {
+    void defendsVirtualIpAgainstStoppedNodeThatStillHasItAndReportsThatNode() throws Exception {
         cluster.stopAgent(standby);
-        takeSharedAddress(standby);
+        claimVirtualIp(standby);
 
-        awaitThatClientsBelieveTheLeader();
-        cluster.awaitProblem(leader, standby + " has the shared address", "start its agent");
+        awaitClientArpEntryForLeader();
+        cluster.awaitProblem(leader, standby + " has the virtual IP", "start its agent");
 
-        cluster.calm(); // Its agent takes the address away when it starts.
-        cluster.awaitNoProblem(leader, "has the shared address");
-        assertTheLeaderStayed();
+        cluster.restoreSteadyState(); // The standby's agent removes the address when it starts.
+        cluster.awaitNoProblem(leader, "has the virtual IP");
+        assertLeaderUnchanged();
     }
 
-    private void takeSharedAddress(String host) throws Exception {
-        String shared = Cluster.SHARED_ADDRESS;
-        cluster.on(host, "ip", "address", "add", shared + "/24", "dev", "eth0");
-        cluster.on(host, "arping", "-q", "-U", "-c", "1", "-w", "1", "-S", shared, "-i", "eth0", shared);
+    private void claimVirtualIp(String host) throws Exception {
+        String virtualIp = Cluster.VIRTUAL_IP;
+        cluster.on(host, "ip", "address", "add", virtualIp + "/24", "dev", "eth0");
+        cluster.on(host, "arping", "-q", "-U", "-c", "1", "-w", "1", "-S", virtualIp, "-i", "eth0", virtualIp);
     }
 
-    /** As long as the other one answers when it is asked, nothing else would take its entry away. */
-    private void awaitThatClientsBelieveTheLeader() throws Exception {
-        String right = Watch.hardwareAddress(cluster.lab(), leader);
+    /**
+     * Waits until the ARP cache of client1 maps the virtual IP to the leader. As long as the conflicting host replies
+     * to ARP requests, only an announcement by the leader can replace its entry.
+     */
+    private void awaitClientArpEntryForLeader() throws Exception {
+        String leaderMac = SplitBrainMonitor.hardwareAddress(cluster.lab(), leader);
         Await.until(
-                "client1 to believe the leader",
-                Cluster.LIMIT,
-                () -> cluster.on("client1", "ip", "neighbour", "show", Cluster.SHARED_ADDRESS)
+                "client1 to resolve the virtual IP to the leader's MAC address",
+                Cluster.TIMEOUT,
+                () -> cluster.on("client1", "ip", "neighbour", "show", Cluster.VIRTUAL_IP)
                         .output()
-                        .contains(right));
+                        .contains(leaderMac));
     }
 
     @Test
-    void aFreezeShorterThanTheLeaseChangesNothing() throws Exception {
-        cluster.lab().pause(leader, ProcessSelector.AGENT, SHORTER_THAN_THE_LEASE);
+    void keepsLeaderWhenAgentFreezesForLessThanLease() throws Exception {
+        cluster.lab().freezeFor(leader, ProcessSelector.AGENT, SHORTER_THAN_THE_LEASE);
 
-        applications.assertNothingLostSince(System.nanoTime());
-        assertTheLeaderStayed();
+        workload.assertNothingLostSince(System.nanoTime());
+        assertLeaderUnchanged();
     }
 
     @Tag("long")
     @Test
-    void restartingTheWitnessChangesNothing() throws Exception {
+    void keepsLeaderWhenWitnessRestarts() throws Exception {
         cluster.stopAgent("w1");
         cluster.awaitProblem(leader, "w1 is not reachable");
-        cluster.calm();
+        cluster.restoreSteadyState();
 
-        assertTheLeaderStayed();
+        assertLeaderUnchanged();
     }
 
     @Tag("long")
     @Test
-    void restartingTheStandbyChangesNothing() throws Exception {
+    void keepsLeaderWhenStandbyRestarts() throws Exception {
         cluster.stopAgent(standby);
         cluster.awaitProblem(leader, standby + " is not reachable");
-        cluster.calm();
+        cluster.restoreSteadyState();
 
-        assertTheLeaderStayed();
+        assertLeaderUnchanged();
     }
 
-    private void assertTheLeaderStayed() throws Exception {
+    private void assertLeaderUnchanged() throws Exception {
         assertThat(cluster.leader()).returns(leader, AgentStatus::node).returns(epoch, AgentStatus::epoch);
     }
 }

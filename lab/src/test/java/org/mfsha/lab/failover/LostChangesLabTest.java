@@ -21,14 +21,17 @@ import org.junit.jupiter.api.Timeout;
 import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.load.Completion;
-import org.mfsha.lab.load.Operation;
-import org.mfsha.lab.load.Verified;
+import org.mfsha.lab.load.FileOperation;
+import org.mfsha.lab.load.VerificationOutcome;
 import org.mfsha.lab.load.Workload;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 import tools.jackson.jr.ob.JSON;
 
-/** A host is lost with changes that nobody else has, and comes back with them. */
+/**
+ * Tests the report of lost changes: the leader's host fails with unreplicated changelog entries, and lists them when it
+ * rejoins.
+ */
 @Tag("long")
 @RequiresLab
 @Timeout(400)
@@ -36,28 +39,31 @@ class LostChangesLabTest {
     private static final String DIRECTORY = "/metadata-lost/";
     private static final int METADATA_THREADS = 2;
 
-    /** Voters insist on what the leader had ten seconds before its last word: all must be over by then. */
-    private static final Duration ALONE_LIMIT = Duration.ofSeconds(6);
+    /**
+     * Voters require a new leader to have the entries that the old leader had ten seconds before its last message. The
+     * period without replication must therefore be shorter than that.
+     */
+    private static final Duration UNREPLICATED_TIMEOUT = Duration.ofSeconds(6);
 
-    private static final int ALONE_OPERATIONS = 20;
+    private static final int UNREPLICATED_OPERATIONS = 20;
 
-    /** A change may have been made this long before its master got to send it. */
-    private static final long UNSENT_NANOS = TimeUnit.SECONDS.toNanos(2);
+    /** Maximum time between writing a changelog entry and mfsmaster sending it. */
+    private static final long MAX_SEND_DELAY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** A busy machine needs its time to load the metadata. */
-    private static final Duration RETURN_LIMIT = Duration.ofMinutes(2);
+    /** Loading the metadata can take long on a busy machine. */
+    private static final Duration REJOIN_TIMEOUT = Duration.ofMinutes(2);
 
-    private static final Duration HANGING = Duration.ofSeconds(30);
-    private static final Duration REST = Duration.ofMillis(3);
+    private static final Duration HUNG_OPERATION_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration THINK_TIME = Duration.ofMillis(3);
 
     private Cluster cluster;
     private Workload workload;
 
     @BeforeEach
-    void makeCluster() throws Exception {
+    void startCluster() throws Exception {
         cluster = Cluster.start(Cluster.spec());
-        workload = new Workload(cluster.lab().mount("client1"), cluster.lab().mount("client2"), "lost", 1, REST);
-        workload.awaitProgress(System.nanoTime(), 100, Cluster.LIMIT);
+        workload = new Workload(cluster.lab().mount("client1"), cluster.lab().mount("client2"), "lost", 1, THINK_TIME);
+        workload.awaitProgress(System.nanoTime(), 100, Cluster.TIMEOUT);
     }
 
     @AfterEach
@@ -71,80 +77,84 @@ class LostChangesLabTest {
     }
 
     @Test
-    void theReturningHostListsExactlyTheOperationsThatAreMissing() throws Exception {
+    void rejoiningHostListsExactlyTheLostOperations() throws Exception {
         AgentStatus before = cluster.leader();
-        String lostHost = before.node();
+        String failedHost = before.node();
 
-        long silencedFrom = System.nanoTime();
-        silenceMetaloggers(lostHost);
-        long silenced = System.nanoTime();
+        long blockStart = System.nanoTime();
+        blockReplication(failedHost);
+        long blockEnd = System.nanoTime();
         Await.until(
-                "operations that nobody else hears of",
-                ALONE_LIMIT,
-                () -> operations(silenced, System.nanoTime()).size() >= ALONE_OPERATIONS);
-        long struckFrom = System.nanoTime();
-        cluster.lab().cut(lostHost);
-        long struck = System.nanoTime();
-        cluster.lab().powerOff(lostHost);
+                "operations that are not replicated",
+                UNREPLICATED_TIMEOUT,
+                () -> operations(blockEnd, System.nanoTime()).size() >= UNREPLICATED_OPERATIONS);
+        long partitionStart = System.nanoTime();
+        cluster.lab().cut(failedHost);
+        long partitionEnd = System.nanoTime();
+        cluster.lab().powerOff(failedHost);
 
         AgentStatus after = cluster.awaitLeaderAbove(before.epoch());
-        Verified found = workload.verifyAllBut(HANGING);
-        assertThat(found.missing()).isNotEmpty();
-        cluster.lab().powerOn(lostHost);
+        VerificationOutcome outcome = workload.verifyIgnoringHangs(HUNG_OPERATION_TIMEOUT);
+        assertThat(outcome.anomalies()).isNotEmpty();
+        cluster.lab().powerOn(failedHost);
         String epoch = Long.toString(after.epoch());
-        Path lists = cluster.lab().host(lostHost).var("mfsha").resolve("lost");
+        Path lostDirectory = cluster.lab().host(failedHost).var("mfsha").resolve("lost");
         Await.until(
-                "the list of what " + lostHost + " had alone",
-                RETURN_LIMIT,
-                () -> Files.exists(lists)
-                        && cluster.mfsha(lostHost, "history", "--lost", epoch).exit() == 0);
+                "the list of entries that only " + failedHost + " had",
+                REJOIN_TIMEOUT,
+                () -> Files.exists(lostDirectory)
+                        && cluster.mfsha(failedHost, "history", "--lost", epoch).exit() == 0);
 
-        List<Map<String, Object>> listed = lost(lostHost, after.epoch());
+        List<Map<String, Object>> listed = listLostChanges(failedHost, after.epoch());
         Set<String> names = keys(listed);
-        List<Completion> all = operations(silencedFrom - UNSENT_NANOS, System.nanoTime());
-        Set<String> certain =
-                keys(all.stream().filter(done -> done.beginNanos() - silenced > 0 && done.endNanos() - struckFrom < 0));
-        Set<String> possible = keys(all.stream().filter(done -> done.beginNanos() - struck < 0));
-        assertThat(certain).hasSizeGreaterThanOrEqualTo(ALONE_OPERATIONS / 2);
-        assertThat(names).containsAll(certain);
-        names.removeAll(possible);
+        List<Completion> all = operations(blockStart - MAX_SEND_DELAY_NANOS, System.nanoTime());
+        Set<String> certainlyLost = keys(all.stream()
+                .filter(completion ->
+                        completion.startNanos() - blockEnd > 0 && completion.endNanos() - partitionStart < 0));
+        Set<String> possiblyLost = keys(all.stream().filter(completion -> completion.startNanos() - partitionEnd < 0));
+        assertThat(certainlyLost).hasSizeGreaterThanOrEqualTo(UNREPLICATED_OPERATIONS / 2);
+        assertThat(names).containsAll(certainlyLost);
+        names.removeAll(possiblyLost);
         assertThat(names)
-                .as("listed, and not acknowledged: one that each thread was still waiting for")
+                .as("operations listed as lost but never acknowledged (at most one in flight per thread)")
                 .hasSizeLessThanOrEqualTo(METADATA_THREADS);
         Set<String> paths = paths(listed);
-        assertThat(found.missing())
+        assertThat(outcome.anomalies())
                 .allSatisfy(missing -> assertThat(paths)
-                        .as("names in the list, for %s", missing)
+                        .as("paths listed as lost, for %s", missing)
                         .contains("/"
                                 + missing.operation()
                                         .target()
                                         .orElse(missing.operation().path())));
-        assertTheCommandTellsPeople(lostHost, after);
+        assertHistoryCommandOutput(failedHost, after);
     }
 
-    private void assertTheCommandTellsPeople(String lostHost, AgentStatus after) throws Exception {
-        assertThat(cluster.mfsha(lostHost, "history", "--lost", Long.toString(after.epoch())))
+    private void assertHistoryCommandOutput(String failedHost, AgentStatus after) throws Exception {
+        assertThat(cluster.mfsha(failedHost, "history", "--lost", Long.toString(after.epoch())))
                 .returns(0, Commands.Result::exit)
                 .extracting(Commands.Result::output)
                 .asString()
-                .contains(
-                        " lost with epoch " + after.epoch() + ", when " + after.node() + " took over from " + lostHost)
+                .contains(" lost in the takeover of epoch " + after.epoch() + ", when " + after.node()
+                        + " took over from " + failedHost)
                 .contains("created file \"" + DIRECTORY);
-        assertThat(cluster.mfsha(lostHost, "history", "--lost", "99"))
+        assertThat(cluster.mfsha(failedHost, "history", "--lost", "99"))
                 .returns(1, Commands.Result::exit)
                 .extracting(Commands.Result::output)
                 .asString()
-                .contains("knows of no takeover with epoch 99");
+                .contains("has no record of a takeover in epoch 99");
         assertThat(cluster.mfsha(after.node(), "history", "--lost", Long.toString(after.epoch())))
                 .returns(1, Commands.Result::exit)
                 .extracting(Commands.Result::output)
                 .asString()
-                .contains("is known on " + lostHost);
-        cluster.awaitProblem(lostHost, " lost with epoch " + after.epoch(), "--lost");
+                .contains("are recorded on that node: run this command on " + failedHost);
+        cluster.awaitProblem(failedHost, " lost in the takeover of epoch " + after.epoch(), "--lost");
     }
 
-    /** What its mfsmaster tells metaloggers does not leave the host any more; calm() would undo it. */
-    private void silenceMetaloggers(String host) throws IOException, InterruptedException {
+    /**
+     * Drops the packets that the host's mfsmaster sends to metaloggers and standbys. {@link Cluster#restoreSteadyState} would remove
+     * this rule.
+     */
+    private void blockReplication(String host) throws IOException, InterruptedException {
         String rules = "add table ip fault; add chain ip fault cut { type filter hook output priority -500; };"
                 + " add rule ip fault cut oifname != \"lo\" tcp sport 9419 drop";
         assertThat(cluster.on(host, "nft", rules)).returns(0, Commands.Result::exit);
@@ -154,10 +164,11 @@ class LostChangesLabTest {
         return workload.metadataOperations(fromNanos, toNanos);
     }
 
-    private List<Map<String, Object>> lost(String host, long epoch) throws IOException, InterruptedException {
-        Commands.Result answer = cluster.mfsha(host, "history", "--json", "--lost", Long.toString(epoch));
-        assertThat(answer).returns(0, Commands.Result::exit);
-        Map<String, Object> json = JSON.std.mapFrom(answer.output());
+    private List<Map<String, Object>> listLostChanges(String host, long epoch)
+            throws IOException, InterruptedException {
+        Commands.Result result = cluster.mfsha(host, "history", "--json", "--lost", Long.toString(epoch));
+        assertThat(result).returns(0, Commands.Result::exit);
+        Map<String, Object> json = JSON.std.mapFrom(result.output());
         List<Map<String, Object>> changes = ((List<?>) json.get("changes"))
                 .stream().map(change -> asMap(change)).toList();
         assertThat(json).containsEntry("count", changes.size());
@@ -170,7 +181,7 @@ class LostChangesLabTest {
                         .collect(Collectors.toMap(entry -> entry.getKey().toString(), Map.Entry::getValue));
     }
 
-    /** Creations, renames and removals below the metadata application's directory. */
+    /** Returns a key for each listed creation, rename and removal below the directory of the metadata load. */
     private static Set<String> keys(List<Map<String, Object>> listed) {
         return listed.stream()
                 .filter(change -> Set.of("CREATE", "MOVE", "UNLINK").contains(change.get("operation")))
@@ -180,11 +191,14 @@ class LostChangesLabTest {
                 .collect(Collectors.toSet());
     }
 
-    private static Set<String> keys(Stream<Completion> done) {
-        return done.map(Completion::operation).map(LostChangesLabTest::key).collect(Collectors.toSet());
+    private static Set<String> keys(Stream<Completion> completions) {
+        return completions
+                .map(Completion::operation)
+                .map(LostChangesLabTest::key)
+                .collect(Collectors.toSet());
     }
 
-    private static String key(Operation operation) {
+    private static String key(FileOperation operation) {
         String kind = switch (operation.kind()) {
             case CREATE, MKDIR -> "CREATE";
             case UNLINK, RMDIR -> "UNLINK";

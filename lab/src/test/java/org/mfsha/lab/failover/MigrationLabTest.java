@@ -17,130 +17,143 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.RequiresLab;
-import org.mfsha.lab.bench.ClassicSystem;
+import org.mfsha.lab.bench.LegacyUcarpSetup;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.watch.ServingHosts;
-import org.mfsha.lab.watch.Watch;
+import org.mfsha.lab.watch.SplitBrainMonitor;
 
 /**
- * Three failover machines with the real ucarp, metaloggers and the how-to's scripts become mfsha one by one, as "Do it
- * while clients work" in docs/external-election.md says.
+ * Tests the online migration to mfsha of three hosts that use the real ucarp, metaloggers and the scripts from the
+ * MooseFS how-to. The hosts are migrated one at a time, as described under "Online migration" in
+ * docs/how-to/external-election.md.
  */
 @Tag("long")
 @RequiresLab
 @Timeout(240)
 class MigrationLabTest {
-    /** Each place waits longer than the one before. */
+    /**
+     * The ucarp advertisement skew of the first host. Each further host has a larger skew and therefore waits longer.
+     */
     private static final int FIRST_SKEW = 50;
 
     @AutoClose
     private Cluster cluster;
 
     private Lab lab;
-    private ClassicSystem classic;
+    private LegacyUcarpSetup classic;
 
     @BeforeEach
-    void startTheClassicSystem(@TempDir Path directory) throws Exception {
+    void startClassicSystem(@TempDir Path directory) throws Exception {
         cluster = Cluster.prepare(Cluster.spec().withHosts(3, 0, 2, 2));
         lab = cluster.lab();
         for (String name : cluster.candidates()) {
             cluster.set(name, "ELECTION", "external");
         }
-        OldMaster.ofNewInstallation(lab.host("m1")).stop();
+        StandaloneMaster.startNewInstallation(lab.host("m1")).stop();
         Path metadata = Files.copy(lab.host("m1").var("mfs").resolve("metadata.mfs"), directory.resolve("saved"));
         try (Stream<Path> used = Files.list(lab.host("m1").var("mfs"))) {
             for (Path file : used.toList()) {
                 Files.delete(file);
             }
         }
-        classic = ClassicSystem.start(lab, metadata);
+        classic = LegacyUcarpSetup.start(lab, metadata);
     }
 
     @Test
-    void oneMachineAfterTheOtherBecomesMfshaWhileClientsWork(@TempDir Path directory) throws Exception {
-        try (Applications applications = new Applications(cluster);
-                Watch watch = Watch.begin(lab, directory.resolve("wire"))) {
-            long begun = System.nanoTime();
+    void migratesHostsOneAtATimeUnderClientLoad(@TempDir Path directory) throws Exception {
+        try (ClientWorkload workload = new ClientWorkload(cluster);
+                SplitBrainMonitor monitor = SplitBrainMonitor.start(lab, directory.resolve("wire"))) {
+            long startNanos = System.nanoTime();
 
             startAgent("m1");
-            long asked = System.nanoTime();
+            long adoptionStart = System.nanoTime();
             lab.agent("m1").adopt();
-            applications.tellStalls("adoption beside ucarp", asked);
-            replaceMastersElector("m1");
+            workload.printStalls("adoption while ucarp is running", adoptionStart);
+            replaceUcarpOnMaster("m1");
 
             for (String name : List.of("m2", "m3")) {
-                startAgent(name); // Its ucarp and its metalogger are there still, should m1 be lost now.
-                classic.killElector(lab.host(name));
-                ClassicSystem.startMfshasElector(lab.host(name), name.equals("m2") ? 2 * FIRST_SKEW : 3 * FIRST_SKEW);
+                startAgent(name); // The old ucarp and the metalogger keep running in case m1 fails now.
+                classic.killUcarp(lab.host(name));
+                LegacyUcarpSetup.startUcarpWithMfshaHooks(
+                        lab.host(name), name.equals("m2") ? 2 * FIRST_SKEW : 3 * FIRST_SKEW);
                 classic.stopMetalogger(lab.host(name));
             }
-            applications.tellStalls("the whole migration", begun);
-            applications.assertNothingLostSince(begun);
-            assertThat(watch.servers()).containsExactly("m1");
-            assertThat(watch.together()).as(Cluster.PROMISE_BROKEN).isEmpty();
+            workload.printStalls("entire migration", startNanos);
+            workload.assertNothingLostSince(startNanos);
+            assertThat(monitor.servingSequence()).containsExactly("m1");
+            assertThat(monitor.overlaps()).as(Cluster.SAFETY_VIOLATION).isEmpty();
 
-            long lost = System.nanoTime();
+            long fault = System.nanoTime();
             lab.powerOff("m1");
-            Await.until("a successor", Cluster.LIMIT, () -> serving().stream().anyMatch(name -> !name.equals("m1")));
-            applications.assertOnlyLastMomentLostSince(lost);
+            Await.until(
+                    "a successor",
+                    Cluster.TIMEOUT,
+                    () -> servingHosts().stream().anyMatch(name -> !name.equals("m1")));
+            workload.assertOnlyLastOperationsLostSince(fault);
         }
     }
 
     @Test
-    void theOldSystemTakesOverFromMfshaWhereItIsThereStill() throws Exception {
+    void classicSystemTakesOverFromMfshaOnPartlyMigratedHost() throws Exception {
         startAgent("m1");
         lab.agent("m1").adopt();
         FileTime adopted = FileTime.from(Instant.now());
-        replaceMastersElector("m1");
+        replaceUcarpOnMaster("m1");
         startAgent("m2");
         Path mount = lab.mount("client1");
-        awaitNewBase("m2", adopted, mount);
+        awaitNewCheckpoint("m2", adopted, mount);
         Files.writeString(mount.resolve("kept"), "kept");
         Files.writeString(
-                mount.resolve("later"), "later"); // Acknowledged after the metaloggers were told of the first.
+                mount.resolve("later"), "later"); // Acknowledged after the first file was sent to the metaloggers.
 
-        classic.killElector(lab.host("m3")); // so that the one with an agent beside it must do it
+        classic.killUcarp(lab.host("m3")); // forces the takeover onto m2, which also runs an agent
         lab.powerOff("m1");
 
         Await.until(
-                "the old system to take over",
-                Cluster.LIMIT,
+                "the classic system to take over",
+                Cluster.TIMEOUT,
                 () -> classic.leader().equals(List.of("m2")));
         assertThat(lab.mount("client2").resolve("kept")).hasContent("kept");
         Files.writeString(mount.resolve("new"), "new");
     }
 
-    /** The new ucarp first: while one of them advertises, no other machine takes the address. */
-    private void replaceMastersElector(String name) throws Exception {
-        // Neutral, or it would begin with its down script.
-        Path log = ClassicSystem.startMfshasElector(lab.host(name), FIRST_SKEW, "--neutral");
+    /**
+     * Replaces ucarp on the master's host. The new ucarp is started first, because no other host claims the virtual IP
+     * while one of the two is advertising.
+     */
+    private void replaceUcarpOnMaster(String name) throws Exception {
+        // Without --neutral, ucarp would run its down script at startup.
+        Path log = LegacyUcarpSetup.startUcarpWithMfshaHooks(lab.host(name), FIRST_SKEW, "--neutral");
         Await.until(
-                "the new ucarp to be master",
-                Cluster.LIMIT,
+                "the new ucarp to enter the MASTER state",
+                Cluster.TIMEOUT,
                 () -> Files.readString(log).contains("Switching to state: MASTER"));
-        classic.killElector(lab.host(name));
+        classic.killUcarp(lab.host(name));
     }
 
-    /** A stock metalogger begins anew when mfsmaster was replaced, as soon as it is told of a change. */
-    private void awaitNewBase(String metalogger, FileTime since, Path mount) throws Exception {
-        Path base = lab.host(metalogger).var("mfs").resolve("metadata_ml.mfs.back");
-        Await.until("a new base on " + metalogger, Cluster.LIMIT, () -> {
+    /**
+     * Waits until a stock metalogger has downloaded a new checkpoint. After mfsmaster has been replaced, it does so as
+     * soon as it receives a changelog entry.
+     */
+    private void awaitNewCheckpoint(String metalogger, FileTime since, Path mount) throws Exception {
+        Path checkpoint = lab.host(metalogger).var("mfs").resolve("metadata_ml.mfs.back");
+        Await.until("a new checkpoint on " + metalogger, Cluster.TIMEOUT, () -> {
             Files.delete(Files.createFile(mount.resolve("change")));
-            return Files.getLastModifiedTime(base).compareTo(since) > 0;
+            return Files.getLastModifiedTime(checkpoint).compareTo(since) > 0;
         });
     }
 
-    /** Starts an agent and waits until its machine could take over. */
+    /** Starts an agent and waits until its node is a hot standby. */
     private void startAgent(String name) throws Exception {
         lab.start(name);
         cluster.awaitStatus(
                 name,
-                "that it is ready",
+                "that it is a hot standby",
                 status -> status.node(name).filter(AgentStatus.Node::hot).isPresent());
     }
 
-    private List<String> serving() throws IOException {
+    private List<String> servingHosts() throws IOException {
         return ServingHosts.among(lab, cluster.candidates());
     }
 }

@@ -13,128 +13,141 @@ import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.watch.ServingHosts;
 
-/** Paused means no action: nobody takes over, nothing is stopped or killed, and everybody can say why. */
+/**
+ * Tests that a paused cluster takes no action: no node takes over, mfsmaster is neither suspended nor killed, and every
+ * node reports the reason.
+ */
 class PauseLabTest extends SharedClusterTests {
-    private static final Duration LONG = Duration.ofHours(1);
-    private static final Duration SHORT = Duration.ofSeconds(3);
+    private static final Duration LONG_PAUSE = Duration.ofHours(1);
+    private static final Duration SHORT_PAUSE = Duration.ofSeconds(3);
     private static final String WITNESS = "w1";
 
-    /** Several times what a lease and the detection of its loss take. */
-    private static final long WITHOUT_A_PAUSE_SOMEBODY_WOULD_HAVE_ACTED_MILLIS = 2_000;
+    /**
+     * Several times the lease duration plus the detection time. Without a pause, the cluster would have reacted within
+     * this time.
+     */
+    private static final long REACTION_TIME_MILLIS = 2_000;
 
     @Override
     protected Cluster startCluster() throws Exception {
         return Cluster.start(Cluster.spec().withHosts(2, 1, 0, 0));
     }
 
-    private void pause(String asked, Duration length) throws IOException {
-        cluster.lab().agent(asked).pause(length, "a new switch");
+    private void pause(String node, Duration duration) throws IOException {
+        cluster.lab().agent(node).pause(duration, "a new switch");
     }
 
     private void awaitPause(String host, String phase) throws Exception {
-        cluster.awaitStatus(host, "pause: " + phase, status -> status.pause().equals(Optional.of(phase)));
+        cluster.awaitStatus(
+                host, "the pause phase " + phase, status -> status.pause().equals(Optional.of(phase)));
     }
 
-    /** Nothing is to happen, so there is no event to wait for. */
-    private static void giveTimeToAct() throws InterruptedException {
-        TimeUnit.MILLISECONDS.sleep(WITHOUT_A_PAUSE_SOMEBODY_WOULD_HAVE_ACTED_MILLIS);
+    /** Sleeps for a fixed time. The tests expect that nothing happens, so there is no event to wait for. */
+    private static void sleepForReactionTime() throws InterruptedException {
+        TimeUnit.MILLISECONDS.sleep(REACTION_TIME_MILLIS);
     }
 
-    private void assertTheLeaderLeadsOnWithoutSuspension() throws Exception {
+    private void assertLeaderUnchangedAndNeverSuspended() throws Exception {
         assertThat(cluster.leader()).returns(leader, AgentStatus::node).returns(epoch, AgentStatus::epoch);
         assertThat(ServingHosts.among(cluster.lab(), cluster.candidates())).containsExactly(leader);
-        assertThat(cluster.log(leader)).doesNotContain("ran out: suspended", "guard: suspended");
+        assertThat(cluster.log(leader))
+                .doesNotContain("expired because no quorum renewed it; suspending mfsmaster", "guard: suspended");
     }
 
     @Test
-    void aKilledMasterIsLeftAloneUntilSomebodyResumes() throws Exception {
-        pause(WITNESS, LONG);
+    void killedMfsmasterCausesNoTakeoverUntilResume() throws Exception {
+        pause(WITNESS, LONG_PAUSE);
         assertThatThrownBy(() -> cluster.lab().agent(standby).switchover(Optional.empty()))
-                .hasMessageContaining("resume first");
+                .hasMessageContaining("resume it first");
 
         cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
         for (String host : new String[] {leader, standby, WITNESS}) {
-            cluster.awaitProblem(host, "paused until", leader + "'s mfsmaster is gone", "mfsha resume");
+            cluster.awaitProblem(
+                    host, "paused until", leader + " reports: mfsmaster is no longer running", "mfsha resume");
         }
-        giveTimeToAct();
+        sleepForReactionTime();
         cluster.awaitStatus(
                 WITNESS,
-                "that nobody leads and nobody takes over",
+                "that there is no leader because of the pause",
                 status -> status.leader().isEmpty()
                         && status.epoch() == epoch
-                        && status.whyNoLeader()
-                                .filter(why -> why.contains("paused until"))
+                        && status.noLeaderReason()
+                                .filter(reason -> reason.contains("paused until"))
                                 .isPresent());
 
         cluster.lab().agent(standby).resume();
         assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
         cluster.awaitStatus(WITNESS, "no pause", status -> status.pause().isEmpty());
 
-        assertThatAFrozenAgentsMasterStops();
+        assertMfsmasterOfFrozenAgentIsFenced();
     }
 
-    /** Whoever leads again within the hour does not lead under the leave it had in the pause. */
-    private void assertThatAFrozenAgentsMasterStops() throws Exception {
-        cluster.calm();
+    /**
+     * Asserts that the extended lease of a pause does not outlive it: a node that becomes the leader again within the
+     * hour must be fenced when its agent freezes.
+     */
+    private void assertMfsmasterOfFrozenAgentIsFenced() throws Exception {
+        cluster.restoreSteadyState();
         long before = cluster.leader().epoch();
         cluster.lab().agent(standby).switchover(Optional.of(leader));
         AgentStatus again = cluster.awaitLeaderAbove(before);
         assertThat(again.node()).isEqualTo(leader);
-        cluster.calm();
+        cluster.restoreSteadyState();
 
         cluster.lab().freeze(leader, ProcessSelector.AGENT);
         assertThat(cluster.awaitLeaderAbove(again.epoch()).node()).isEqualTo(standby);
         assertThat(ServingHosts.among(cluster.lab(), cluster.candidates()))
-                .as(Cluster.PROMISE_BROKEN)
+                .as(Cluster.SAFETY_VIOLATION)
                 .containsExactly(standby);
     }
 
     @Tag("long")
     @Test
-    void withoutAMajorityAPausedLeaderServesOnUntilTheOthersAreBack() throws Exception {
-        pause(standby, LONG);
+    void pausedLeaderContinuesServingWithoutQuorumUntilPeersReturn() throws Exception {
+        pause(standby, LONG_PAUSE);
         cluster.lab().freeze(WITNESS, ProcessSelector.AGENT);
         cluster.lab().freeze(standby, ProcessSelector.AGENT);
-        cluster.awaitProblem(leader, "paused until", "no majority answers " + leader);
-        giveTimeToAct();
-        assertTheLeaderLeadsOnWithoutSuspension();
-        assertThatThrownBy(() -> cluster.lab().agent(leader).resume()).hasMessageContaining("no majority");
+        cluster.awaitProblem(leader, "paused until", leader + " cannot reach a quorum");
+        sleepForReactionTime();
+        assertLeaderUnchangedAndNeverSuspended();
+        assertThatThrownBy(() -> cluster.lab().agent(leader).resume())
+                .hasMessageContaining("the leader cannot reach a quorum");
 
         cluster.lab().thaw(WITNESS, ProcessSelector.AGENT);
         cluster.lab().thaw(standby, ProcessSelector.AGENT);
-        cluster.awaitNoProblem(leader, "no majority answers");
+        cluster.awaitNoProblem(leader, "cannot reach a quorum");
         cluster.lab().agent(WITNESS).resume();
-        assertTheLeaderLeadsOnWithoutSuspension();
-        giveTimeToAct();
-        assertTheLeaderLeadsOnWithoutSuspension();
+        assertLeaderUnchangedAndNeverSuspended();
+        sleepForReactionTime();
+        assertLeaderUnchangedAndNeverSuspended();
     }
 
     @Tag("long")
     @Test
-    void aPauseEndsByItselfAndNobodyNotices() throws Exception {
-        pause(leader, SHORT);
+    void pauseExpiresWithoutAffectingTheLeader() throws Exception {
+        pause(leader, SHORT_PAUSE);
         awaitPause(WITNESS, "paused");
         for (String host : new String[] {leader, standby, WITNESS}) {
             cluster.awaitStatus(host, "no pause", status -> status.pause().isEmpty());
         }
-        giveTimeToAct();
-        assertTheLeaderLeadsOnWithoutSuspension();
+        sleepForReactionTime();
+        assertLeaderUnchangedAndNeverSuspended();
     }
 
     @Tag("long")
     @Test
-    void onlyAPausedLeadersOwnAgentCanEndThePauseAndItCanAfterARestart() throws Exception {
-        pause(leader, LONG);
+    void resumeRequiresAgentOfPausedLeaderAndSucceedsAfterRestart() throws Exception {
+        pause(leader, LONG_PAUSE);
         cluster.lab().kill(leader, ProcessSelector.AGENT);
-        awaitPause(standby, "holding");
+        awaitPause(standby, "voter-paused");
         assertThatThrownBy(() -> cluster.lab().agent(standby).resume())
-                .hasMessageContaining("does not answer")
+                .hasMessageContaining("whose agent did not respond")
                 .hasMessageContaining("until");
-        giveTimeToAct();
+        sleepForReactionTime();
         assertThat(ServingHosts.among(cluster.lab(), cluster.candidates())).isEmpty();
 
         cluster.lab().start(leader);
-        awaitPause(leader, "holding");
+        awaitPause(leader, "voter-paused");
         cluster.lab().agent(WITNESS).resume();
         assertThat(cluster.awaitLeaderAbove(epoch).epoch()).isGreaterThan(epoch);
     }

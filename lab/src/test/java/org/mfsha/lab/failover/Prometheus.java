@@ -10,7 +10,10 @@ import org.mfsha.lab.Host;
 import org.mfsha.lab.system.Commands;
 import tools.jackson.jr.ob.JSON;
 
-/** A Prometheus on a host of a lab that asks the agents every second. It ends with the lab. */
+/**
+ * Runs a Prometheus server on a lab host that scrapes the agents every second. The server is stopped together with the
+ * lab.
+ */
 final class Prometheus {
     static final Path PROGRAM = Path.of("/usr/bin/prometheus");
 
@@ -23,14 +26,14 @@ final class Prometheus {
     }
 
     /**
-     * Starts one.
+     * Starts Prometheus on a host.
      *
-     * @param scrape what docs/tasks.md writes into prometheus.yml
+     * @param scrapeConfig the scrape configuration for prometheus.yml, as given in docs/how-to/operations.md
      */
-    static Prometheus on(Host host, String scrape) throws IOException {
+    static Prometheus start(Host host, String scrapeConfig) throws IOException {
         Path directory = Files.createDirectory(host.directory().resolve("prometheus"));
-        Path configuration =
-                Files.writeString(directory.resolve("prometheus.yml"), "global:\n  scrape_interval: 1s\n" + scrape);
+        Path configuration = Files.writeString(
+                directory.resolve("prometheus.yml"), "global:\n  scrape_interval: 1s\n" + scrapeConfig);
         Commands.start(
                 host.namespace()
                         .inside(List.of(
@@ -42,26 +45,29 @@ final class Prometheus {
         return new Prometheus(host);
     }
 
-    /** How many series an expression has now; 0 while Prometheus is starting. */
-    int series(String expression) throws IOException, InterruptedException {
-        Commands.Result answer = Commands.attempt(host.namespace()
+    /** Returns the number of time series that an expression currently yields, or 0 while Prometheus is starting. */
+    int countSeries(String expression) throws IOException, InterruptedException {
+        Commands.Result response = Commands.tryRun(host.namespace()
                 .inside(List.of(
                         "curl",
                         "-sG",
                         "--data-urlencode",
                         "query=" + expression,
                         "http://" + ADDRESS + "/api/v1/query")));
-        if (!answer.output().startsWith("{")) {
-            return 0; // Nobody listens yet, or "Service Unavailable".
+        if (!response.output().startsWith("{")) {
+            return 0; // Prometheus is not listening yet, or replied "Service Unavailable".
         }
-        Map<String, Object> json = JSON.std.mapFrom(answer.output());
+        Map<String, Object> json = JSON.std.mapFrom(response.output());
         if (json.get("data") instanceof Map<?, ?> data && data.get("result") instanceof List<?> result) {
             return result.size();
         }
-        throw new IOException(expression + ": " + answer.output());
+        throw new IOException(expression + ": " + response.output());
     }
 
-    /** Every expression of a dashboard of Grafana, as it asks for the last half minute of the only cluster. */
+    /**
+     * Returns all PromQL expressions of a Grafana dashboard, with its variables set to the only cluster and a rate
+     * interval of 30 s.
+     */
     static List<String> expressions(Path dashboard) throws IOException {
         List<String> found = new ArrayList<>();
         collect(JSON.std.anyFrom(Files.readString(dashboard)), found);
@@ -78,7 +84,7 @@ final class Prometheus {
                 }
                 map.values().forEach(value -> collect(value, found));
             }
-            case List<?> list -> list.forEach(each -> collect(each, found));
+            case List<?> list -> list.forEach(element -> collect(element, found));
             case null, default -> {}
         }
     }

@@ -13,9 +13,12 @@ import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.watch.ServingHosts;
-import org.mfsha.lab.watch.Watch;
+import org.mfsha.lab.watch.SplitBrainMonitor;
 
-/** Without a majority nobody serves, everybody can say why, and a majority is all it takes to go on. */
+/**
+ * Tests that no node serves without a quorum, that the remaining node reports the reason, and that service resumes as
+ * soon as there is a quorum again.
+ */
 class QuorumLabTest extends SharedClusterTests {
     @Override
     protected Cluster startCluster() throws Exception {
@@ -23,7 +26,7 @@ class QuorumLabTest extends SharedClusterTests {
     }
 
     @Test
-    void withoutTheWitnessTheLeaderGoesOn() throws Exception {
+    void leaderKeepsServingWithoutWitness() throws Exception {
         cluster.stopAgent("w1");
         cluster.awaitProblem(leader, "w1 is not reachable");
 
@@ -31,12 +34,12 @@ class QuorumLabTest extends SharedClusterTests {
     }
 
     @Test
-    void theLastOfThreeDoesNotServeSaysWhyAndGoesOnWhenTheWitnessIsBack() throws Exception {
+    void standbyWithoutQuorumReportsReasonAndTakesOverWhenWitnessReturns() throws Exception {
         cluster.stopAgent("w1");
         cluster.lab().powerOff(leader);
 
-        awaitWhyNoLeader(standby, leader, "w1");
-        assertNobodyServes();
+        awaitNoQuorumReport(standby, leader, "w1");
+        assertNoHostIsServing();
 
         cluster.lab().start("w1");
         assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
@@ -44,56 +47,58 @@ class QuorumLabTest extends SharedClusterTests {
     }
 
     @Test
-    void aLeaderLeftAloneStopsServingAndResumesTheSameEpochWhenOneReturns() throws Exception {
+    void leaderWithoutQuorumStopsServingAndResumesWhenWitnessReturns() throws Exception {
         cluster.stopAgent("w1");
         cluster.stopAgent(standby);
 
-        awaitWhyNoLeader(leader, standby, "w1");
-        assertNobodyServes();
+        awaitNoQuorumReport(leader, standby, "w1");
+        assertNoHostIsServing();
 
         cluster.lab().start("w1");
         assertThat(cluster.awaitLeaderAbove(0)).returns(leader, AgentStatus::node);
         Await.until(
-                "service",
-                Cluster.LIMIT,
+                "the leader to resume serving",
+                Cluster.TIMEOUT,
                 () -> ServingHosts.among(cluster.lab(), cluster.candidates()).equals(List.of(leader)));
     }
 
-    /** Tests of takeovers rely on it: were there two masters, the watch would tell. */
+    /** The takeover tests rely on {@link SplitBrainMonitor} to detect two masters. */
     @Test
-    void aSecondMasterWouldBeSeen(@TempDir Path directory) throws Exception {
-        Path impostor = Files.copy(
+    void splitBrainMonitorDetectsSecondMaster(@TempDir Path directory) throws Exception {
+        Path fakeMaster = Files.copy(
                 Path.of("/usr/bin/perl"), directory.resolve("mfsmaster"), StandardCopyOption.COPY_ATTRIBUTES);
-        // The host may have led a moment ago: its port has connections that the kernel still remembers.
+        // The host may have been the leader a moment ago, so the kernel may still have connections on this port.
         String listen = "use IO::Socket::INET;"
                 + " my $s = IO::Socket::INET->new(Listen => 1, LocalPort => 9421, ReuseAddr => 1) or die; sleep 600";
-        try (Watch watch = Watch.begin(cluster.lab(), directory.resolve("wire"))) {
-            assertThat(watch.together()).as(Cluster.PROMISE_BROKEN).isEmpty();
+        try (SplitBrainMonitor monitor = SplitBrainMonitor.start(cluster.lab(), directory.resolve("wire"))) {
+            assertThat(monitor.overlaps()).as(Cluster.SAFETY_VIOLATION).isEmpty();
 
-            cluster.on(standby, "ip", "address", "add", Cluster.SHARED_ADDRESS + "/24", "dev", "eth0");
+            cluster.on(standby, "ip", "address", "add", Cluster.VIRTUAL_IP + "/24", "dev", "eth0");
             Commands.start(
-                    cluster.lab().host(standby).namespace().inside(List.of(impostor.toString(), "-e", listen)),
+                    cluster.lab().host(standby).namespace().inside(List.of(fakeMaster.toString(), "-e", listen)),
                     directory.resolve("impostor.log"));
 
             Await.until(
-                    "both to be seen", Cluster.LIMIT, () -> !watch.together().isEmpty());
+                    "the monitor to detect both masters",
+                    Cluster.TIMEOUT,
+                    () -> !monitor.overlaps().isEmpty());
         } finally {
             cluster.lab().powerOff(standby);
         }
     }
 
-    private void awaitWhyNoLeader(String asked, String... missing) throws Exception {
+    private void awaitNoQuorumReport(String node, String... unreachable) throws Exception {
         cluster.awaitStatus(
-                asked,
-                "why there is no leader",
+                node,
+                "that there is no leader for lack of a quorum",
                 status -> status.leader().isEmpty()
-                        && status.whyNoLeader()
-                                .filter(why -> why.contains("only 1 of 3 nodes")
-                                        && List.of(missing).stream().allMatch(why::contains))
+                        && status.noLeaderReason()
+                                .filter(reason -> reason.contains("only 1 of 3 nodes")
+                                        && List.of(unreachable).stream().allMatch(reason::contains))
                                 .isPresent());
     }
 
-    private void assertNobodyServes() throws IOException {
+    private void assertNoHostIsServing() throws IOException {
         assertThat(ServingHosts.among(cluster.lab(), cluster.candidates())).isEmpty();
     }
 }

@@ -20,7 +20,7 @@ import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.Signals;
 
-/** Conditions under which a standby used to report "hot" and then failed at the takeover. */
+/** Regression tests for conditions under which a node was reported as a hot standby and then failed at the takeover. */
 final class ReadinessLabTest extends SharedClusterTests {
     private static final String EXPORTS =
             "10.77.0.71 / rw,alldirs,admin,maproot=0:0\n10.77.0.72 / rw,alldirs,maproot=0:0\n";
@@ -57,11 +57,11 @@ final class ReadinessLabTest extends SharedClusterTests {
         return cluster.mfsha(node, "apply");
     }
 
-    private int tool(String client, String name, String... arguments) throws Exception {
+    private int runTool(String client, String name, String... arguments) throws Exception {
         List<String> command =
                 new ArrayList<>(List.of(host(client).moosefs().program(name).toString()));
         command.addAll(List.of(arguments));
-        return Commands.attempt(host(client).namespace().inside(command)).exit();
+        return Commands.tryRun(host(client).namespace().inside(command)).exit();
     }
 
     @Tag("moosefs")
@@ -79,7 +79,7 @@ final class ReadinessLabTest extends SharedClusterTests {
                         locked.toString()),
                 directory.resolve("holder.log"));
         try {
-            Await.until("the locks", Cluster.LIMIT, () -> Files.exists(locked));
+            Await.until("the locks", Cluster.TIMEOUT, () -> Files.exists(locked));
 
             assertThat(killMaster().node()).isEqualTo(standby);
 
@@ -94,30 +94,34 @@ final class ReadinessLabTest extends SharedClusterTests {
         }
     }
 
-    /** The replay acts as an administrator, and so changes one file more than the leader did. */
+    /**
+     * Writes a changelog entry that mfsmaster cannot replay. The replay runs with administrator permissions, so it
+     * changes one more file than the leader did.
+     */
     private void writeUnreplayableEntry(String name) throws Exception {
         Path admin = cluster.lab().mount("client1");
         Files.createFile(Files.createDirectory(admin.resolve(name)).resolve("file"));
-        assertThat(tool("client1", "mfscreatesclass", "-M", admin.toString(), "-a", "1", "-K", "2", name))
+        assertThat(runTool("client1", "mfscreatesclass", "-M", admin.toString(), "-a", "1", "-K", "2", name))
                 .isZero();
-        assertThat(tool("client1", "mfssetsclass", name, admin + "/" + name + "/file"))
+        assertThat(runTool("client1", "mfssetsclass", name, admin + "/" + name + "/file"))
                 .isZero();
-        tool("client2", "mfssetsclass", "-r", "3CP", cluster.lab().mount("client2") + "/" + name);
+        runTool("client2", "mfssetsclass", "-r", "3CP", cluster.lab().mount("client2") + "/" + name);
     }
 
     @Tag("long")
     @Test
-    void standbyRecoversFromARejectedEntryWithANewSave() throws Exception {
+    void standbyRecoversFromRejectedEntryWithNewCheckpoint() throws Exception {
         int before = cluster.log(standby).length();
 
         writeUnreplayableEntry("recovers");
 
         Await.until(
                 "a new standby after the rejection",
-                Cluster.LIMIT,
+                Cluster.TIMEOUT,
                 () -> cluster.log(standby)
                         .substring(before)
-                        .matches("(?s).*cannot replay changelog entry [0-9]+ \\(SETSCLASS.*hot at.*"));
+                        .matches(
+                                "(?s).*cannot replay changelog entry [0-9]+ \\(SETSCLASS.*hot standby is loaded at.*"));
         cluster.awaitHot(standby);
         assertThat(killMaster().node()).isEqualTo(standby);
     }
@@ -130,14 +134,17 @@ final class ReadinessLabTest extends SharedClusterTests {
         Files.createFile(cluster.lab().mount("client1").resolve("after-the-entry"));
         cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
 
-        String why = cluster.awaitStatus(
+        String reason = cluster.awaitStatus(
                         leader,
                         "the rejected entry",
-                        status -> status.node(leader).orElseThrow().whyNotHot().contains("skip-entry"))
+                        status -> status.node(leader)
+                                .orElseThrow()
+                                .notReadyReason()
+                                .contains("skip-entry"))
                 .node(leader)
                 .orElseThrow()
-                .whyNotHot();
-        String version = why.replaceAll(".*changelog entry ([0-9]+) .*", "$1");
+                .notReadyReason();
+        String version = reason.replaceAll(".*changelog entry ([0-9]+) .*", "$1");
         assertThat(cluster.mfsha(leader, "skip-entry", version).exit()).isZero();
 
         cluster.awaitLeaderAbove(epoch);
@@ -174,7 +181,7 @@ final class ReadinessLabTest extends SharedClusterTests {
         }
     }
 
-    /** A mount keeps the flags of the export with which it has registered last. */
+    /** Remounts a client, because a mount keeps the flags of the export with which it last registered. */
     private void remount(String client) throws Exception {
         cluster.lab().powerOff(client);
         cluster.lab().powerOn(client);
@@ -189,16 +196,16 @@ final class ReadinessLabTest extends SharedClusterTests {
         cluster.lab().powerOff(leader);
 
         cluster.lab().start(standby);
-        cluster.awaitProblem(standby, "has yet to fetch MooseFS configuration");
+        cluster.awaitProblem(standby, "has not yet fetched MooseFS configuration");
 
         cluster.lab().powerOn(leader);
-        cluster.calm();
+        cluster.restoreSteadyState();
         assertThat(host(standby).etc("mfsexports.cfg")).content().contains("10.9.9.9");
     }
 
     @Tag("long")
     @Test
-    void electsALeaderWithOneSecondForEachFsync() throws Exception {
+    void electsLeaderWhenEveryFsyncTakesOneSecond() throws Exception {
         List<Host> nodes = cluster.lab().hosts().stream().filter(Host::hasAgent).toList();
         try {
             for (Host node : nodes) {
@@ -222,12 +229,12 @@ final class ReadinessLabTest extends SharedClusterTests {
 
     @Tag("long")
     @Test
-    void refusesAClockThatIsADayOff() throws Exception {
+    void standbyIsNotReadyIfItsClockIsOffByOneDay() throws Exception {
         try {
             for (int days : new int[] {1, -1}) {
                 HostFaults.shiftClock(host(standby), Duration.ofDays(days));
                 cluster.awaitProblem(
-                        leader, standby + " is not hot: its clock is 86400 s", days > 0 ? "trash" : "locked");
+                        leader, standby + " is not a hot standby: its clock is 86400 s", days > 0 ? "trash" : "locked");
             }
         } finally {
             HostFaults.shiftClock(host(standby), Duration.ZERO);
@@ -236,7 +243,7 @@ final class ReadinessLabTest extends SharedClusterTests {
 
     @Tag("long")
     @Test
-    void fileIsReadableAfterATakeoverWithAClockThatIsBehind() throws Exception {
+    void recentFileIsReadableAfterTakeoverByNodeWhoseClockIsBehind() throws Exception {
         try {
             HostFaults.shiftClock(host(standby), Duration.ofSeconds(-28));
             awaitDegradations("clock-offset");
@@ -254,8 +261,8 @@ final class ReadinessLabTest extends SharedClusterTests {
 
     @Tag("long")
     @Test
-    void secondInterfaceOfTheLeaderIsNoAddressConflict() throws Exception {
-        var wire = cluster.lab().wire();
+    void secondInterfaceOfLeaderIsNotTreatedAsVirtualIpConflict() throws Exception {
+        var wire = cluster.lab().bridgeNamespace();
         var namespace = host(leader).namespace();
         wire.ip("link", "add", "second", "type", "veth", "peer", "name", "eth1", "netns", namespace.name());
         try {
@@ -266,7 +273,7 @@ final class ReadinessLabTest extends SharedClusterTests {
             cluster.on(leader, "sysctl", "-w", "net.ipv4.conf.eth0.arp_ignore=8");
             cluster.stopAgent(standby);
 
-            cluster.calm();
+            cluster.restoreSteadyState();
 
             assertThat(cluster.mfsha(leader, "switchover", "--dry-run", "--force")
                             .exit())
@@ -282,16 +289,16 @@ final class ReadinessLabTest extends SharedClusterTests {
     @Tag("long")
     @Test
     void closedClientPortDegradesTheStandby() throws Exception {
-        filterOnStandby("tcp dport 9421 reject", "cannot connect to");
+        assertFirewallRuleDegradesStandby("tcp dport 9421 reject", "cannot connect to");
     }
 
     @Tag("long")
     @Test
     void smallPathMtuDegradesTheStandby() throws Exception {
-        filterOnStandby("tcp dport 9420 meta length gt 1000 drop", "only small packets pass");
+        assertFirewallRuleDegradesStandby("tcp dport 9420 meta length gt 1000 drop", "only small packets pass");
     }
 
-    private void filterOnStandby(String rule, String symptom) throws Exception {
+    private void assertFirewallRuleDegradesStandby(String rule, String symptom) throws Exception {
         String table = "table ip test { chain in { type filter hook input priority 0; " + rule + "; }; }";
         assertThat(cluster.on(standby, "nft", table).exit()).isZero();
         try {
@@ -304,7 +311,7 @@ final class ReadinessLabTest extends SharedClusterTests {
 
     @Tag("long")
     @Test
-    void newLeaderReportsAClientThatDoesNotReturn() throws Exception {
+    void newLeaderReportsClientThatDoesNotReconnect() throws Exception {
         Files.createFile(cluster.lab().mount("client2").resolve("connected"));
         // The leader reports its connections periodically, and may have taken over only a moment ago.
         cluster.awaitStatus(leader, "the end of the recovery", status -> !status.recovering());
@@ -312,7 +319,7 @@ final class ReadinessLabTest extends SharedClusterTests {
         try {
             killMaster();
 
-            cluster.awaitProblem(standby, "not reconnected since the takeover: client 10.77.0.72.");
+            cluster.awaitProblem(standby, "not reconnected since the takeover: client 10.77.0.72;");
         } finally {
             cluster.lab().heal("client2");
         }

@@ -7,32 +7,35 @@ import org.junit.jupiter.api.Test;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.Commands;
 
-/** The nodes' own network comes first, so replication goes there; that of the clients is the second. */
+/**
+ * Tests a cluster with a dedicated replication network. Each node's first address is in that network, and its second
+ * address is in the client network.
+ */
 @Tag("long")
 class ReplicationNetworkLabTest extends SharedClusterTests {
     @Override
     protected Cluster startCluster() throws Exception {
         return Cluster.start(Cluster.spec(), prepared -> {
-            NodesNetwork.add(prepared, host -> NodesNetwork.ipv4(host) + "+" + host.address());
+            PrivateNodeNetwork.add(prepared, host -> PrivateNodeNetwork.ipv4(host) + "+" + host.address());
             prepared.setOnCandidates("SYNCHRONOUS", "strict");
         });
     }
 
     @Test
-    void withoutItsAddressesTheLeaderServesOnAndCanHandOver() throws Exception {
-        try (Applications applications = new Applications(cluster)) {
+    void leaderKeepsServingAndCanSwitchOverWhenReplicationAddressesAreRemoved() throws Exception {
+        try (ClientWorkload workload = new ClientWorkload(cluster)) {
             long fault = System.nanoTime();
             for (String candidate : cluster.candidates()) {
                 cluster.lab().host(candidate).namespace().ip("addr", "flush", "dev", "eth1");
             }
 
-            cluster.awaitProblem(leader, standby + " does not answer at");
-            applications.tellStalls("the network for replication lost, strict", fault);
+            cluster.awaitProblem(leader, standby + " is unreachable at");
+            workload.printStalls("replication network failure, SYNCHRONOUS = strict", fault);
             assertThat(cluster.leader()).returns(leader, AgentStatus::node).returns(epoch, AgentStatus::epoch);
 
             cluster.awaitHot(standby);
             assertThat(cluster.mfsha("w1", "switchover")).returns(0, Commands.Result::exit);
-            applications.assertNothingLostSince(fault);
+            workload.assertNothingLostSince(fault);
         }
     }
 }

@@ -17,13 +17,18 @@ import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.NetworkNamespace;
 
-/** A network in which BIRD tells the router who has the shared address, by BGP. The leader's agent does nothing for that. */
+/**
+ * Tests failover in a network where BIRD announces the virtual IP to the router through BGP, without any involvement of
+ * the agent.
+ */
 @Tag("long")
 class RoutingProtocolLabTest extends SharedClusterTests {
     private static final Path BIRD = Path.of("/usr/sbin/bird");
 
-    /** What both ends say; a lost host is noticed after 300 ms (BFD, RFC 5880). */
-    private static final String BOTH = """
+    /**
+     * BIRD configuration common to the router and the candidates. BFD (RFC 5880) detects a host failure after 300 ms.
+     */
+    private static final String COMMON_CONFIG = """
             router id %s;
             protocol device {}
             protocol bfd { interface "*" { interval 100 ms; multiplier 3; }; }
@@ -32,11 +37,11 @@ class RoutingProtocolLabTest extends SharedClusterTests {
     @Override
     protected Cluster startCluster() throws Exception {
         Assumptions.assumeTrue(Files.exists(BIRD), "BIRD is not installed: bin/setup --packages");
-        return Cluster.start(Cluster.spec(), this::announce);
+        return Cluster.start(Cluster.spec(), this::setUpBgp);
     }
 
-    private void announce(Cluster cluster) throws IOException, InterruptedException {
-        Router router = Router.putInto(cluster);
+    private void setUpBgp(Cluster cluster) throws IOException, InterruptedException {
+        Router router = Router.addTo(cluster);
         String neighbours = cluster.lab().hosts(HostKind.CANDIDATE).stream()
                 .map(host -> "protocol bgp { local as 65000; neighbor " + host.address()
                         + " as 65001; bfd; error wait time 1, 10; ipv4 { import all; export none; }; }\n")
@@ -44,15 +49,16 @@ class RoutingProtocolLabTest extends SharedClusterTests {
         startBird(
                 "router",
                 router.namespace(),
-                BOTH.formatted(Router.ADDRESS) + "protocol kernel { ipv4 { export all; }; }\n" + neighbours);
+                COMMON_CONFIG.formatted(Router.ADDRESS) + "protocol kernel { ipv4 { export all; }; }\n" + neighbours);
         for (Host host : cluster.lab().hosts(HostKind.CANDIDATE)) {
             startBird(host);
         }
     }
 
-    /** As the guide has it. */
+    /** Starts BIRD on a candidate with the configuration from the guide. */
     private void startBird(Host host) throws IOException {
-        startBird(host.name(), host.namespace(), BOTH.formatted(host.address()) + """
+        startBird(
+                host.name(), host.namespace(), COMMON_CONFIG.formatted(host.address()) + """
                 protocol direct { ipv4; interface "lo"; }
                 protocol bgp { local as 65001; connect delay time 1; neighbor %s as 65000; bfd; ipv4 { import none; export all; }; }
                 """.formatted(Router.ADDRESS));
@@ -66,42 +72,46 @@ class RoutingProtocolLabTest extends SharedClusterTests {
                 directory.resolve(name + ".log"));
     }
 
-    private void awaitNeighbours(Router router) throws Exception {
-        List<String> ask =
+    private void awaitBgpSessions(Router router) throws Exception {
+        List<String> showProtocols =
                 List.of("/usr/sbin/birdc", "-s", directory.resolve("router.ctl").toString(), "show", "protocols");
         Await.until(
-                "BGP with both candidates",
-                Cluster.LIMIT,
-                () -> Commands.attempt(router.namespace().inside(ask)).output().split("Established", -1).length > 2);
+                "BGP sessions with both candidates",
+                Cluster.TIMEOUT,
+                () -> Commands.tryRun(router.namespace().inside(showProtocols))
+                                .output()
+                                .split("Established", -1)
+                                .length
+                        > 2);
     }
 
     @Test
-    void theRouterFollowsTheLeader() throws Exception {
-        var router = new Router(cluster.lab().wire());
+    void routeFollowsLeaderAfterTakeoverAndSwitchover() throws Exception {
+        var router = new Router(cluster.lab().bridgeNamespace());
         String first = cluster.lab().host(leader).address();
         String second = cluster.lab().host(standby).address();
-        awaitNeighbours(router);
+        awaitBgpSessions(router);
         Await.until(
-                "the way to the leader",
-                Cluster.LIMIT,
-                () -> router.wayToMaster().equals(List.of(first)));
-        try (Applications applications = new Applications(cluster)) {
+                "the route to the leader",
+                Cluster.TIMEOUT,
+                () -> router.nextHops().equals(List.of(first)));
+        try (ClientWorkload workload = new ClientWorkload(cluster)) {
             long fault = System.nanoTime();
             cluster.lab().powerOff(leader);
             assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
-            applications.tellStalls("host lost, BGP and BFD", fault);
-            applications.assertOnlyLastMomentLostSince(fault);
-            assertThat(router.wayToMaster()).containsExactly(second);
+            workload.printStalls("host failure, BGP and BFD", fault);
+            workload.assertOnlyLastOperationsLostSince(fault);
+            assertThat(router.nextHops()).containsExactly(second);
 
             cluster.lab().powerOn(leader);
             startBird(cluster.lab().host(leader));
-            awaitNeighbours(router);
-            cluster.calm();
-            long handover = System.nanoTime();
+            awaitBgpSessions(router);
+            cluster.restoreSteadyState();
+            long switchoverStart = System.nanoTime();
             cluster.lab().agent(standby).switchover(Optional.empty());
-            applications.tellStalls("switchover, BGP", handover);
-            applications.assertNothingLostSince(handover);
-            assertThat(router.wayToMaster()).containsExactly(first);
+            workload.printStalls("switchover, BGP", switchoverStart);
+            workload.assertNothingLostSince(switchoverStart);
+            assertThat(router.nextHops()).containsExactly(first);
         }
     }
 }

@@ -11,20 +11,20 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.mfsha.lab.Host;
-import org.mfsha.lab.control.Agent;
+import org.mfsha.lab.control.AgentClient;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.Mounts;
 
-/** Two file systems whose masters are on the same hosts, each with agents of its own. */
+/** Tests two file systems whose masters share the same hosts. Each file system has its own agents. */
 @Tag("long")
 class SecondFileSystemLabTest extends SharedClusterTests {
-    private static final String ADDRESS = "10.77.0.101";
+    private static final String SECOND_VIRTUAL_IP = "10.77.0.101";
     private static final String NAME = "second";
 
     @BeforeAll
-    void startSecond() throws Exception {
+    void startSecondFileSystem() throws Exception {
         for (Host host : cluster.lab().hosts()) {
             if (host.hasAgent()) {
                 configure(host);
@@ -34,27 +34,30 @@ class SecondFileSystemLabTest extends SharedClusterTests {
         awaitLeaderOfSecond("");
     }
 
-    /** What the guide tells an administrator to choose anew. */
+    /**
+     * Writes the configuration of the second file system: a copy of the first, with the settings changed that the guide
+     * lists.
+     */
     private static void configure(Host host) throws IOException {
         Path directory = Files.createDirectories(host.etc(NAME));
-        Path own = Files.createDirectories(host.var(NAME));
-        Files.setAttribute(own, "unix:uid", Files.getAttribute(host.var("mfs"), "unix:uid"));
-        String first = Files.readString(host.etc("mfsha.cfg"))
+        Path dataPath = Files.createDirectories(host.var(NAME));
+        Files.setAttribute(dataPath, "unix:uid", Files.getAttribute(host.var("mfs"), "unix:uid"));
+        String config = Files.readString(host.etc("mfsha.cfg"))
                 .replace("AGENT_PORT = 9430", "AGENT_PORT = 9440\nHTTP_PORT = 9441")
-                .replace(Cluster.SHARED_ADDRESS, ADDRESS)
+                .replace(Cluster.VIRTUAL_IP, SECOND_VIRTUAL_IP)
                 .replace(host.var("mfsha").toString(), host.var("mfsha-" + NAME).toString())
                 .replace(host.controlSocket().toString(), socket(host).toString())
-                .replace("= " + host.var("mfs") + "\n", "= " + own + "\n")
+                .replace("= " + host.var("mfs") + "\n", "= " + dataPath + "\n")
                 .replace(
                         host.etc("mfsmaster.cfg").toString(),
                         directory.resolve("mfsmaster.cfg").toString());
-        Files.writeString(directory.resolve("mfsha.cfg"), first);
+        Files.writeString(directory.resolve("mfsha.cfg"), config);
         Files.createDirectories(host.var("mfsha-" + NAME));
         if (Files.exists(host.etc("mfsmaster.cfg"))) {
             Files.writeString(
                     directory.resolve("mfsmaster.cfg"),
                     Files.readString(host.etc("mfsmaster.cfg"))
-                            .replace("= " + host.var("mfs") + "\n", "= " + own + "\n")
+                            .replace("= " + host.var("mfs") + "\n", "= " + dataPath + "\n")
                             .replace("MATOML_LISTEN_PORT = 9419", "MATOML_LISTEN_PORT = 9519"));
         }
     }
@@ -76,11 +79,13 @@ class SecondFileSystemLabTest extends SharedClusterTests {
                 host.logDirectory().resolve("agent-" + NAME + ".log"));
     }
 
-    /** Waits until another candidate than this one leads the second file system. */
-    private String awaitLeaderOfSecond(String besides) throws Exception {
-        return Await.value("a leader of the second file system", Cluster.LIMIT, () -> {
+    /**
+     * Waits until a candidate other than the given one is the leader of the second file system, and returns its name.
+     */
+    private String awaitLeaderOfSecond(String excluded) throws Exception {
+        return Await.value("a leader of the second file system", Cluster.TIMEOUT, () -> {
             for (String candidate : cluster.candidates()) {
-                if (!candidate.equals(besides) && leadsSecond(candidate)) {
+                if (!candidate.equals(excluded) && isLeaderOfSecond(candidate)) {
                     return Optional.of(candidate);
                 }
             }
@@ -88,19 +93,21 @@ class SecondFileSystemLabTest extends SharedClusterTests {
         });
     }
 
-    private boolean leadsSecond(String candidate) throws IOException {
+    private boolean isLeaderOfSecond(String candidate) throws IOException {
         try {
-            AgentStatus status = new Agent(socket(cluster.lab().host(candidate))).status();
-            return status.leads() && status.leaseRemainingMillis() > 0;
-        } catch (IOException silent) {
+            AgentStatus status = new AgentClient(socket(cluster.lab().host(candidate))).status();
+            return status.isLeader() && status.leaseRemainingMillis() > 0;
+        } catch (IOException unreachable) {
             return false;
         }
     }
 
     @Test
-    void bothGoOnWhenAHostOfBothIsLostAndNeitherDisturbsTheOther() throws Exception {
-        String both = awaitLeaderOfSecond("");
-        assertThat(both).as("the first candidate of both leads both").isEqualTo(leader);
+    void bothFileSystemsFailOverIndependentlyWhenSharedHostFails() throws Exception {
+        String secondLeader = awaitLeaderOfSecond("");
+        assertThat(secondLeader)
+                .as("leader of the second file system, which has the same first candidate as the first")
+                .isEqualTo(leader);
         Host client = cluster.lab().host("client2");
         Path mount = Files.createDirectories(client.directory().resolve(NAME));
         Commands.start(
@@ -110,24 +117,24 @@ class SecondFileSystemLabTest extends SharedClusterTests {
                                 mount.toString(),
                                 "-f",
                                 "-H",
-                                ADDRESS)),
+                                SECOND_VIRTUAL_IP)),
                 client.logDirectory().resolve("mfsmount-" + NAME + ".log"));
-        Await.until("the second file system", Cluster.LIMIT, () -> Mounts.isMountPoint(mount));
+        Await.until("the mount of the second file system", Cluster.TIMEOUT, () -> Mounts.isMountPoint(mount));
         Files.createDirectory(mount.resolve("before"));
 
-        try (Applications applications = new Applications(cluster)) {
+        try (ClientWorkload workload = new ClientWorkload(cluster)) {
             long fault = System.nanoTime();
             cluster.lab().powerOff(leader);
             assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
             assertThat(awaitLeaderOfSecond(leader)).isEqualTo(standby);
             assertThat(mount.resolve("before")).exists();
             Files.createDirectory(mount.resolve("after"));
-            applications.assertOnlyLastMomentLostSince(fault);
+            workload.assertOnlyLastOperationsLostSince(fault);
 
             cluster.lab().powerOn(leader);
             startSecondAgent(cluster.lab().host(leader));
             cluster.awaitHot(leader);
-            applications.assertNothingLostSince(System.nanoTime());
+            workload.assertNothingLostSince(System.nanoTime());
         } finally {
             Mounts.detach(mount);
         }

@@ -14,60 +14,66 @@ import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.Await;
 
-/** Each node has an address in the clients' network and one in another, and clients wait for the standby. */
+/**
+ * Tests a cluster with synchronous replication in which each node has one address in the client network and one in a
+ * second network.
+ */
 @Tag("long")
 class SecondNetworkLabTest extends SharedClusterTests {
-    private static final String FAILED = "only in another network";
+    private static final String LINK_FAILURE_MESSAGE = "but reachable through another network";
     private static final List<String> NODES = List.of("m1", "m2", "w1");
 
     @AutoClose
-    private Applications applications;
+    private ClientWorkload workload;
 
     @Override
     protected Cluster startCluster() throws Exception {
         return Cluster.start(Cluster.spec(), prepared -> {
-            NodesNetwork.add(prepared, SecondNetworkLabTest::both);
+            PrivateNodeNetwork.add(prepared, SecondNetworkLabTest::bothAddresses);
             prepared.setOnCandidates("SYNCHRONOUS", "on");
         });
     }
 
-    private static String both(Host host) {
-        return host.address() + "+" + NodesNetwork.ipv4(host);
+    private static String bothAddresses(Host host) {
+        return host.address() + "+" + PrivateNodeNetwork.ipv4(host);
     }
 
     @BeforeAll
-    void startWork() throws Exception {
-        applications = new Applications(cluster);
+    void startWorkload() throws Exception {
+        workload = new ClientWorkload(cluster);
     }
 
     @BeforeEach
     void awaitBothNetworks() throws Exception {
         for (String node : NODES) {
-            NodesNetwork.heal(cluster, node);
+            PrivateNodeNetwork.heal(cluster, node);
         }
         for (String node : NODES) {
-            cluster.awaitNoProblem(node, FAILED);
+            cluster.awaitNoProblem(node, LINK_FAILURE_MESSAGE);
         }
         awaitReplicationFrom(cluster.lab().host(leader).address());
-        applications.awaitProgress();
+        workload.awaitProgress();
     }
 
-    /** Changes come from that address, and confirmations go there. */
+    /**
+     * Waits until the standby receives changelog entries from the given address, sends its acknowledgements to it, and
+     * is a synchronous standby.
+     */
     private void awaitReplicationFrom(String address) throws Exception {
         Await.until(
                 "replication from " + address,
-                Cluster.LIMIT,
+                Cluster.TIMEOUT,
                 () -> isConnected("--tcp", address + ":9419") && isConnected("--udp", address + ":9430"));
         cluster.awaitStatus(
                 leader,
-                "that it waits for " + standby,
+                "the synchronous standby " + standby,
                 status -> status.synchronous().contains(standby));
     }
 
-    private boolean isConnected(String protocol, String to) throws IOException, InterruptedException {
+    private boolean isConnected(String protocol, String peer) throws IOException, InterruptedException {
         return cluster.on(standby, "ss", "--numeric", protocol, "state", "established")
                 .output()
-                .contains(to);
+                .contains(peer);
     }
 
     private void assertSameLeader() throws Exception {
@@ -75,116 +81,116 @@ class SecondNetworkLabTest extends SharedClusterTests {
     }
 
     @Test
-    void aFailureOfTheSecondNetworkIsToldAndChangesNothing() throws Exception {
+    void reportsFailureOfSecondNetworkAndKeepsLeader() throws Exception {
         long fault = System.nanoTime();
-        NodesNetwork.cut(cluster, leader);
+        PrivateNodeNetwork.cut(cluster, leader);
 
         cluster.awaitProblem(
                 standby,
-                leader + " does not answer at "
-                        + NodesNetwork.ipv4(cluster.lab().host(leader)),
-                FAILED);
-        applications.tellStalls("second network lost", fault);
-        applications.assertNothingLostSince(fault);
+                leader + " is unreachable at "
+                        + PrivateNodeNetwork.ipv4(cluster.lab().host(leader)),
+                LINK_FAILURE_MESSAGE);
+        workload.printStalls("failure of the second network", fault);
+        workload.assertNothingLostSince(fault);
         assertSameLeader();
     }
 
     @Test
-    void aLeaderThatOnlyItsClientsReachInTheirNetworkServesOnWithASynchronousStandby() throws Exception {
+    void leaderKeepsServingSynchronouslyWhenOtherNodesLoseClientNetwork() throws Exception {
         long fault = System.nanoTime();
         cluster.lab().cut(standby);
         cluster.lab().cut("w1");
 
-        cluster.awaitProblem(leader, standby + " is not hot", "in the clients' network");
-        cluster.awaitProblem(leader, "no other node can lead instead");
-        awaitReplicationFrom(NodesNetwork.ipv4(cluster.lab().host(leader)));
-        applications.tellStalls("all other nodes cut off from the clients", fault);
-        applications.assertNothingLostSince(fault);
+        cluster.awaitProblem(leader, standby + " is not a hot standby", "in the client network");
+        cluster.awaitProblem(leader, "no other node can take over");
+        awaitReplicationFrom(PrivateNodeNetwork.ipv4(cluster.lab().host(leader)));
+        workload.printStalls("all other nodes partitioned from the client network", fault);
+        workload.assertNothingLostSince(fault);
         assertSameLeader();
     }
 
     @Test
-    void aLeaderThatIsCutOffFromItsClientsHandsOverAndFollows() throws Exception {
+    void leaderPartitionedFromClientNetworkSwitchesOverAndBecomesFollower() throws Exception {
         long fault = System.nanoTime();
         cluster.lab().cut(leader);
 
         assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
-        applications.tellStalls("leader cut off from the clients", fault);
-        applications.assertNothingLostSince(fault);
-        cluster.awaitProblem(standby, leader + " is not hot", "in the clients' network");
+        workload.printStalls("leader partitioned from the client network", fault);
+        workload.assertNothingLostSince(fault);
+        cluster.awaitProblem(standby, leader + " is not a hot standby", "in the client network");
     }
 
-    /** The standby hears no majority in the clients' network either. */
+    /** In this case the standby cannot reach a majority of the nodes in the client network either. */
     @Test
-    void aLeaderWhoseSwitchFailsHandsOverThoughTheWitnessWasAtThatSwitchToo() throws Exception {
+    void switchesOverWhenNetworkSwitchOfLeaderAndWitnessFails() throws Exception {
         long fault = System.nanoTime();
         cluster.lab().unplug("w1");
         cluster.lab().unplug(leader);
 
         assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
-        applications.tellStalls("switch of the leader and the witness lost", fault);
-        applications.assertNothingLostSince(fault);
-        cluster.awaitProblem(standby, leader + " is not hot", "has no link");
+        workload.printStalls("failure of the network switch of the leader and the witness", fault);
+        workload.assertNothingLostSince(fault);
+        cluster.awaitProblem(standby, leader + " is not a hot standby", "has no link");
     }
 
     @Test
-    void whereAllNodesAreCutOffOneLeadsAllTheSame() throws Exception {
+    void electsLeaderEvenIfAllNodesArePartitionedInClientNetwork() throws Exception {
         cluster.lab().cut(standby);
         cluster.lab().cut("w1");
-        cluster.awaitProblem(leader, standby + " is not hot", "in the clients' network");
+        cluster.awaitProblem(leader, standby + " is not a hot standby", "in the client network");
 
         long fault = System.nanoTime();
         cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
 
         cluster.awaitLeaderAbove(epoch);
-        cluster.calm();
-        applications.assertNothingLostSince(fault);
+        cluster.restoreSteadyState();
+        workload.assertNothingLostSince(fault);
     }
 
-    /** NetworkManager does that when a cable is pulled. */
+    /** NetworkManager removes the addresses of an interface when its cable is unplugged. */
     @Test
-    void aLeaderWhoseFirstAddressIsTakenAwayIsReplaced() throws Exception {
+    void replacesLeaderWhoseFirstAddressIsRemoved() throws Exception {
         Host host = cluster.lab().host(leader);
         long fault = System.nanoTime();
         cluster.lab().unplug(leader);
         host.namespace().ip("addr", "flush", "dev", "eth0");
         try {
             assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
-            applications.tellStalls("first address taken away", fault);
-            applications.assertNothingLostSince(fault);
+            workload.printStalls("first address removed", fault);
+            workload.assertNothingLostSince(fault);
         } finally {
             host.namespace().ip("addr", "add", host.address() + "/24", "dev", "eth0");
         }
     }
 
     @Test
-    void aVoteOverTheSecondNetworkIsEnoughForATakeover() throws Exception {
+    void voteOverSecondNetworkIsSufficientForTakeover() throws Exception {
         cluster.lab().cut("w1");
-        cluster.awaitProblem(standby, "w1 does not answer", FAILED);
+        cluster.awaitProblem(standby, "w1 is unreachable at", LINK_FAILURE_MESSAGE);
 
         long fault = System.nanoTime();
-        NodesNetwork.cut(cluster, leader);
+        PrivateNodeNetwork.cut(cluster, leader);
         cluster.lab().powerOff(leader);
 
         assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
-        applications.tellStalls("host lost, the witness in the second network only", fault);
-        applications.assertNothingLostSince(fault);
+        workload.printStalls("host failure, witness reachable only in the second network", fault);
+        workload.assertNothingLostSince(fault);
     }
 
     @Test
-    void aNodeOfARunningClusterLosesAndGetsAnAddress() throws Exception {
+    void removesAndAddsNodeAddressWhileClusterIsRunning() throws Exception {
         Host host = cluster.lab().host(standby);
-        long begun = System.nanoTime();
-        for (String addresses : List.of(host.address(), both(host))) {
+        long startNanos = System.nanoTime();
+        for (String addresses : List.of(host.address(), bothAddresses(host))) {
             assertThat(cluster.mfsha("w1", "member", "add", standby + "@" + addresses)
                             .output())
-                    .contains(standby + " is at " + addresses, "Restart its agent");
-            cluster.awaitProblem(standby, "its agent listens as before");
+                    .contains(standby + " is now at " + addresses, "Restart its agent");
+            cluster.awaitProblem(standby, "its agent still listens on the old ones");
             cluster.stopAgent(standby);
-            cluster.calm();
-            cluster.awaitNoProblem(standby, "its agent listens as before");
+            cluster.restoreSteadyState();
+            cluster.awaitNoProblem(standby, "its agent still listens on the old ones");
         }
-        assertThat(cluster.lab().host("w1").etc("mfsha.cfg")).content().contains(both(host));
-        applications.assertNothingLostSince(begun);
+        assertThat(cluster.lab().host("w1").etc("mfsha.cfg")).content().contains(bothAddresses(host));
+        workload.assertNothingLostSince(startNanos);
     }
 }

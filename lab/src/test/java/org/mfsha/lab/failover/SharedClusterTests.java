@@ -12,28 +12,28 @@ import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.control.AgentStatus;
 
 /**
- * Tests that share one cluster. Before each of them every host is up, somebody leads and all other candidates are hot,
- * whatever the one before did.
+ * Base class for tests that share one cluster. Before each test, the cluster is restored to a steady state regardless
+ * of what the previous test did: all nodes are up, there is a leader, and all other candidates are hot standbys.
  */
 @RequiresLab
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public abstract class SharedClusterTests {
-    /** For what the tests of this class need besides. */
+    /** Temporary directory shared by all tests of the class. */
     protected Path directory;
 
     @AutoClose
     protected Cluster cluster;
 
-    /** Who leads when a test begins. */
+    /** The leader at the start of the test. */
     protected String leader;
 
-    /** The first of the other candidates, a hot standby. */
+    /** The first candidate other than the leader. It is a hot standby at the start of the test. */
     protected String standby;
 
-    /** In which epoch the leader leads when a test begins. */
+    /** The leader's epoch at the start of the test. */
     protected long epoch;
 
-    /** Starts the cluster; this one has two candidates, a witness, two chunkservers and two clients. */
+    /** Starts the cluster. By default it has two candidates, a witness, two chunkservers and two clients. */
     protected Cluster startCluster() throws Exception {
         return Cluster.start(Cluster.spec());
     }
@@ -45,11 +45,11 @@ public abstract class SharedClusterTests {
     }
 
     @BeforeEach
-    protected final void calm() throws IOException, InterruptedException, TimeoutException {
-        cluster.calm();
+    protected final void resetSharedCluster() throws IOException, InterruptedException, TimeoutException {
+        cluster.restoreSteadyState();
         AgentStatus status = cluster.leader();
         leader = status.node();
-        standby = cluster.besides(leader);
+        standby = cluster.otherCandidate(leader);
         epoch = status.epoch();
     }
 }

@@ -20,7 +20,10 @@ import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.Commands;
 
-/** A standby with a wrong key, a wrong clock or wrong files harms nobody, and is told about. */
+/**
+ * Tests that a standby with a wrong key, a wrong clock or invalid files does not affect the cluster, and that the
+ * problem is reported.
+ */
 class StandbyLabTest extends SharedClusterTests {
     private static final int VERSION_OFFSET = 8;
     private static final int METADATA_ID_OFFSET = 16;
@@ -28,7 +31,7 @@ class StandbyLabTest extends SharedClusterTests {
     @Override
     protected Cluster startCluster() throws Exception {
         LabSpec spec = Cluster.spec().withHosts(2, 1, 0, 0);
-        // Each host may have an environment of its own: what is in its etc/environment.
+        // The launcher script reads per-host environment variables from the host's etc/environment.
         Path launcher = directory.resolve("mfsha");
         Files.writeString(
                 launcher,
@@ -40,35 +43,37 @@ class StandbyLabTest extends SharedClusterTests {
     }
 
     @Test
-    void aNodeWithAnotherKeyIsLeftOutAndNamedByItsAddressUntilItHasTheRightOne() throws Exception {
+    void nodeWithWrongKeyIsExcludedAndReportedByAddressUntilKeyIsCorrected() throws Exception {
         Path key = cluster.lab().host(standby).etc("mfsha.key");
-        Path right = Files.copy(key, directory.resolve("right.key"), StandardCopyOption.COPY_ATTRIBUTES);
-        Path wrong = directory.resolve("wrong.key");
-        Commands.run(cluster.lab().spec().agentProgram().toString(), "keygen", wrong.toString());
-        replace(key, wrong);
+        Path correctKey = Files.copy(key, directory.resolve("right.key"), StandardCopyOption.COPY_ATTRIBUTES);
+        Path wrongKey = directory.resolve("wrong.key");
+        Commands.run(cluster.lab().spec().agentProgram().toString(), "keygen", wrongKey.toString());
+        restartStandbyWithKey(key, wrongKey);
 
         cluster.awaitProblem(
-                leader, "do not decrypt", cluster.lab().host(standby).address());
+                leader,
+                "could not decrypt messages from",
+                cluster.lab().host(standby).address());
         cluster.awaitProblem(leader, standby + " is not reachable");
         assertThat(cluster.leader()).returns(leader, AgentStatus::node).returns(epoch, AgentStatus::epoch);
 
-        replace(key, right);
+        restartStandbyWithKey(key, correctKey);
         cluster.awaitHot(standby);
         assertThat(cluster.leader()).returns(leader, AgentStatus::node).returns(epoch, AgentStatus::epoch);
     }
 
-    private void replace(Path key, Path by) throws Exception {
+    private void restartStandbyWithKey(Path key, Path replacement) throws Exception {
         cluster.stopAgent(standby);
-        Files.copy(by, key, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.COPY_ATTRIBUTES);
+        Files.copy(replacement, key, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.COPY_ATTRIBUTES);
         cluster.lab().start(standby);
     }
 
     @Tag("long")
     @Test
-    void clockThatIsAnHourOffIsReportedAndDoesNotAffectElectionsIfTheLimitAllowsIt() throws Exception {
+    void oneHourClockOffsetWithinLimitIsReportedAndDoesNotAffectElections() throws Exception {
         Path environment = cluster.lab().host(standby).etc("environment");
-        TurnableClock clock = TurnableClock.in(directory);
-        clock.putForward(3_600);
+        PreloadedWallClock clock = PreloadedWallClock.create(directory);
+        clock.advance(3_600);
         cluster.setOnCandidates("MAX_CLOCK_OFFSET_SECONDS", "4000"); // Both agents are restarted below.
         Files.writeString(environment, "export LD_PRELOAD=" + clock.library() + "\n");
         try {
@@ -96,16 +101,16 @@ class StandbyLabTest extends SharedClusterTests {
     }
 
     @Test
-    void leftoversOfAnotherInstallationAreNeverMergedAndTheStandbyGetsHotFromTheLeader() throws Exception {
+    void standbyIgnoresFilesOfAnotherInstallationAndSyncsFromLeader() throws Exception {
         cluster.stopAgent(standby);
-        Path images = cluster.lab().host(standby).var("mfsha").resolve("images");
-        for (Path place : List.of(
-                newest(images),
-                Files.createDirectory(images.resolve("000900")),
+        Path replicas = cluster.lab().host(standby).var("mfsha").resolve("replicas");
+        for (Path location : List.of(
+                newest(replicas),
+                Files.createDirectory(replicas.resolve("000900")),
                 cluster.lab().host(standby).var("mfs"))) {
-            leaveThingsIn(place);
+            writeForeignFiles(location);
         }
-        Files.writeString(images.resolve("junk"), "junk");
+        Files.writeString(replicas.resolve("junk"), "junk");
 
         cluster.lab().start(standby);
 
@@ -113,61 +118,65 @@ class StandbyLabTest extends SharedClusterTests {
         AgentStatus.Node node = cluster.leader().node(standby).orElseThrow();
         assertThat(node.positionEpoch()).isEqualTo(epoch);
         assertThat(node.positionVersion()).isLessThan(1_000_000);
-        Path image = newest(images);
-        assertThat(Files.readAllBytes(image.resolve("metadata.mfs.back"))).isNotEqualTo(foreignMetadata());
-        assertThat(image.resolve("changelog.0.mfs")).content().doesNotContain("stranger");
+        Path replica = newest(replicas);
+        assertThat(Files.readAllBytes(replica.resolve("metadata.mfs.back"))).isNotEqualTo(foreignMetadata());
+        assertThat(replica.resolve("changelog.0.mfs")).content().doesNotContain("foreign-file");
 
         cluster.lab().powerOff(leader);
         assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
     }
 
-    private void leaveThingsIn(Path place) throws IOException {
-        Files.write(place.resolve("metadata.mfs"), foreignMetadata());
-        Files.write(place.resolve("metadata.mfs.back.1"), "MFSM 2.0 and then junk".getBytes(StandardCharsets.US_ASCII));
+    private void writeForeignFiles(Path location) throws IOException {
+        Files.write(location.resolve("metadata.mfs"), foreignMetadata());
+        Files.write(
+                location.resolve("metadata.mfs.back.1"), "MFSM 2.0 and then junk".getBytes(StandardCharsets.US_ASCII));
         Files.writeString(
-                place.resolve("changelog.1.mfs"), "1000000: 1700000000|CREATE(1,stranger,f,420,0,0,0,0):99\n");
-        Files.writeString(place.resolve("changelog_ml.0.mfs"), "neither a change nor a line end");
+                location.resolve("changelog.1.mfs"), "1000000: 1700000000|CREATE(1,foreign-file,f,420,0,0,0,0):99\n");
+        Files.writeString(location.resolve("changelog_ml.0.mfs"), "neither a change nor a line end");
     }
 
-    /** Complete metadata, newer than the cluster's own, of another installation. */
+    /**
+     * Returns a complete metadata file that has the metadata ID of another installation and a higher version than the
+     * cluster's metadata.
+     */
     private byte[] foreignMetadata() throws IOException {
-        Path own = newest(cluster.lab().host(leader).var("mfsha").resolve("images"))
+        Path leaderCheckpoint = newest(cluster.lab().host(leader).var("mfsha").resolve("replicas"))
                 .resolve("metadata.mfs.back");
-        byte[] bytes = Files.readAllBytes(own);
+        byte[] bytes = Files.readAllBytes(leaderCheckpoint);
         ByteBuffer.wrap(bytes).putLong(VERSION_OFFSET, 1_000_000).putLong(METADATA_ID_OFFSET, 0x0BADCAFEL);
         return bytes;
     }
 
     @Tag("long")
     @Test
-    void aBaseThatIsDamagedAtTheLeaderIsRefusedAndTheStandbyGetsHotOnceItIsGoodAgain() throws Exception {
+    void standbyRejectsCorruptLeaderCheckpointAndBecomesHotOnceItIsRepaired() throws Exception {
         cluster.stopAgent(standby);
-        delete(cluster.lab().host(standby).var("mfsha").resolve("images"));
-        Path base = newest(cluster.lab().host(leader).var("mfsha").resolve("images"))
+        delete(cluster.lab().host(standby).var("mfsha").resolve("replicas"));
+        Path checkpoint = newest(cluster.lab().host(leader).var("mfsha").resolve("replicas"))
                 .resolve("metadata.mfs.back");
-        Path good = Files.move(base, base.resolveSibling("good"));
-        byte[] bytes = Files.readAllBytes(good);
-        Files.write(base, java.util.Arrays.copyOf(bytes, bytes.length - 10)); // without a proper end
+        Path intact = Files.move(checkpoint, checkpoint.resolveSibling("good"));
+        byte[] bytes = Files.readAllBytes(intact);
+        Files.write(checkpoint, java.util.Arrays.copyOf(bytes, bytes.length - 10)); // truncates the end marker
 
         cluster.lab().start(standby);
 
-        cluster.awaitProblem(leader, standby + " is not hot", "the end marker is missing");
-        Files.move(good, base, StandardCopyOption.REPLACE_EXISTING);
+        cluster.awaitProblem(leader, standby + " is not a hot standby", "the end marker is missing");
+        Files.move(intact, checkpoint, StandardCopyOption.REPLACE_EXISTING);
         cluster.awaitHot(standby);
         assertThat(cluster.leader()).returns(leader, AgentStatus::node).returns(epoch, AgentStatus::epoch);
     }
 
     @Test
-    void aStandbyWhoseMasterDiesMakesItselfANewOne() throws Exception {
+    void standbyBecomesHotAgainAfterItsMfsmasterIsKilled() throws Exception {
         cluster.lab().kill(standby, ProcessSelector.MFSMASTER);
 
-        cluster.awaitLog(standby, "is given up");
+        cluster.awaitLog(standby, "stopping the standby on replica");
         cluster.awaitHot(standby);
         assertThat(cluster.leader()).returns(leader, AgentStatus::node).returns(epoch, AgentStatus::epoch);
     }
 
-    private static Path newest(Path images) throws IOException {
-        try (Stream<Path> all = Files.list(images)) {
+    private static Path newest(Path replicas) throws IOException {
+        try (Stream<Path> all = Files.list(replicas)) {
             return all.filter(Files::isDirectory).max(Comparator.naturalOrder()).orElseThrow();
         }
     }
@@ -185,14 +194,14 @@ class StandbyLabTest extends SharedClusterTests {
     }
 
     @Test
-    void mfsmasterDoesNotInheritHowTheAgentAllocatesMemory() throws Exception {
+    void mfsmasterDoesNotInheritMallocSettingsOfAgent() throws Exception {
         assertThat(environment(ProcessSelector.AGENT)).contains("MALLOC_MMAP_THRESHOLD_");
         assertThat(environment(ProcessSelector.MFSMASTER))
                 .contains("PATH")
                 .noneMatch(name -> name.startsWith("MALLOC_"));
     }
 
-    /** The names of the variables of a process on the standby's host. */
+    /** Returns the names of the environment variables of a process on the standby's host. */
     private List<String> environment(ProcessSelector process) throws Exception {
         Path file = Path.of(
                 "/proc/" + cluster.lab().processes(standby, process).getFirst().pid(), "environ");

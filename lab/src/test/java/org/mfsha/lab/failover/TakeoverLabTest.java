@@ -21,110 +21,109 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.control.AgentStatus;
-import org.mfsha.lab.control.Takeover;
+import org.mfsha.lab.control.TakeoverInfo;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
-import org.mfsha.lab.watch.Watch;
+import org.mfsha.lab.watch.SplitBrainMonitor;
 
-/** A leader is lost or hands over while applications work. */
+/** Tests takeovers and switchovers under client load. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class TakeoverLabTest extends SharedClusterTests {
     @AutoClose
-    private Applications applications;
+    private ClientWorkload workload;
 
     @BeforeAll
-    void beginToWork() throws Exception {
-        applications = new Applications(cluster);
+    void startWorkload() throws Exception {
+        workload = new ClientWorkload(cluster);
     }
 
     @Tag("moosefs")
     @Test
     @Order(1)
-    void whenTheLeadersHostIsLostTheOtherServesAndOnlyItsLastMomentMayBeMissing(@TempDir Path directory)
-            throws Exception {
-        try (Watch watch = Watch.begin(cluster.lab(), directory.resolve("wire"))) {
+    void standbyTakesOverWhenLeaderHostFailsAndLosesAtMostLastOperations(@TempDir Path directory) throws Exception {
+        try (SplitBrainMonitor monitor = SplitBrainMonitor.start(cluster.lab(), directory.resolve("wire"))) {
             long fault = System.nanoTime();
             cluster.lab().powerOff(leader);
 
             assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
-            applications.assertOnlyLastMomentLostSince(fault);
-            assertThat(watch.servers().getLast()).isEqualTo(standby);
-            assertThat(watch.together()).as(Cluster.PROMISE_BROKEN).isEmpty();
+            workload.assertOnlyLastOperationsLostSince(fault);
+            assertThat(monitor.servingSequence().getLast()).isEqualTo(standby);
+            assertThat(monitor.overlaps()).as(Cluster.SAFETY_VIOLATION).isEmpty();
         }
         assertThat(lastTakeover())
-                .returns(standby, Takeover::leader)
-                .returns(Optional.of(leader), Takeover::previousLeader)
+                .returns(standby, TakeoverInfo::leader)
+                .returns(Optional.of(leader), TakeoverInfo::previousLeader)
                 .matches(takeover -> takeover.listeningAtEpochMillis() > 0);
         cluster.awaitProblem(standby, leader, "is not reachable");
-        cluster.awaitProblem(standby, "no standby is hot");
+        cluster.awaitProblem(standby, "there is no hot standby");
     }
 
     @Test
     @Order(2)
-    void theLostHostComesBackAsAHotStandbyAndTheLeaderStays() throws Exception {
-        // calm() brought it back.
+    void failedHostRejoinsAsHotStandbyWithoutLeaderChange() throws Exception {
+        // The host that failed in the previous test was restarted before this test.
         assertThat(cluster.leader().node(standby)).get().returns("standby", AgentStatus.Node::role);
         assertThat(cluster.leader().epoch()).isEqualTo(epoch);
         cluster.awaitNoProblem(leader, standby);
         cluster.awaitStatus(
                 leader,
-                standby + " keeps up",
+                "that " + standby + " has caught up",
                 status -> status.node(standby)
-                        .filter(node -> node.positionEpoch() == epoch && node.lagLines() < 1000)
+                        .filter(node -> node.positionEpoch() == epoch && node.lagEntries() < 1000)
                         .isPresent());
     }
 
     @Test
     @Order(3)
-    void aSwitchoverLosesNothing(@TempDir Path directory) throws Exception {
-        switchoverAskedAt(leader, directory);
+    void switchoverLosesNothing(@TempDir Path directory) throws Exception {
+        assertSwitchoverRequestedOn(leader, directory);
     }
 
     @Tag("long")
     @Test
     @Order(4)
-    void aSwitchoverAskedOfTheStandbyIsPassedOnToTheLeader(@TempDir Path directory) throws Exception {
-        switchoverAskedAt(standby, directory);
+    void standbyForwardsSwitchoverRequestToLeader(@TempDir Path directory) throws Exception {
+        assertSwitchoverRequestedOn(standby, directory);
     }
 
     @Test
     @Order(5)
-    void aSwitchoverAskedOfTheWitnessIsPassedOnToTheLeader(@TempDir Path directory) throws Exception {
-        switchoverAskedAt("w1", directory);
+    void witnessForwardsSwitchoverRequestToLeader(@TempDir Path directory) throws Exception {
+        assertSwitchoverRequestedOn("w1", directory);
     }
 
-    private void switchoverAskedAt(String asked, Path directory) throws Exception {
-        try (Watch watch = Watch.begin(cluster.lab(), directory.resolve("wire"))) {
+    private void assertSwitchoverRequestedOn(String node, Path directory) throws Exception {
+        try (SplitBrainMonitor monitor = SplitBrainMonitor.start(cluster.lab(), directory.resolve("wire"))) {
             long fault = System.nanoTime();
-            cluster.lab().agent(asked).switchover(Optional.of(standby));
+            cluster.lab().agent(node).switchover(Optional.of(standby));
 
             assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
-            applications.assertNothingLostSince(fault);
-            assertThat(watch.servers()).containsExactly(leader, standby);
-            assertThat(watch.together()).as(Cluster.PROMISE_BROKEN).isEmpty();
+            workload.assertNothingLostSince(fault);
+            assertThat(monitor.servingSequence()).containsExactly(leader, standby);
+            assertThat(monitor.overlaps()).as(Cluster.SAFETY_VIOLATION).isEmpty();
         }
-        assertThat(lastTakeover()).returns(List.of(), Takeover::lost);
+        assertThat(lastTakeover()).returns(List.of(), TakeoverInfo::lost);
     }
 
     @Tag("moosefs")
     @Test
     @Order(6)
-    void whenOnlyTheMasterProcessIsKilledNothingIsLost(@TempDir Path directory) throws Exception {
-        try (Watch watch = Watch.begin(cluster.lab(), directory.resolve("wire"))) {
+    void losesNothingWhenOnlyMfsmasterIsKilled(@TempDir Path directory) throws Exception {
+        try (SplitBrainMonitor monitor = SplitBrainMonitor.start(cluster.lab(), directory.resolve("wire"))) {
             long fault = System.nanoTime();
             cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
 
             assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
-            applications.assertNothingLostSince(fault);
-            assertThat(watch.servers().getLast()).isEqualTo(standby);
-            assertThat(watch.together()).as(Cluster.PROMISE_BROKEN).isEmpty();
+            workload.assertNothingLostSince(fault);
+            assertThat(monitor.servingSequence().getLast()).isEqualTo(standby);
+            assertThat(monitor.overlaps()).as(Cluster.SAFETY_VIOLATION).isEmpty();
         }
         cluster.awaitHot(leader);
     }
 
     @Test
     @Order(7)
-    void anOpenFileGoesOnAcrossTheLossOfTheHost() throws Exception {
+    void openFileRemainsWritableAfterLeaderHostFails() throws Exception {
         Path file = cluster.lab().mount("client1").resolve("open");
         try (FileChannel open = FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
             write(open, "before");
@@ -145,30 +144,30 @@ class TakeoverLabTest extends SharedClusterTests {
     @Tag("moosefs")
     @Test
     @Order(8)
-    void aLockOfALivingClientIsStillHeldAfterTheMasterWasKilled(@TempDir Path directory) throws Exception {
+    void lockOfRunningClientIsStillHeldAfterMfsmasterIsKilled(@TempDir Path directory) throws Exception {
         String name = Files.createFile(cluster.lab().mount("client1").resolve("locked"))
                 .getFileName()
                 .toString();
-        String here = cluster.lab().mount("client1").resolve(name).toString();
-        String there = cluster.lab().mount("client2").resolve(name).toString();
+        String pathOnClient1 = cluster.lab().mount("client1").resolve(name).toString();
+        String pathOnClient2 = cluster.lab().mount("client2").resolve(name).toString();
         long holder = Commands.start(
-                cluster.lab().host("client1").namespace().inside(List.of("flock", "-o", here, "sleep", "600")),
+                cluster.lab().host("client1").namespace().inside(List.of("flock", "-o", pathOnClient1, "sleep", "600")),
                 directory.resolve("holder"));
-        Await.until("the lock", Cluster.LIMIT, () -> !lockIsFree(there));
+        Await.until("the lock to be acquired", Cluster.TIMEOUT, () -> !isLockFree(pathOnClient2));
 
         cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
         cluster.awaitLeaderAbove(epoch);
 
-        assertThat(lockIsFree(there)).isFalse();
+        assertThat(isLockFree(pathOnClient2)).isFalse();
         Commands.run("kill", Long.toString(holder));
-        Await.until("the lock is free", Cluster.LIMIT, () -> lockIsFree(there));
+        Await.until("the lock to be released", Cluster.TIMEOUT, () -> isLockFree(pathOnClient2));
     }
 
-    private static boolean lockIsFree(String file) throws IOException, InterruptedException {
-        return Commands.attempt(List.of("flock", "-n", file, "true")).exit() == 0;
+    private static boolean isLockFree(String file) throws IOException, InterruptedException {
+        return Commands.tryRun(List.of("flock", "-n", file, "true")).exit() == 0;
     }
 
-    private Takeover lastTakeover() throws IOException, InterruptedException {
+    private TakeoverInfo lastTakeover() throws IOException, InterruptedException {
         return cluster.lab().history().getLast();
     }
 }

@@ -6,37 +6,41 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.mfsha.lab.control.AgentStatus;
 
-/** The nodes have a network of their own, so they hear each other whatever happens to that of the clients. */
+/**
+ * Tests a cluster whose nodes communicate over a private network, so that they stay in contact when the client network
+ * fails.
+ */
 @Tag("long")
 class TwoNetworksLabTest extends SharedClusterTests {
 
     @Override
     protected Cluster startCluster() throws Exception {
-        return Cluster.start(Cluster.spec(), prepared -> NodesNetwork.add(prepared, NodesNetwork::ipv4));
+        return Cluster.start(Cluster.spec(), prepared -> PrivateNodeNetwork.add(prepared, PrivateNodeNetwork::ipv4));
     }
 
     @Test
-    void aLeaderThatLosesTheLinkToItsClientsHandsOver() throws Exception {
-        try (Applications applications = new Applications(cluster)) {
+    void leaderSwitchesOverWhenItsLinkToClientsGoesDown() throws Exception {
+        try (ClientWorkload workload = new ClientWorkload(cluster)) {
             long fault = System.nanoTime();
             cluster.lab().unplug(leader);
 
             assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
-            applications.tellStalls("link to the clients lost", fault);
-            applications.assertNothingLostSince(fault);
-            cluster.awaitProblem(standby, leader + " is not hot", "eth0, where clients find the master, has no link");
+            workload.printStalls("link to the client network down", fault);
+            workload.assertNothingLostSince(fault);
+            cluster.awaitProblem(
+                    standby, leader + " is not a hot standby", "interface eth0 for the virtual IP has no link");
         }
     }
 
     @Test
-    void whereNobodyElseHasALinkTheLeaderStays() throws Exception {
+    void keepsLeaderIfNoOtherCandidateHasLinkToClients() throws Exception {
         cluster.lab().unplug(standby);
-        cluster.awaitProblem(leader, standby + " is not hot", "has no link");
+        cluster.awaitProblem(leader, standby + " is not a hot standby", "has no link");
         cluster.lab().unplug(leader);
-        cluster.awaitProblem(leader, "has no link; no other node can lead instead");
+        cluster.awaitProblem(leader, "has no link, so clients cannot reach it; no other node can take over");
 
         cluster.lab().heal(leader);
-        cluster.awaitNoProblem(leader, "no other node can lead instead");
+        cluster.awaitNoProblem(leader, "no other node can take over");
         assertThat(cluster.leader()).returns(leader, AgentStatus::node).returns(epoch, AgentStatus::epoch);
     }
 }

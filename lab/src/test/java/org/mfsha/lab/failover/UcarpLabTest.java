@@ -7,16 +7,16 @@ import org.junit.jupiter.api.Test;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.system.Commands;
 
-/** ucarp as the elector. */
+/** Tests external election with ucarp. */
 @Tag("long")
-class UcarpLabTest extends ElectorLabTests {
+class UcarpLabTest extends ExternalElectionLabTests {
     UcarpLabTest() {
         super("ucarp");
     }
 
-    /** The steps of the skew are those of docs/external-election.md. */
+    /** The advertisement skew increases in the same steps as in docs/how-to/external-election.md. */
     @Override
-    List<String> elector(Host host, int place) {
+    List<String> failoverManagerCommand(Host host, int rank) {
         String hooks = PACKAGING.resolve("ucarp").toString();
         return List.of(
                 "env",
@@ -26,29 +26,32 @@ class UcarpLabTest extends ElectorLabTests {
                 "--srcip=" + host.address(),
                 "--vhid=10",
                 "--pass=secret",
-                "--addr=" + Cluster.SHARED_ADDRESS,
-                "--advskew=" + (10 + 100 * place),
+                "--addr=" + Cluster.VIRTUAL_IP,
+                "--advskew=" + (10 + 100 * rank),
                 "--upscript=" + hooks + "/vip-up",
                 "--downscript=" + hooks + "/vip-down",
                 "--xparam=" + host.etc("mfsha.cfg"),
                 "--shutdown");
     }
 
-    /** It goes whatever its prefix length, and however often somebody has added it. */
+    /**
+     * Also adds the virtual IP a second time with a different prefix length, because every instance of the address must
+     * be removed.
+     */
     @Override
-    void takeTheAddressFrom(Host host, List<Long> electors) throws IOException, InterruptedException {
-        host.namespace().ip("address", "add", Cluster.SHARED_ADDRESS + "/25", "dev", "eth0");
-        Commands.run("kill", "-USR2", electors.getFirst().toString());
+    void moveVirtualIpFrom(Host host, List<Long> pids) throws IOException, InterruptedException {
+        host.namespace().ip("address", "add", Cluster.VIRTUAL_IP + "/25", "dev", "eth0");
+        Commands.run("kill", "-USR2", pids.getFirst().toString());
     }
 
     @Override
-    String steppingBack() {
-        return "ucarp shall step back: mfsha promote: not promoted";
+    String releaseLogMessage() {
+        return "switching ucarp to the backup state: mfsha promote: could not promote this node";
     }
 
     @Test
-    void aMachineWhoseUcarpIsKilledGivesTheAddressUpAndAnotherOneServes() throws Exception {
-        Commands.run("kill", "-KILL", electors(leader()).getFirst().toString());
+    void hostReleasesVirtualIpAndAnotherTakesOverWhenUcarpIsKilled() throws Exception {
+        Commands.run("kill", "-KILL", failoverManagerPids(leader()).getFirst().toString());
 
         awaitAnotherServing();
     }

@@ -21,110 +21,115 @@ import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.HostProcess;
 
-/** MooseFS is upgraded host by host while applications work, in the order that {@code mfsha doctor} names. */
+/** Tests a rolling upgrade of MooseFS under client load, in the order that {@code mfsha doctor} recommends. */
 @Tag("long")
 @RequiresLab
 @Timeout(400)
 class UpgradeLabTest {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private Cluster cluster;
-    private String from;
-    private String to;
+    private String oldVersion;
+    private String newVersion;
 
     @ParameterizedTest
     @CsvSource({"3, stable", "stable, testing"})
-    void oneHostAfterTheOtherWithoutAnOutageAndWithoutAWayBack(String before, String after) throws Exception {
+    void rollingUpgradeCausesNoOutageAndRefusesSwitchoverToOlderVersion(String before, String after) throws Exception {
         if (after.equals("testing")) {
             assumeThatCode(() -> MooseFs.version(after))
                     .as("Debian testing is available")
                     .doesNotThrowAnyException();
         }
-        MooseFs old = MooseFs.version(before);
-        MooseFs young = MooseFs.version(after);
-        from = old.version().toString();
-        to = young.version().toString();
+        MooseFs oldMooseFs = MooseFs.version(before);
+        MooseFs newMooseFs = MooseFs.version(after);
+        oldVersion = oldMooseFs.version().toString();
+        newVersion = newMooseFs.version().toString();
         try (Cluster started = Cluster.start(Cluster.spec().withHosts(2, 1, 2, 3), prepared -> {
                     for (var host : prepared.lab().hosts()) {
-                        prepared.lab().install(host.name(), old);
+                        prepared.lab().install(host.name(), oldMooseFs);
                     }
                 });
-                Applications applications = new Applications(started)) {
+                ClientWorkload workload = new ClientWorkload(started)) {
             cluster = started;
             String first = cluster.leader().node();
-            String second = cluster.besides(first);
-            long begin = System.nanoTime();
+            String second = cluster.otherCandidate(first);
+            long startNanos = System.nanoTime();
 
-            cluster.lab().install(second, young);
-            awaitRunning(second, to);
-            cluster.awaitProblem(first, "from " + from + " to " + to, "`mfsha switchover " + second + "`");
+            cluster.lab().install(second, newMooseFs);
+            awaitRunning(second, newVersion);
+            cluster.awaitProblem(
+                    first, "from " + oldVersion + " to " + newVersion, "`mfsha switchover " + second + "`");
             assertThat(cluster.mfsha(first, "doctor").output())
-                    .contains("MooseFS is being upgraded from " + from + " to " + to, "`mfsha switchover " + second);
+                    .contains(
+                            "MooseFS is being upgraded from " + oldVersion + " to " + newVersion,
+                            "`mfsha switchover " + second);
 
             assertThat(cluster.mfsha(second, "verify").output())
-                    .as("two versions save the same metadata in different ways: no reason to give up an image")
-                    .contains("runs MooseFS " + from);
+                    .as(
+                            "verification must be skipped, because different MooseFS versions save the same metadata differently")
+                    .contains(first + " runs MooseFS " + oldVersion);
 
             switchTo(second);
-            applications.assertNothingLostSince(begin);
-            cluster.awaitProblem(second, first + " is not hot", "install MooseFS " + to);
+            workload.assertNothingLostSince(startNanos);
+            cluster.awaitProblem(second, first + " is not a hot standby", "install MooseFS " + newVersion);
             assertThat(cluster.mfsha(second, "switchover", first))
-                    .as("an older mfsmaster does not get its place back")
+                    .as("a switchover to the node with the older mfsmaster must be refused")
                     .returns(false, result -> result.exit() == 0);
             assertThat(cluster.leader().node()).isEqualTo(second);
 
-            cluster.lab().install(first, young);
-            awaitRunning(first, to);
-            save(second);
-            renew(first);
-            long loss = System.nanoTime();
+            cluster.lab().install(first, newMooseFs);
+            awaitRunning(first, newVersion);
+            saveMetadata(second);
+            rebuildReplica(first);
+            long fault = System.nanoTime();
             long epoch = cluster.leader().epoch();
             cluster.lab().powerOff(second);
             assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(first);
-            applications.assertOnlyLastMomentLostSince(loss);
+            workload.assertOnlyLastOperationsLostSince(fault);
             cluster.lab().powerOn(second);
-            cluster.calm();
+            cluster.restoreSteadyState();
 
-            long followers = System.nanoTime();
+            long chunkserverUpgradeStart = System.nanoTime();
             for (String server : List.of("cs1", "cs2")) {
-                upgrade(server, "mfschunkserver", young);
+                upgrade(server, "mfschunkserver", newMooseFs);
                 cluster.lab().start(server);
                 Await.until(
-                        "the chunkserver " + server,
-                        LIMIT,
+                        "the reconnection of chunkserver " + server,
+                        TIMEOUT,
                         () -> !cluster.mfsha(second, "doctor").output().matches("(?s).*not\\s+connected.*"));
-                applications.awaitProgress();
+                workload.awaitProgress();
             }
-            upgrade("client3", "mfsmount", young);
+            upgrade("client3", "mfsmount", newMooseFs);
             Path oldMount = cluster.lab().mount("client1");
-            Path youngMount = cluster.lab().mount("client3");
-            Files.writeString(youngMount.resolve("by-the-young"), to);
-            assertThat(oldMount.resolve("by-the-young")).hasContent(to);
+            Path newMount = cluster.lab().mount("client3");
+            Files.writeString(newMount.resolve("written-by-new-client"), newVersion);
+            assertThat(oldMount.resolve("written-by-new-client")).hasContent(newVersion);
             switchTo(second);
-            Files.writeString(oldMount.resolve("by-the-old"), from);
-            assertThat(youngMount.resolve("by-the-old")).hasContent(from);
-            applications.assertNothingLostSince(followers);
+            Files.writeString(oldMount.resolve("written-by-old-client"), oldVersion);
+            assertThat(newMount.resolve("written-by-old-client")).hasContent(oldVersion);
+            workload.assertNothingLostSince(chunkserverUpgradeStart);
         }
     }
 
-    private void upgrade(String host, String program, MooseFs young) throws Exception {
-        cluster.lab().install(host, young);
-        // As systemd does: a chunkserver that has the only copy of what was written lately brings it back.
+    private void upgrade(String host, String program, MooseFs newMooseFs) throws Exception {
+        cluster.lab().install(host, newMooseFs);
+        // Stop the daemon cleanly, as systemd does, so that a chunkserver with the only copy of recently written data
+        // still has it after the restart.
         for (HostProcess process : cluster.lab().processes(host, new ProcessSelector.Named(program))) {
             Commands.run("kill", Long.toString(process.pid()));
         }
         Await.until(
-                "the end of the old " + program + " on " + host,
-                LIMIT,
+                "the old " + program + " to exit on " + host,
+                TIMEOUT,
                 () -> cluster.lab().processes(host, ProcessSelector.ALL).isEmpty());
     }
 
     private void awaitRunning(String host, String version) throws Exception {
         cluster.awaitStatus(
                 host,
-                "that it runs " + version + " and is hot",
+                "that it runs " + version + " and is a hot standby",
                 status -> status.node(host)
-                        .filter(node -> node.hot() && node.moosefs().equals(version))
+                        .filter(node -> node.hot() && node.moosefsVersion().equals(version))
                         .isPresent());
         cluster.awaitHot(host);
     }
@@ -135,10 +140,10 @@ class UpgradeLabTest {
         assertThat(cluster.awaitLeaderAbove(before.epoch()).node()).isEqualTo(host);
     }
 
-    /** As every hour. */
-    private void save(String leader) throws Exception {
-        Path images = cluster.lab().host(leader).var("mfsha").resolve("images");
-        String before = saved(images);
+    /** Makes the leader save its metadata, as it does every hour. */
+    private void saveMetadata(String leader) throws Exception {
+        Path replicas = cluster.lab().host(leader).var("mfsha").resolve("replicas");
+        String before = listCheckpoints(replicas);
         Commands.run(cluster.lab()
                 .host(leader)
                 .namespace()
@@ -151,23 +156,26 @@ class UpgradeLabTest {
                         "-s",
                         "-H",
                         cluster.lab().host(leader).address())));
-        Await.until("the leader's saving", LIMIT, () -> !saved(images).equals(before));
+        Await.until(
+                "the leader to save its metadata",
+                TIMEOUT,
+                () -> !listCheckpoints(replicas).equals(before));
     }
 
-    private static String saved(Path images) throws IOException, InterruptedException {
-        return Commands.run("sh", "-c", "ls -i --full-time " + images + "/*/metadata.mfs.back");
+    private static String listCheckpoints(Path replicas) throws IOException, InterruptedException {
+        return Commands.run("sh", "-c", "ls -i --full-time " + replicas + "/*/metadata.mfs.back");
     }
 
-    /** With what the leader saved. */
-    private void renew(String standby) throws Exception {
+    /** Deletes the standby's replicas, so that it builds a new one from the leader's latest checkpoint. */
+    private void rebuildReplica(String standby) throws Exception {
         cluster.stopAgent(standby);
         Commands.run(
                 "rm",
                 "-rf",
-                cluster.lab().host(standby).var("mfsha").resolve("images").toString());
+                cluster.lab().host(standby).var("mfsha").resolve("replicas").toString());
         cluster.lab().start(standby);
         cluster.awaitHot(standby);
-        assertThat(Files.exists(cluster.lab().host(standby).var("mfsha").resolve("images")))
+        assertThat(Files.exists(cluster.lab().host(standby).var("mfsha").resolve("replicas")))
                 .isTrue();
     }
 }

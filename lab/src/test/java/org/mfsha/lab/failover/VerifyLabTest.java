@@ -27,106 +27,109 @@ import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
-/** A standby's image is compared with what its leader saved; one that differs is found, told and replaced. */
+/**
+ * Tests {@code mfsha verify}, which compares a standby's replica with the leader's checkpoint. A replica that differs
+ * must be detected, reported and replaced.
+ */
 @Tag("long")
 @Timeout(300)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class VerifyLabTest extends SharedClusterTests {
-    /** A verification gets the processor when nobody else wants it. */
-    private static final Duration LIMIT = Duration.ofSeconds(100);
+    /** This is long because a verification runs at the lowest CPU priority. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(100);
 
     private static final int VERSION_OFFSET = 8;
 
-    private TurnableClock clock;
+    private PreloadedWallClock clock;
 
     @AutoClose
-    private Applications applications;
+    private ClientWorkload workload;
 
-    private int asked;
+    private int commandCount;
 
     @Override
     protected Cluster startCluster() throws Exception {
         LabSpec spec = Cluster.spec();
-        clock = TurnableClock.in(directory);
-        clock.turnPastTheHour();
+        clock = PreloadedWallClock.create(directory);
+        clock.advancePastFullHour();
         return Cluster.start(
-                spec.withMasterProgram(clock.program(MooseFs.chosen().program("mfsmaster"))));
+                spec.withMasterProgram(clock.wrap(MooseFs.selected().program("mfsmaster"))));
     }
 
     @BeforeAll
-    void beginToWork() throws Exception {
-        applications = new Applications(cluster);
+    void startWorkload() throws Exception {
+        workload = new ClientWorkload(cluster);
     }
 
     @Test
     @Order(1)
-    void beforeTheLeaderHasSavedThereIsNothingToCompareWithAndThatIsSaid() throws Exception {
+    void reportsReasonWhenVerificationIsNotPossible() throws Exception {
         assertThat(verify(standby))
-                .contains("nothing to compare with: " + leader + " has not saved", "MooseFS saves on whole hours")
+                .contains("no checkpoint to compare with: " + leader + " has not saved", "MooseFS saves on the hour")
                 .endsWith("exit 7");
         assertThat(verify(leader))
-                .contains(leader + " is no hot standby of a leader")
+                .contains(leader + " is not a hot standby of the current leader")
                 .endsWith("exit 1");
         assertThat(verify("w1")).contains("w1 is a witness").endsWith("exit 1");
     }
 
     @Test
     @Order(2)
-    void theImageOfAStandbyIsEqualAfterATakeoverAndUnderLoad() throws Exception {
+    void replicaMatchesLeaderAfterTakeoverAndUnderLoad() throws Exception {
         long epoch = cluster.leader().epoch();
         cluster.lab().powerOff(leader);
         assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
         cluster.lab().powerOn(leader);
-        calm();
-        applications.awaitProgress();
-        letTheLeaderSave();
+        resetSharedCluster();
+        workload.awaitProgress();
+        triggerHourlySave();
 
         assertThat(verify(standby))
-                .contains("equal to what " + leader + " saved at version")
+                .contains("the replica matches the metadata that " + leader + " saved at version")
                 .endsWith("exit 0");
         assertThat(verify(standby, "--json", standby))
                 .contains("\"result\" : \"equal\"")
                 .endsWith("exit 0");
         assertThat(verify(leader, standby))
-                .startsWith(standby + ": equal to what")
+                .startsWith(standby + ": the replica matches the metadata that")
                 .endsWith("exit 0");
-        assertThat(run(standby)).isEmpty();
+        assertThat(verifyWorkDirectories(standby)).isEmpty();
         cluster.awaitNoProblem(standby, "differ");
     }
 
     @Test
     @Order(3)
-    void anImageWithAlteredChangesIsFoundToldReplacedAndThenEqualAgain() throws Exception {
+    void detectsReportsAndReplacesReplicaWithAlteredChangelog() throws Exception {
         AgentStatus before = cluster.leader();
         Path mount = cluster.lab().mount("client1");
         Commands.run(
                 "mkdir",
                 mount.resolve("permitted").toString(),
                 mount.resolve("named").toString());
-        letTheLeaderSave();
+        triggerHourlySave();
         cluster.stopAgent(standby);
-        Path changelog = newest(cluster.lab().host(standby).var("mfsha").resolve("images"))
+        Path changelog = newest(cluster.lab().host(standby).var("mfsha").resolve("replicas"))
                 .resolve("changelog.0.mfs");
-        String changes = Files.readString(changelog, StandardCharsets.ISO_8859_1);
-        Files.writeString(changelog, altered(changes), StandardCharsets.ISO_8859_1);
+        String entries = Files.readString(changelog, StandardCharsets.ISO_8859_1);
+        Files.writeString(changelog, alterEntries(entries), StandardCharsets.ISO_8859_1);
         cluster.lab().start(standby);
-        cluster.awaitHot(standby); // Nothing else notices.
+        cluster.awaitHot(standby); // Only a verification can detect the alteration.
 
-        String found = verify(standby);
+        String output = verify(standby);
 
-        assertThat(found)
-                .contains("DIFFERS from what " + leader + " saved at version")
+        assertThat(output)
+                .contains("DIFFERS from the metadata that " + leader + " saved at version")
                 .contains("section NODE: 1 record differs: inode ")
-                .contains("mode is 0700 here, 0755 on the leader")
-                .contains("section EDGE: 1 record differs", "name is 'renamed' here, 'named' on the leader")
+                .contains("mode is 0700 on this node but 0755 on the leader")
+                .contains("section EDGE: 1 record differs", "name is 'renamed' on this node but 'named' on the leader")
                 .endsWith("exit 6");
-        cluster.awaitLog(standby, "it differed from the leader's metadata");
-        cluster.awaitProblem(standby, "DIFFERS", "section NODE", "a new one is made");
-        assertThat(history(standby)).contains("DIFFERS from what " + leader);
+        cluster.awaitLog(standby, "verification found that the replica differs from the leader's metadata");
+        cluster.awaitProblem(standby, "DIFFERS", "section NODE", "a new one is being built");
+        assertThat(history(standby)).contains("DIFFERS from the metadata that " + leader);
         try (Stream<Path> archived =
                 Files.list(cluster.lab().host(standby).var("mfsha").resolve("archive"))) {
             assertThat(archived.map(Path::toString).filter(name -> name.endsWith("-differs")))
-                    .as("the image, and what was compared")
+                    .as("quarantined directories: the replica and the compared checkpoints")
                     .hasSize(2);
         }
         cluster.awaitHot(standby);
@@ -134,68 +137,77 @@ class VerifyLabTest extends SharedClusterTests {
                 .returns(before.node(), AgentStatus::node)
                 .returns(before.epoch(), AgentStatus::epoch);
 
-        applications.awaitProgress();
-        letTheLeaderSave();
-        assertThat(verify(standby)).contains("equal to what").endsWith("exit 0");
+        workload.awaitProgress();
+        triggerHourlySave();
+        assertThat(verify(standby))
+                .contains("the replica matches the metadata that")
+                .endsWith("exit 0");
         cluster.awaitNoProblem(standby, "DIFFERS");
     }
 
-    /** What cannot be asked, as in the tests before, is waited for until the full hour. */
+    /** In the previous tests mfssupervisor is not available, so the leader saves its metadata only on the hour. */
     @Test
     @Order(4)
-    void aLeaderThatCanBeAskedSavesForTheVerification() throws Exception {
-        Path supervisor = MooseFs.chosen().program("mfssupervisor");
-        assumeTrue(Files.exists(supervisor), "MooseFS 3 cannot be asked");
+    void leaderSavesCheckpointForVerificationIfMfssupervisorIsAvailable() throws Exception {
+        Path supervisor = MooseFs.selected().program("mfssupervisor");
+        assumeTrue(Files.exists(supervisor), "MooseFS 3 has no mfssupervisor to request a save");
         Files.createSymbolicLink(clock.library().resolveSibling("mfssupervisor"), supervisor);
-        Path images = cluster.lab().host(leader).var("mfsha").resolve("images");
-        long before = savedVersion(images);
-        applications.awaitProgress();
+        Path replicas = cluster.lab().host(leader).var("mfsha").resolve("replicas");
+        long before = savedVersion(replicas);
+        workload.awaitProgress();
 
-        assertThat(verify(standby)).contains("equal to what").endsWith("exit 0");
+        assertThat(verify(standby))
+                .contains("the replica matches the metadata that")
+                .endsWith("exit 0");
 
-        assertThat(savedVersion(images)).isGreaterThan(before);
-        applications.awaitProgress();
+        assertThat(savedVersion(replicas)).isGreaterThan(before);
+        workload.awaitProgress();
     }
 
-    /** One directory gets other permissions and one another name: changes that mfsmaster replays as well. */
-    private static String altered(String changes) {
-        assertThat(changes).containsPattern(",permitted,2,\\d+,").contains(",named,2,");
-        return changes.replaceFirst(",permitted,2,\\d+,", ",permitted,2,448,").replace(",named,2,", ",renamed,2,");
+    /**
+     * Changes the permissions of one directory and the name of another. mfsmaster replays the altered entries without
+     * an error.
+     */
+    private static String alterEntries(String entries) {
+        assertThat(entries).containsPattern(",permitted,2,\\d+,").contains(",named,2,");
+        return entries.replaceFirst(",permitted,2,\\d+,", ",permitted,2,448,").replace(",named,2,", ",renamed,2,");
     }
 
-    private void letTheLeaderSave() throws Exception {
-        Path images = cluster.lab().host(leader).var("mfsha").resolve("images");
-        long before = savedVersion(images);
-        clock.turnToNextHour();
+    private void triggerHourlySave() throws Exception {
+        Path replicas = cluster.lab().host(leader).var("mfsha").resolve("replicas");
+        long before = savedVersion(replicas);
+        clock.advanceToNextHour();
         long saved = Await.value(
-                "the leader's saving",
-                LIMIT,
-                () -> Optional.of(savedVersion(images)).filter(version -> version > before));
+                "the leader to save its metadata",
+                TIMEOUT,
+                () -> Optional.of(savedVersion(replicas)).filter(version -> version > before));
         cluster.awaitStatus(
                 leader,
-                standby + " reaches version " + saved,
+                "that " + standby + " has reached version " + saved,
                 status -> status.node(standby)
                         .filter(node -> node.positionVersion() >= saved)
                         .isPresent());
     }
 
-    /** 0 in the moment in which mfsmaster puts a new file in the place of the old one (metadata.c). */
-    private static long savedVersion(Path images) throws IOException {
-        Path base = newest(images).resolve("metadata.mfs.back");
+    /**
+     * Returns the version of the newest replica's checkpoint, or 0 while mfsmaster is replacing that file (metadata.c).
+     */
+    private static long savedVersion(Path replicas) throws IOException {
+        Path checkpoint = newest(replicas).resolve("metadata.mfs.back");
         try {
-            return java.nio.ByteBuffer.wrap(Files.readAllBytes(base)).getLong(VERSION_OFFSET);
+            return java.nio.ByteBuffer.wrap(Files.readAllBytes(checkpoint)).getLong(VERSION_OFFSET);
         } catch (NoSuchFileException _) {
             return 0;
         }
     }
 
-    private static Path newest(Path images) throws IOException {
-        try (Stream<Path> all = Files.list(images)) {
+    private static Path newest(Path replicas) throws IOException {
+        try (Stream<Path> all = Files.list(replicas)) {
             return all.max(Comparator.naturalOrder()).orElseThrow();
         }
     }
 
-    private List<Path> run(String host) throws IOException {
+    private List<Path> verifyWorkDirectories(String host) throws IOException {
         try (Stream<Path> files =
                 Files.list(cluster.lab().host(host).var("mfsha").resolve("run"))) {
             return files.filter(file -> file.getFileName().toString().startsWith("verify-"))
@@ -207,7 +219,7 @@ class VerifyLabTest extends SharedClusterTests {
         return mfsha(host, "history");
     }
 
-    /** What the command says on a host, and its exit status. */
+    /** Runs {@code mfsha verify} for a host and returns its output, followed by a line with the exit status. */
     private String verify(String host, String... arguments) throws Exception {
         return mfsha(
                 host, Stream.concat(Stream.of("verify"), Stream.of(arguments)).toArray(String[]::new));
@@ -216,11 +228,11 @@ class VerifyLabTest extends SharedClusterTests {
     private String mfsha(String host, String... arguments) throws Exception {
         String command = cluster.lab().spec().agentProgram() + " " + String.join(" ", arguments) + " -c "
                 + cluster.lab().host(host).etc("mfsha.cfg");
-        Path log = directory.resolve("command-" + ++asked);
+        Path log = directory.resolve("command-" + ++commandCount);
         Commands.start(List.of("sh", "-c", command + "; echo exit $?"), log);
         Await.until(
                 command,
-                LIMIT,
+                TIMEOUT,
                 () -> Files.exists(log)
                         && Files.readString(log)
                                 .strip()

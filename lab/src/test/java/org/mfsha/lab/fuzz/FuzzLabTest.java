@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Timeout;
 import org.mfsha.lab.RequiresLab;
 import picocli.CommandLine;
 
-/** One short round of {@code make fuzz}. */
+/** Runs one short round of {@code make fuzz}. */
 @RequiresLab
 @Timeout(180)
 final class FuzzLabTest {

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.mfsha.lab.load.AppendedFile.Line;
 import org.mfsha.lab.load.AppendedFile.Report;
 
-/** Tests the checker of appended lines with contents built from bytes. */
+/** Tests the verification of appended lines against file contents that are assembled in memory. */
 class AppendedFileTest {
     private static final byte[] HOLE = new byte[AppendedFile.LINE_BYTES];
 
@@ -31,8 +31,8 @@ class AppendedFileTest {
         assertThat(report.counts()).isEqualTo(counts(1, 1, 0, 0, 0, 1));
         assertThat(report.findings())
                 .singleElement()
-                .returns(20L, Missing::writtenNanos)
-                .returns(25L, Missing::acknowledgedNanos)
+                .returns(20L, Anomaly::writtenNanos)
+                .returns(25L, Anomaly::acknowledgedNanos)
                 .hasToString("APPEND d/log: line \"w0 00000001\" is overwritten by another line at or after offset 64");
     }
 
@@ -99,7 +99,7 @@ class AppendedFileTest {
     }
 
     @Test
-    void reportsAndCountsEverythingOnlyOnce() {
+    void reportsAndCountsEachAnomalyOnlyOnce() {
         assertThat(check(first, HOLE, other, third, third).findings()).hasSize(2);
         assertThat(check(first, HOLE, other, third, third)).isEqualTo(new Report(List.of(), AppendCounts.NONE));
     }

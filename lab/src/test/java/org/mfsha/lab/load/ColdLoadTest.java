@@ -17,7 +17,7 @@ import org.mfsha.lab.load.ColdOperation.Kind;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
-/** Runs the load on a local directory. */
+/** Tests the cold-file load on a local directory. */
 @Timeout(60)
 class ColdLoadTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -39,7 +39,7 @@ class ColdLoadTest {
         ColdFiles files = new ColdFiles(INSTALLATION);
         int all = files.remaining();
         try (ColdLoad load = ColdLoad.start(List.of(mount), files)) {
-            Await.until("three rounds", TIMEOUT, () -> files.remaining() <= all - 6);
+            Await.until("three rounds of the load to start", TIMEOUT, () -> files.remaining() <= all - 6);
             return load.stop(stopTimeout);
         }
     }
@@ -64,7 +64,7 @@ class ColdLoadTest {
     }
 
     @Test
-    void blockedOperationIsUnfinishedAndDelaysNoOther() throws Exception {
+    void reportsBlockedOperationAsUnfinishedWithoutDelayingOthers() throws Exception {
         createFiles();
         String blocked = Installation.path(new ColdFiles(INSTALLATION).take(1).getFirst());
         Path fifo = mount.resolve(blocked);

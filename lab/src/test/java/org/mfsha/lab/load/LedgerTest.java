@@ -12,41 +12,41 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.lab.load.Operation.Kind;
+import org.mfsha.lab.load.FileOperation.Kind;
 
-/** The ledger, the judgement of attempts and the verification, on a plain directory. */
+/** Tests the ledger, the classification of failed operations and the verification, using a local directory. */
 class LedgerTest {
     @TempDir
     private Path mount;
 
     private final Ledger ledger = new Ledger();
-    private Attempt attempt;
+    private OperationRunner runner;
 
     @BeforeEach
-    void makeDirectory() throws IOException {
+    void createDirectory() throws IOException {
         Files.createDirectory(mount.resolve("d"));
-        attempt = new Attempt(mount, ledger);
+        runner = new OperationRunner(mount, ledger);
     }
 
     @Test
-    void whatIsThereIsNotMissing() throws IOException {
+    void reportsNothingIfCreatedFileExists() throws IOException {
         create("d/f");
 
         assertThat(verify()).isEmpty();
     }
 
     @Test
-    void aNameThatWasUnlinkedButIsThereIsReported() throws IOException {
+    void reportsUnlinkedFileThatStillExists() throws IOException {
         create("d/f");
-        assertThat(attempt.make(Operation.on(Kind.UNLINK, "d/f"), () -> {})).isTrue();
+        assertThat(runner.run(FileOperation.on(Kind.UNLINK, "d/f"), () -> {})).isTrue();
 
-        assertThat(verify()).singleElement().asString().contains("UNLINK d/f").contains("still there");
+        assertThat(verify()).singleElement().asString().contains("UNLINK d/f").contains("still exists");
     }
 
     @Test
-    void aRenameThatWasUndoneIsReportedForBothNames() throws IOException {
+    void reportsLostRenameForBothPaths() throws IOException {
         create("d/f");
-        attempt.make(Operation.rename("d/f", "d/g"), () -> {});
+        runner.run(FileOperation.rename("d/f", "d/g"), () -> {});
 
         assertThat(verify())
                 .hasSize(2)
@@ -54,147 +54,150 @@ class LedgerTest {
     }
 
     @Test
-    void aSlowCreateThatFindsItsOwnFileIsRepeatedAndNoError() throws IOException {
-        attempt.make(Operation.on(Kind.CREATE, "d/f"), () -> {
+    void classifiesSlowCreateThatFindsItsOwnFileAsRetried() throws IOException {
+        runner.run(FileOperation.on(Kind.CREATE, "d/f"), () -> {
             Files.createFile(mount.resolve("d/f"));
-            slow();
+            simulateTakeoverDelay();
             throw new FileAlreadyExistsException("d/f");
         });
 
-        Figures figures = figures();
-        assertThat(figures.repeated()).isEqualTo(1);
-        assertThat(figures.errors()).isEmpty();
+        LoadStats stats = stats();
+        assertThat(stats.repeated()).isEqualTo(1);
+        assertThat(stats.errors()).isEmpty();
         assertThat(verify()).isEmpty();
     }
 
     @Test
-    void aPromptCreateThatFindsAFileIsAnError() throws IOException {
-        attempt.make(Operation.on(Kind.CREATE, "d/f"), () -> {
+    void classifiesFastCreateOfExistingFileAsError() throws IOException {
+        runner.run(FileOperation.on(Kind.CREATE, "d/f"), () -> {
             throw new FileAlreadyExistsException("d/f");
         });
 
-        assertThat(figures().errors()).hasSize(1);
-        assertThat(figures().repeated()).isZero();
+        assertThat(stats().errors()).hasSize(1);
+        assertThat(stats().repeated()).isZero();
     }
 
     @Test
-    void aSlowUnlinkThatFindsNothingLeftIsRepeated() throws IOException {
+    void classifiesSlowUnlinkOfAlreadyRemovedFileAsRetried() throws IOException {
         create("d/f");
-        attempt.make(Operation.on(Kind.UNLINK, "d/f"), () -> {
+        runner.run(FileOperation.on(Kind.UNLINK, "d/f"), () -> {
             Files.delete(mount.resolve("d/f"));
-            slow();
+            simulateTakeoverDelay();
             throw new NoSuchFileException("d/f");
         });
 
-        assertThat(figures().repeated()).isEqualTo(1);
+        assertThat(stats().repeated()).isEqualTo(1);
         assertThat(verify()).isEmpty();
     }
 
     @Test
-    void aFileThatIsGoneWhenItIsToBeRenamedIsMissing() throws IOException {
+    void reportsLostCreateIfRenameSourceIsMissing() throws IOException {
         create("d/f");
         Files.delete(mount.resolve("d/f"));
-        attempt.make(Operation.rename("d/f", "d/g"), () -> Files.move(mount.resolve("d/f"), mount.resolve("d/g")));
+        runner.run(FileOperation.rename("d/f", "d/g"), () -> Files.move(mount.resolve("d/f"), mount.resolve("d/g")));
 
         assertThat(verify()).singleElement().asString().contains("CREATE d/f").contains("gone");
     }
 
     @Test
-    void anErrorIsCountedAndItsNameExpectedNeitherWay() throws IOException {
+    void countsFailedUnlinkAsErrorAndTreatsPathAsIndeterminate() throws IOException {
         create("d/f");
-        attempt.make(Operation.on(Kind.UNLINK, "d/f"), () -> {
+        runner.run(FileOperation.on(Kind.UNLINK, "d/f"), () -> {
             throw new IOException("Input/output error");
         });
 
-        assertThat(figures().errors()).singleElement().asString().contains("Input/output error");
+        assertThat(stats().errors()).singleElement().asString().contains("Input/output error");
         assertThat(verify()).isEmpty();
     }
 
     @Test
-    void namesOfAnOperationThatHangsAreNotJudged() throws IOException {
+    void skipsVerificationOfPathsWhileOperationIsInFlight() throws IOException {
         create("d/f");
         Files.delete(mount.resolve("d/f"));
-        ledger.begin(Operation.rename("d/f", "d/g"));
+        ledger.markStarted(FileOperation.rename("d/f", "d/g"));
         assertThat(verify()).isEmpty();
 
-        ledger.end(Operation.rename("d/f", "d/g"));
-        assertThat(verify()).singleElement().asString().contains("d/f is not there");
+        ledger.markFinished(FileOperation.rename("d/f", "d/g"));
+        assertThat(verify()).singleElement().asString().contains("d/f does not exist");
     }
 
     @Test
-    void anOperationIsUnansweredWhileItRunsAndNoLonger() {
-        Operation operation = Operation.on(Kind.CREATE, "d/f");
-        attempt.make(operation, () -> assertThat(ledger.unanswered()).containsExactly(operation));
-        attempt.make(operation, () -> {
+    void tracksOperationAsInFlightOnlyWhileItRuns() {
+        FileOperation operation = FileOperation.on(Kind.CREATE, "d/f");
+        runner.run(operation, () -> assertThat(ledger.inFlight()).containsExactly(operation));
+        runner.run(operation, () -> {
             throw new IOException("no");
         });
 
-        assertThat(ledger.unanswered()).isEmpty();
+        assertThat(ledger.inFlight()).isEmpty();
     }
 
     @Test
-    void forgettingTheTimesForgetsNoPromise() throws IOException {
+    void discardingOldTimingsKeepsExpectedState() throws IOException {
         create("d/f");
         Files.delete(mount.resolve("d/f"));
 
-        ledger.forgetBefore(System.nanoTime());
+        ledger.discardBefore(System.nanoTime());
 
-        assertThat(figures().acknowledged()).isZero();
-        assertThat(verify()).singleElement().asString().contains("d/f is not there");
+        assertThat(stats().acknowledged()).isZero();
+        assertThat(verify()).singleElement().asString().contains("d/f does not exist");
     }
 
     @Test
-    void theStallIsTheLongestTimeWithoutCompletions() {
+    void measuresStallAsLongestIntervalWithoutCompletions() {
         complete(0, 10);
         complete(10, 20);
         complete(15, 70);
         complete(60, 80);
 
-        Figures figures = ledger.figures(0, 100);
-        assertThat(figures.stallNanos()).isEqualTo(50);
-        assertThat(figures.worstNanos()).isEqualTo(55);
-        assertThat(figures.acknowledged()).isEqualTo(4);
+        LoadStats stats = ledger.stats(0, 100);
+        assertThat(stats.stallNanos()).isEqualTo(50);
+        assertThat(stats.slowestNanos()).isEqualTo(55);
+        assertThat(stats.acknowledged()).isEqualTo(4);
     }
 
     @Test
-    void aStallThatLastsToTheEndCounts() {
+    void countsStallThatLastsUntilEndOfInterval() {
         complete(0, 10);
 
-        assertThat(ledger.figures(0, 100).stallNanos()).isEqualTo(90);
+        assertThat(ledger.stats(0, 100).stallNanos()).isEqualTo(90);
     }
 
     @Test
-    void aTruncatedFileIsNotTheContentExpected() {
-        Content content = new Content(7, 16, 2);
+    void rejectsTruncatedFileContent() {
+        FileContent content = new FileContent(7, 16, 2);
         byte[] first = content.record(0);
 
-        assertThat(content.isAllOf(first)).isFalse();
-        assertThat(new Content(7, 16, 1).isAllOf(first)).isTrue();
+        assertThat(content.matches(first)).isFalse();
+        assertThat(new FileContent(7, 16, 1).matches(first)).isTrue();
     }
 
     @Test
-    void aNameThatNobodyMadeIsReportedOnce() throws IOException {
+    void reportsUnexpectedFileOnce() throws IOException {
         create("d/f");
         assertThat(verify()).isEmpty();
-        Files.createFile(mount.resolve("d/stranger"));
+        Files.createFile(mount.resolve("d/unexpected"));
 
-        assertThat(verify()).singleElement().asString().contains("d/stranger is there and must not be");
+        assertThat(verify())
+                .singleElement()
+                .asString()
+                .contains("d/unexpected exists but was removed or never created");
         assertThat(verify()).isEmpty();
     }
 
     @Test
-    void aNameThatComesBackLongAfterItsUnlinkIsReported() throws IOException {
+    void reportsFileThatReappearsAfterVerifiedUnlink() throws IOException {
         create("d/f");
-        attempt.make(Operation.on(Kind.UNLINK, "d/f"), () -> Files.delete(mount.resolve("d/f")));
+        runner.run(FileOperation.on(Kind.UNLINK, "d/f"), () -> Files.delete(mount.resolve("d/f")));
         assertThat(verify()).isEmpty();
         Files.createFile(mount.resolve("d/f"));
 
-        assertThat(verify()).singleElement().asString().contains("d/f is there and must not be");
+        assertThat(verify()).singleElement().asString().contains("d/f exists but was removed or never created");
     }
 
     @Test
-    void aNameWhoseOperationFailedIsExpectedNeitherWay() throws IOException {
-        attempt.make(Operation.on(Kind.CREATE, "d/f"), () -> {
+    void treatsPathOfFailedCreateAsIndeterminate() throws IOException {
+        runner.run(FileOperation.on(Kind.CREATE, "d/f"), () -> {
             Files.createFile(mount.resolve("d/f"));
             throw new IOException("Input/output error");
         });
@@ -203,14 +206,14 @@ class LedgerTest {
     }
 
     @Test
-    void aLostRecordIsALossOfTheTimeWhenThatRecordWasAcknowledged() throws IOException {
-        Content content = new Content(7, 16, 0);
+    void reportsLostRecordWithItsOwnAcknowledgementTime() throws IOException {
+        FileContent content = new FileContent(7, 16, 0);
         byte[] bytes = new byte[3 * 16];
         for (int record = 0; record < 3; record++) {
             content = content.appended();
             System.arraycopy(content.record(record), 0, bytes, record * 16, 16);
-            ledger.enter(new Completion(
-                    Operation.content(Kind.APPEND, "d/log", content),
+            ledger.recordCompletion(new Completion(
+                    FileOperation.content(Kind.APPEND, "d/log", content),
                     record,
                     100 + record,
                     Completion.Outcome.ACKNOWLEDGED,
@@ -221,67 +224,67 @@ class LedgerTest {
 
         assertThat(verify())
                 .singleElement()
-                .returns(101L, Missing::acknowledgedNanos)
+                .returns(101L, Anomaly::acknowledgedNanos)
                 .asString()
                 .contains("record 1 of 3");
     }
 
     @Test
-    void theLossOfANameIsTheLossOfTheOperationThatMadeItWhateverWasWrittenLater() {
-        ledger.enter(acknowledged(Operation.on(Kind.CREATE, "d/f"), 100));
-        ledger.enter(acknowledged(Operation.content(Kind.WRITE, "d/f", new Content(7, 16, 1)), 200));
+    void attributesMissingFileToCreateRatherThanLaterWrite() {
+        ledger.recordCompletion(acknowledged(FileOperation.on(Kind.CREATE, "d/f"), 100));
+        ledger.recordCompletion(acknowledged(FileOperation.content(Kind.WRITE, "d/f", new FileContent(7, 16, 1)), 200));
 
-        ledger.vanished("d/f", "gone");
+        ledger.reportMissing("d/f", "gone");
 
-        assertThat(ledger.takeVanished())
+        assertThat(ledger.takeAnomalies())
                 .singleElement()
-                .returns(100L, Missing::acknowledgedNanos)
+                .returns(100L, Anomaly::acknowledgedNanos)
                 .returns(Kind.CREATE, lost -> lost.operation().kind());
     }
 
     @Test
-    void bytesInAFileThatNobodyWroteToAreReported() throws IOException {
+    void reportsDataInFileThatWasNeverWritten() throws IOException {
         create("d/f");
         Files.writeString(mount.resolve("d/f"), "of another file");
 
-        assertThat(verify()).singleElement().asString().contains("15 bytes that nobody wrote");
+        assertThat(verify()).singleElement().asString().contains("15 bytes but was never written to");
     }
 
-    private static Completion acknowledged(Operation operation, long nanos) {
+    private static Completion acknowledged(FileOperation operation, long nanos) {
         return new Completion(operation, nanos - 1, nanos, Completion.Outcome.ACKNOWLEDGED, "");
     }
 
     @Test
-    void aFileThatIsLongerThanWhatWasWrittenIsNotTheContentExpected() {
-        Content content = new Content(7, 16, 1);
+    void rejectsFileContentLongerThanWritten() {
+        FileContent content = new FileContent(7, 16, 1);
         byte[] twice = new byte[32];
         System.arraycopy(content.record(0), 0, twice, 0, 16);
         System.arraycopy(content.record(0), 0, twice, 16, 16);
 
-        assertThat(content.isAllOf(content.record(0))).isTrue();
-        assertThat(content.isAllOf(twice)).isFalse();
+        assertThat(content.matches(content.record(0))).isTrue();
+        assertThat(content.matches(twice)).isFalse();
     }
 
     private void create(String path) {
-        attempt.make(Operation.on(Kind.CREATE, path), () -> Files.createFile(mount.resolve(path)));
+        runner.run(FileOperation.on(Kind.CREATE, path), () -> Files.createFile(mount.resolve(path)));
     }
 
-    private void complete(long begin, long end) {
-        Operation operation = Operation.on(Kind.CREATE, "d/f" + end);
-        ledger.enter(new Completion(operation, begin, end, Completion.Outcome.ACKNOWLEDGED, ""));
+    private void complete(long start, long end) {
+        FileOperation operation = FileOperation.on(Kind.CREATE, "d/f" + end);
+        ledger.recordCompletion(new Completion(operation, start, end, Completion.Outcome.ACKNOWLEDGED, ""));
     }
 
-    private List<Missing> verify() throws IOException {
-        return new Verification(mount, "d").run(ledger);
+    private List<Anomaly> verify() throws IOException {
+        return new LoadVerifier(mount, "d").run(ledger);
     }
 
-    private Figures figures() {
-        return ledger.figures(Long.MIN_VALUE / 2, System.nanoTime());
+    private LoadStats stats() {
+        return ledger.stats(Long.MIN_VALUE / 2, System.nanoTime());
     }
 
-    private static void slow() throws IOException {
+    private static void simulateTakeoverDelay() throws IOException {
         try {
-            TimeUnit.MILLISECONDS.sleep(30); // as long as an operation takes that met a takeover
+            TimeUnit.MILLISECONDS.sleep(30); // The duration of an operation that spans a takeover.
         } catch (InterruptedException interrupted) {
             throw new IOException(interrupted);
         }

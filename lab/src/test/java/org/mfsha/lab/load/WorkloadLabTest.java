@@ -22,12 +22,12 @@ import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.TestLabs;
 import org.mfsha.lab.system.Await;
 
-/** The applications on a real MooseFS without agents. */
+/** Tests the workload on a real MooseFS cluster without agents. */
 @Tag("long")
 @RequiresLab
 @Timeout(60)
 class WorkloadLabTest {
-    private static final Duration LIMIT = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     @TempDir
     private Path home;
@@ -37,8 +37,9 @@ class WorkloadLabTest {
     private Path dataMount;
 
     @BeforeEach
-    void makeLab() throws Exception {
-        lab = Lab.up(LabSpec.named(TestLabs.freshName()).at(home).asBare().withHosts(1, 0, 2, 2));
+    void createLab() throws Exception {
+        lab = Lab.up(
+                LabSpec.named(TestLabs.uniqueName()).withHome(home).asBare().withHosts(1, 0, 2, 2));
         metadataMount = lab.mount("client1");
         dataMount = lab.mount("client2");
     }
@@ -49,20 +50,20 @@ class WorkloadLabTest {
     }
 
     @Test
-    void aFrozenMasterIsFeltAsAStallAndNothingElse() throws Exception {
+    void frozenMasterCausesStallButNoErrorsOrLosses() throws Exception {
         try (Workload workload = new Workload(metadataMount, dataMount, "x", 1)) {
-            workload.awaitProgress(System.nanoTime(), 100, LIMIT);
+            workload.awaitProgress(System.nanoTime(), 100, TIMEOUT);
 
             long frozen = System.nanoTime();
             lab.freeze("m1", ProcessSelector.MFSMASTER);
-            TimeUnit.MILLISECONDS.sleep(1500); // the length of the fault
+            TimeUnit.MILLISECONDS.sleep(1500); // The duration of the fault.
             lab.thaw("m1", ProcessSelector.MFSMASTER);
-            workload.awaitProgress(System.nanoTime(), 50, LIMIT);
+            workload.awaitProgress(System.nanoTime(), 50, TIMEOUT);
 
-            Figures metadata = workload.metadataFigures(frozen, System.nanoTime());
-            Figures data = workload.dataFigures(frozen, System.nanoTime());
+            LoadStats metadata = workload.metadataStats(frozen, System.nanoTime());
+            LoadStats data = workload.dataStats(frozen, System.nanoTime());
             assertThat(metadata.stallNanos()).isGreaterThan(TimeUnit.MILLISECONDS.toNanos(1300));
-            assertThat(metadata.worstNanos()).isGreaterThan(TimeUnit.MILLISECONDS.toNanos(1300));
+            assertThat(metadata.slowestNanos()).isGreaterThan(TimeUnit.MILLISECONDS.toNanos(1300));
             assertThat(metadata.errors()).isEmpty();
             assertThat(data.errors()).isEmpty();
             assertThat(workload.verify()).isEmpty();
@@ -70,42 +71,46 @@ class WorkloadLabTest {
     }
 
     @Test
-    void aFileRemovedBehindTheApplicationsBackIsReportedByName() throws Exception {
+    void reportsPathOfExternallyDeletedFile() throws Exception {
         try (Workload workload = new Workload(metadataMount, dataMount, "x", 1)) {
-            // The first file of all is kept until a thousand more were made: it must not be waited for any longer.
+            // The load removes its first file after creating a thousand more, so the test must delete the file before
+            // then.
             Path victim = metadataMount.resolve("metadata-x/t0/b0/r0");
-            Await.until("the first file", LIMIT, () -> Files.exists(victim));
+            Await.until("the first file to be created", TIMEOUT, () -> Files.exists(victim));
             Files.delete(victim);
 
-            List<Missing> missing = workload.verify();
+            List<Anomaly> missing = workload.verify();
 
-            assertThat(missing).singleElement().asString().contains("metadata-x/t0/b0/r0 is not there");
-            assertThat(workload.verify()).as("reported once").isEmpty();
+            assertThat(missing).singleElement().asString().contains("metadata-x/t0/b0/r0 does not exist");
+            assertThat(workload.verify())
+                    .as("anomalies in a second verification")
+                    .isEmpty();
         }
     }
 
     @Test
-    void aFileWhoseContentWasChangedIsReportedByName() throws Exception {
+    void reportsPathOfExternallyModifiedFile() throws Exception {
         try (Workload workload = new Workload(metadataMount, dataMount, "x", 1)) {
-            workload.awaitProgress(System.nanoTime(), 50, LIMIT);
+            workload.awaitProgress(System.nanoTime(), 50, TIMEOUT);
             Path victim = anyDataFile();
-            Files.writeString(victim, "something else");
+            Files.writeString(victim, "modified data.");
 
-            List<Missing> missing = workload.verify();
+            List<Anomaly> missing = workload.verify();
 
             assertThat(missing)
                     .anySatisfy(lost -> assertThat(lost.toString())
                             .contains("data-x/" + victim.getFileName())
-                            .contains("something else"));
+                            .containsAnyOf("has unexpected content", "the application read something else"));
         }
     }
 
     @Test
     void findsAllAppendedLinesWithoutFaultsAndReportsThoseTruncatedLater() throws Exception {
-        // While chunkservers register, MooseFS 4 lets the second writer of a chunk wait for 30 s (docs/recovery.md).
-        RecoveryWait.awaitSteadyState(lab, LIMIT);
+        // While chunkservers are registering, MooseFS 4 delays the second writer of a chunk for 30 s
+        // (docs/design/recovery.md).
+        RecoveryWait.awaitSteadyState(lab, TIMEOUT);
         try (Workload workload = Workload.appendsOnly(lab, "x")) {
-            workload.awaitAppends(30, LIMIT);
+            workload.awaitAppends(30, TIMEOUT);
 
             assertThat(workload.verify()).isEmpty();
             AppendCounts counts = workload.takeAppendCounts();

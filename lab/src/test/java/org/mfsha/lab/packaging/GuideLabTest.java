@@ -33,81 +33,89 @@ import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.system.Commands;
 
 /**
- * An administrator reads the guide from its beginning to its end and types every command, on hosts such as he has. What a fence of the
- * guide says for this test is told in {@link Block}.
+ * Runs every command of the operator's guide, in order, on realistic hosts and compares the output with the guide.
+ * {@link CodeBlock} describes how the code blocks are annotated for this test.
  */
 @Tag("long")
 @RequiresLab
 @Timeout(600)
 class GuideLabTest {
-    /** In an order in which each part begins with what the one before has left: the last one ends with mfsha switched off. */
-    static final List<Handbook> GUIDE = Stream.of("docs/quick-start.md", "docs/tasks.md", "docs/trouble.md")
-            .map(Handbook::read)
+    /**
+     * The documents of the guide. Each starts from the state that the previous one leaves, and the last ends with mfsha
+     * disabled.
+     */
+    static final List<GuideDocument> GUIDE = Stream.of(
+                    "docs/quick-start.md", "docs/how-to/operations.md", "docs/how-to/troubleshooting.md")
+            .map(GuideDocument::read)
             .toList();
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
 
-    /** After so many lines that are wrong the rest says little. */
-    private static final int MOST = 5;
+    /** The test stops after this many failed commands, because further failures would be of little use. */
+    private static final int MAX_FAILURES = 5;
 
     private static final String TREE = "/mnt/mfs/projects";
 
-    /** Who waits for something asks again. */
-    private static final Pattern LOOKS = Pattern.compile(
+    /** Read-only commands. They are retried until the output matches, as an operator who waits for a state would do. */
+    private static final Pattern READ_ONLY_COMMANDS = Pattern.compile(
             "(?:mfsha (?:status|doctor|history|archive list|switchover --dry-run)|systemctl status|curl)\\b.*");
 
     private static final ZoneId ZONE = ZoneId.of("Europe/Berlin");
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss", Locale.ROOT);
 
-    /** What a reader puts his own in the place of. */
-    private final Map<String, String> examples = new LinkedHashMap<>(Map.of(
-            "images/000003/", "images/$(cd /var/lib/mfsha/images && dirname $(ls */mfsha.lineage | tail -n 1))/"));
+    /** Maps example values in the guide to the real values that a reader would substitute. */
+    private final Map<String, String> substitutions = new LinkedHashMap<>(Map.of(
+            "replicas/000003/",
+            "replicas/$(cd /var/lib/mfsha/replicas && dirname $(ls */mfsha.lineage | tail -n 1))/"));
 
-    private final List<String> wrong = new ArrayList<>();
+    private final List<String> failures = new ArrayList<>();
     private Hosts hosts;
 
     @BeforeEach
     void boot(@TempDir Path directory) throws Exception {
-        assumeTrue(Files.isExecutable(Path.of("/usr/sbin/dropbear")), "bin/setup --tests installs an ssh server");
-        hosts = Hosts.boot(directory, PackageFile.made(".deb"));
+        assumeTrue(
+                Files.isExecutable(Path.of("/usr/sbin/dropbear")), "dropbear is not installed: run bin/setup --tests");
+        hosts = Hosts.boot(directory, PackageFile.built(".deb"));
     }
 
     @AfterEach
-    void switchOff() throws Exception {
+    void shutDownHosts() throws Exception {
         if (hosts != null) {
-            hosts.keepLogs();
+            hosts.saveLogs();
             hosts.close();
         }
     }
 
     @Test
-    void everyCommandDoesWhatTheGuideSays() throws Exception {
-        hosts.serveWithoutMfsha();
-        for (Handbook part : GUIDE) {
+    void everyCommandInGuideProducesDocumentedOutput() throws Exception {
+        hosts.startUnmanagedMaster();
+        for (GuideDocument document : GUIDE) {
             String chapter = "";
-            for (Block block : part.blocks()) {
+            for (CodeBlock block : document.blocks()) {
                 if (!block.chapter().equals(chapter)) {
                     chapter = block.chapter();
                     prepare(chapter);
                 }
                 for (Step step : block.steps(Hosts.NAMES)) {
-                    assertThat(wrong).as("what the guide says and is not so").hasSizeLessThan(MOST);
-                    follow(part, step);
+                    assertThat(failures)
+                            .as("commands that do not behave as documented")
+                            .hasSizeLessThan(MAX_FAILURES);
+                    runStep(document, step);
                 }
             }
         }
-        assertThat(wrong).as("what the guide says and is not so").isEmpty();
+        assertThat(failures).as("commands that do not behave as documented").isEmpty();
         assertThat(hosts.machine("w1").run("ls", "/mnt/mfs")).isEqualTo("projects");
     }
 
-    /** What is the case when somebody needs this chapter. */
+    /** Sets up the situation that the given chapter assumes. */
     private void prepare(String chapter) throws Exception {
         switch (chapter) {
-            case "Start with an empty file system" -> hosts.forgetEverything();
-            case "Look first" -> hosts.machine("m2").run("systemctl", "stop", "mfsha");
+            case "Start with an empty file system" -> hosts.resetToFreshInstall();
+            case "Check the cluster status" -> hosts.machine("m2").run("systemctl", "stop", "mfsha");
             case "Files were deleted by mistake" -> {
                 hosts.machine("m2").run("systemctl", "start", "mfsha");
-                examples.put("2026-11-25 14:03:05", removeTree());
+                substitutions.put("2026-11-25 14:03:05", createAndRemoveDirectory());
             }
             case "Serve without mfsha" ->
                 assertThat(hosts.machine("w1").run("ls", "/mnt/mfs")).isEqualTo("projects");
@@ -115,60 +123,67 @@ class GuideLabTest {
         }
     }
 
-    /** Returns when it was there. */
-    private String removeTree() throws Exception {
+    /** Creates and removes a directory, and returns a time at which it existed. */
+    private String createAndRemoveDirectory() throws Exception {
         Machine client = hosts.machine("w1");
         client.run("mkdir", TREE);
-        String before = nextSecond();
-        nextSecond();
+        String before = awaitNextSecond();
+        awaitNextSecond();
         client.run("rmdir", TREE);
         return before;
     }
 
-    /** Changes carry whole seconds. */
-    private static String nextSecond() throws InterruptedException {
+    /**
+     * Sleeps until the next whole second and returns that time. Changelog timestamps have a resolution of one second.
+     */
+    private static String awaitNextSecond() throws InterruptedException {
         LocalDateTime now = LocalDateTime.now(ZONE);
         LocalDateTime next = now.truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
         TimeUnit.MILLISECONDS.sleep(now.until(next, ChronoUnit.MILLIS) + 1);
         return TIME.format(next);
     }
 
-    /** Types it on all hosts at once. */
-    private void follow(Handbook part, Step step) throws Exception {
-        if (!LOOKS.matcher(step.command()).matches()) {
-            hosts.awaitCalm();
+    /** Runs a step on all of its hosts concurrently and records the failures. */
+    private void runStep(GuideDocument document, Step step) throws Exception {
+        if (!READ_ONLY_COMMANDS.matcher(step.command()).matches()) {
+            hosts.awaitSteadyState();
         }
-        try (ExecutorService hands = Executors.newVirtualThreadPerTaskExecutor()) {
-            List<Future<Optional<String>>> answers = step.hosts().stream()
-                    .map(host -> hands.submit(() -> follow(part, step, host)))
+        try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
+            List<Future<Optional<String>>> outcomes = step.hosts().stream()
+                    .map(host -> executor.submit(() -> runStep(document, step, host)))
                     .toList();
-            for (Future<Optional<String>> answer : answers) {
-                answer.get().ifPresent(wrong::add);
+            for (Future<Optional<String>> outcome : outcomes) {
+                outcome.get().ifPresent(failures::add);
             }
         }
     }
 
-    private String withRealThings(String command) {
+    private String substituteExamples(String command) {
         String real = command;
-        for (Map.Entry<String, String> example : examples.entrySet()) {
-            real = real.replace(example.getKey(), example.getValue());
+        for (Map.Entry<String, String> substitution : substitutions.entrySet()) {
+            real = real.replace(substitution.getKey(), substitution.getValue());
         }
         return real;
     }
 
-    /** What is not as the guide says, with its line; empty when all is. */
-    private Optional<String> follow(Handbook part, Step step, String host) throws IOException, InterruptedException {
-        String command = withRealThings(step.command());
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+    /**
+     * Runs a step on one host. Returns a description of the deviation from the guide, with the line number, or empty if
+     * there is none.
+     */
+    private Optional<String> runStep(GuideDocument document, Step step, String host)
+            throws IOException, InterruptedException {
+        String command = substituteExamples(step.command());
+        long deadline = System.nanoTime() + RETRY_TIMEOUT.toNanos();
         while (true) {
-            Commands.Result result =
-                    hosts.machine(host).type(step.typed(), "bash", "-c", "cd; export TZ=" + ZONE + "; " + command);
-            Optional<String> fault = step.missingIn(result.output())
-                    .map(line -> "does not say: " + line)
-                    .or(() -> Optional.of("fails").filter(_ -> step.answer().isEmpty() && result.exit() != 0));
-            if (fault.isEmpty() || !LOOKS.matcher(command).matches() || System.nanoTime() > deadline) {
-                return fault.map(what -> part.name() + ":" + step.line() + ": [root@" + host + " ~]# " + command + "\n"
-                        + what + "\n" + result.output());
+            Commands.Result result = hosts.machine(host)
+                    .runWithInput(step.input(), "bash", "-c", "cd; export TZ=" + ZONE + "; " + command);
+            Optional<String> failure = step.firstMissingLine(result.output())
+                    .map(line -> "expected output is missing: " + line)
+                    .or(() -> Optional.of("the command failed")
+                            .filter(_ -> step.expectedOutput().isEmpty() && result.exit() != 0));
+            if (failure.isEmpty() || !READ_ONLY_COMMANDS.matcher(command).matches() || System.nanoTime() > deadline) {
+                return failure.map(reason -> document.name() + ":" + step.line() + ": [root@" + host + " ~]# " + command
+                        + "\n" + reason + "\n" + result.output());
             }
         }
     }

@@ -11,10 +11,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** No command of the documents for administrators escapes {@link GuideLabTest} by accident. */
+/**
+ * Checks that no command in the operator documentation is accidentally left out of {@link GuideLabTest}, and tests the
+ * comparison of output.
+ */
 final class GuideTest {
-    /** Languages of blocks in which nothing is typed; none: output, or a file. */
-    private static final List<String> OTHERS = List.of("", "yaml");
+    /** The languages of blocks without commands. A block without a language contains output or file contents. */
+    private static final List<String> NON_COMMAND_LANGUAGES = List.of("", "yaml");
 
     private static final Pattern COMMAND = Pattern.compile(
             "(?:\\S*[#$] .*|(?:mfsha|systemctl|apt|ssh|scp|curl|ip|make|bin/lab|mfsmaster|cp|mv|ln|ucarp) [^=]*)");
@@ -25,67 +28,67 @@ final class GuideTest {
             strings = {
                 "README.md",
                 "docs/quick-start.md",
-                "docs/tasks.md",
-                "docs/trouble.md",
-                "docs/networks.md",
-                "docs/proxmox.md",
-                "docs/sizing.md",
-                "docs/external-election.md"
+                "docs/how-to/operations.md",
+                "docs/how-to/troubleshooting.md",
+                "docs/how-to/networks.md",
+                "docs/how-to/proxmox.md",
+                "docs/reference/sizing.md",
+                "docs/how-to/external-election.md"
             })
-    void everyBlockWithCommandsSaysWhereTheyAreTypedOrWhyNot(String document) throws Exception {
-        for (Block block : Handbook.read(document).blocks()) {
-            String place = document + ":" + block.line();
-            if (OTHERS.contains(block.mark())) {
+    void everyCommandBlockSpecifiesHostOrReasonForBeingUntested(String document) throws Exception {
+        for (CodeBlock block : GuideDocument.read(document).blocks()) {
+            String location = document + ":" + block.line();
+            if (NON_COMMAND_LANGUAGES.contains(block.infoString())) {
                 assertThat(block.text())
-                        .as(place)
+                        .as(location)
                         .noneMatch(line -> COMMAND.matcher(line).matches());
             } else {
-                assertThat(block.isTyped() || block.excuse().isPresent())
-                        .as(place + ": ```" + block.mark())
+                assertThat(block.isRunnable() || block.untestedReason().isPresent())
+                        .as(location + ": ```" + block.infoString())
                         .isTrue();
             }
         }
     }
 
     @Test
-    void everyCommandOfTheReferenceHasAnExample() throws Exception {
-        List<String> typed = examples();
+    void everyCommandInReferenceHasExampleInGuide() throws Exception {
+        List<String> exampleLines = examples();
         List<String> commands =
-                Files.readAllLines(Path.of(System.getProperty("mfsha.root"), "docs/reference.md")).stream()
+                Files.readAllLines(Path.of(System.getProperty("mfsha.root"), "docs/reference/manual.md")).stream()
                         .map(HEADING::matcher)
                         .filter(Matcher::matches)
                         .map(heading -> heading.group(1))
                         .toList();
         assertThat(commands).contains("mfsha status", "mfsha pause", "mfsha resume", "mfsha archive list");
-        assertThat(commands).allSatisfy(command -> assertThat(typed).anyMatch(line -> line.contains(command)));
+        assertThat(commands).allSatisfy(command -> assertThat(exampleLines).anyMatch(line -> line.contains(command)));
     }
 
     private static List<String> examples() {
         return GuideLabTest.GUIDE.stream()
                 .flatMap(part -> part.blocks().stream())
-                .filter(block -> !OTHERS.contains(block.mark()))
+                .filter(block -> !NON_COMMAND_LANGUAGES.contains(block.infoString()))
                 .flatMap(block -> block.text().stream())
                 .toList();
     }
 
     @Test
-    void anAnswerMayDifferInNumbersAndWhereTheDocumentLeavesSomethingOut() {
+    void outputComparisonIgnoresNumbersAndElidedText() {
         var step = new Step(1, List.of("m1"), "mfsha status", List.of("Leader:   m1, epoch 3", "...", "w1  12 ms ago"));
 
-        assertThat(step.missingIn("Leader: m1, epoch 4\nm2 7 ms ago\nw1 250 ms ago"))
+        assertThat(step.firstMissingLine("Leader: m1, epoch 4\nm2 7 ms ago\nw1 250 ms ago"))
                 .isEmpty();
-        assertThat(step.missingIn("Leader: m2, epoch 4\nm2 7 ms ago\nw1 250 ms ago"))
+        assertThat(step.firstMissingLine("Leader: m2, epoch 4\nm2 7 ms ago\nw1 250 ms ago"))
                 .contains("Leader:   m1, epoch 3");
-        assertThat(step.missingIn("Leader: m1, epoch 4\nw2 7 ms ago")).contains("w1  12 ms ago");
+        assertThat(step.firstMissingLine("Leader: m1, epoch 4\nw2 7 ms ago")).contains("w1  12 ms ago");
     }
 
     @Test
-    void whatIsShownBehindQuestionsIsTyped() {
-        List<String> answer = List.of("Address [10.77.0.100]:", "Others: m2", "This host is m1 of [m1, m2]");
-        var step = new Step(1, List.of("m1"), "mfsha init", answer);
+    void usesTextAfterInteractivePromptsAsInput() {
+        List<String> expectedOutput = List.of("Address [10.77.0.100]:", "Others: m2", "This host is m1 of [m1, m2]");
+        var step = new Step(1, List.of("m1"), "mfsha init", expectedOutput);
 
-        assertThat(step.typed()).isEqualTo("\nm2\n");
-        assertThat(step.missingIn("Address [10.77.0.100]: Others: This host is m1 of [m1, m2]"))
+        assertThat(step.input()).isEqualTo("\nm2\n");
+        assertThat(step.firstMissingLine("Address [10.77.0.100]: Others: This host is m1 of [m1, m2]"))
                 .isEmpty();
     }
 }

@@ -14,15 +14,15 @@ import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
 /**
- * The hosts of the guide: in one network, with names, ssh from each to each and MooseFS's packages. Mfsha's lies
- * in root's home.
+ * The hosts that the guide assumes. They share one network, resolve each other's names, can reach each other with ssh,
+ * and have the MooseFS packages installed. The mfsha package file is in root's home directory.
  */
 final class Hosts implements AutoCloseable {
     static final List<String> NAMES = List.of("m1", "m2", "w1");
-    static final Duration LIMIT = Duration.ofSeconds(60);
+    static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private static final List<String> ADDRESSES = List.of("10.77.0.11", "10.77.0.12", "10.77.0.21");
-    private static final String SHARED_ADDRESS = "10.77.0.100";
+    private static final String VIRTUAL_IP = "10.77.0.100";
     private static final String AWAIT_MASTER =
             "; for i in $(seq 1200); do if ss -ltn | grep -q :9421; then exit; fi; sleep 0.05; done; exit 1";
 
@@ -31,10 +31,10 @@ final class Hosts implements AutoCloseable {
     private Hosts() {}
 
     /**
-     * Boots them.
+     * Boots and prepares the hosts.
      *
-     * @param directory an empty one
-     * @param debianPackage mfsha's
+     * @param directory an empty working directory
+     * @param debianPackage the mfsha package file
      */
     static Hosts boot(Path directory, Path debianPackage) throws IOException, InterruptedException {
         Hosts hosts = new Hosts();
@@ -44,8 +44,8 @@ final class Hosts implements AutoCloseable {
                 hosts.machines.put(name, Machine.boot(Files.createDirectory(directory.resolve(name))));
             }
             hosts.connect();
-            hosts.openSsh(directory.resolve("key"));
-            hosts.deliver(debianPackage);
+            hosts.setUpSsh(directory.resolve("key"));
+            hosts.copyPackage(debianPackage);
             complete = true;
             return hosts;
         } finally {
@@ -55,15 +55,15 @@ final class Hosts implements AutoCloseable {
         }
     }
 
-    private void deliver(Path debianPackage) throws IOException, InterruptedException {
+    private void copyPackage(Path debianPackage) throws IOException, InterruptedException {
         String file = "/root/" + debianPackage.getFileName();
         for (Machine machine : machines.values()) {
             Files.copy(debianPackage, machine.file(file));
-            if (!PackageFile.lendCache(machine)) {
+            if (!PackageFile.restoreCache(machine)) {
                 machine.run("dpkg", "--install", file);
-                PackageFile.keepCache(machine);
+                PackageFile.saveCache(machine);
                 machine.run("dpkg", "--purge", "mfsha");
-                PackageFile.lendCache(machine);
+                PackageFile.restoreCache(machine);
             }
         }
     }
@@ -73,7 +73,7 @@ final class Hosts implements AutoCloseable {
         witness.run("ip", "link", "add", "eth0", "type", "bridge");
         witness.connect(machines.get("m1"));
         witness.connect(machines.get("m2"));
-        StringBuilder names = new StringBuilder("127.0.0.1 localhost\n" + SHARED_ADDRESS + " mfsmaster\n");
+        StringBuilder names = new StringBuilder("127.0.0.1 localhost\n" + VIRTUAL_IP + " mfsmaster\n");
         for (int i = 0; i < NAMES.size(); i++) {
             names.append(ADDRESSES.get(i)).append(' ').append(NAMES.get(i)).append('\n');
         }
@@ -87,7 +87,7 @@ final class Hosts implements AutoCloseable {
         }
     }
 
-    private void openSsh(Path key) throws IOException, InterruptedException {
+    private void setUpSsh(Path key) throws IOException, InterruptedException {
         Commands.run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key.toString());
         for (Machine machine : machines.values()) {
             machine.run("sh", "-c", "umask 077; mkdir -p /root/.ssh /etc/dropbear");
@@ -109,8 +109,8 @@ final class Hosts implements AutoCloseable {
         return machines.get(name);
     }
 
-    /** The old master serves on m1. What is on m2 was left there years ago. */
-    void serveWithoutMfsha() throws IOException, InterruptedException {
+    /** Starts an unmanaged mfsmaster on m1, and leaves outdated configuration and metadata on m2. */
+    void startUnmanagedMaster() throws IOException, InterruptedException {
         for (String name : List.of("m1", "m2")) {
             machine(name)
                     .run(
@@ -119,16 +119,17 @@ final class Hosts implements AutoCloseable {
                             "cd /usr/share/doc/moosefs-master/examples && cp mfsmaster.cfg mfsexports.cfg /etc/mfs/");
         }
         Machine first = machine("m1");
-        first.run("ip", "address", "add", SHARED_ADDRESS + "/24", "dev", "eth0");
+        first.run("ip", "address", "add", VIRTUAL_IP + "/24", "dev", "eth0");
         first.run("install", "-o", "mfs", "-g", "mfs", "/var/lib/mfs/metadata.mfs.empty", "/var/lib/mfs/metadata.mfs");
         first.run("sh", "-c", "systemctl start moosefs-master" + AWAIT_MASTER);
-        first.run("sh", "-c", "systemctl restart moosefs-master" + AWAIT_MASTER); // It has saved its metadata once.
+        first.run(
+                "sh", "-c", "systemctl restart moosefs-master" + AWAIT_MASTER); // The restart saves the metadata once.
         Files.writeString(machine("m2").file("/etc/mfs/mfsexports.cfg"), "* / ro\n");
         Files.writeString(machine("m2").file("/var/lib/mfs/metadata.mfs.back"), "MFSM 2.0 of years ago");
     }
 
-    /** Keeps what the agents said, for whoever wants to know why something failed. */
-    void keepLogs() throws IOException, InterruptedException {
+    /** Saves the agents' logs in {@code build/guide-logs} for diagnosing failures. */
+    void saveLogs() throws IOException, InterruptedException {
         Path directory = Files.createDirectories(Path.of(System.getProperty("mfsha.root"), "build/guide-logs"));
         for (String name : NAMES) {
             String log = machine(name).attempt("journalctl", "--unit=mfsha").output();
@@ -136,8 +137,8 @@ final class Hosts implements AutoCloseable {
         }
     }
 
-    /** As if MooseFS and mfsha had just been installed. */
-    void forgetEverything() throws IOException, InterruptedException {
+    /** Resets all hosts to a fresh installation of MooseFS and mfsha. */
+    void resetToFreshInstall() throws IOException, InterruptedException {
         for (Machine machine : machines.values()) {
             machine.run(
                     "sh",
@@ -146,11 +147,14 @@ final class Hosts implements AutoCloseable {
         }
     }
 
-    /** Everybody whose agent runs does his part; so it is, too, where none runs or nobody was ever told to lead. */
-    void awaitCalm() throws IOException, InterruptedException, TimeoutException {
+    /**
+     * Waits until every node with a running agent is reachable and is the leader, a hot standby, a witness or in
+     * maintenance mode. Returns immediately if there is no leader, for example because no agent is running.
+     */
+    void awaitSteadyState() throws IOException, InterruptedException, TimeoutException {
         Await.until(
-                "calm among the hosts",
-                LIMIT,
+                "all running nodes to reach a steady state",
+                TIMEOUT,
                 () -> leader().stream()
                         .flatMap(status -> status.nodes().stream())
                         .filter(node -> machine(node.name()).status().isPresent())
@@ -163,7 +167,7 @@ final class Hosts implements AutoCloseable {
     private Optional<AgentStatus> leader() {
         return machines.values().stream()
                 .flatMap(machine -> machine.status().stream())
-                .filter(AgentStatus::leads)
+                .filter(AgentStatus::isLeader)
                 .findFirst();
     }
 

@@ -9,30 +9,31 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.mfsha.lab.control.Agent;
+import org.mfsha.lab.control.AgentClient;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.Commands;
 import org.opentest4j.TestAbortedException;
 
 /**
- * This Debian once more, booted by its own systemd in namespaces; see the script {@code machine}. What is installed or changed
- * there is gone when it is closed, and the real machine notices nothing.
+ * A disposable copy of this Debian system, booted in namespaces with its own systemd by the script {@code machine}. All
+ * changes are discarded when it is closed, and the real machine is not affected.
  */
 final class Machine implements AutoCloseable {
-    private static final String LIMIT_SECONDS = "180";
+    private static final String TIMEOUT_SECONDS = "180";
 
     private final Process script;
-    private final String first;
+    private final String initPid;
 
-    private Machine(Process script, String first) {
+    private Machine(Process script, String initPid) {
         this.script = script;
-        this.first = first;
+        this.initPid = initPid;
     }
 
     /**
-     * Skips the test where namespaces cannot have a systemd: nothing of mfsha's is there yet that could be the reason.
+     * Boots a machine. Skips the test if systemd cannot run in namespaces on this host; mfsha is not installed at that
+     * point, so it cannot be the cause.
      *
-     * @param directory an empty one
+     * @param directory an empty working directory
      */
     static Machine boot(Path directory) throws IOException, InterruptedException {
         Path program =
@@ -41,23 +42,25 @@ final class Machine implements AutoCloseable {
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         var reader = new BufferedReader(new InputStreamReader(script.getInputStream(), StandardCharsets.US_ASCII));
-        String first = Optional.ofNullable(reader.readLine())
-                .orElseThrow(() -> new TestAbortedException("no second system can be booted here"));
-        Machine machine = new Machine(script, first);
+        String initPid = Optional.ofNullable(reader.readLine())
+                .orElseThrow(
+                        () -> new TestAbortedException("could not boot a test machine in namespaces on this host"));
+        Machine machine = new Machine(script, initPid);
         Commands.Result booted = machine.attempt("systemctl", "is-system-running", "--wait");
         if (booted.exit() != 0) {
             machine.close();
-            throw new TestAbortedException("a second system does not come up here: " + booted.output());
+            throw new TestAbortedException(
+                    "systemd did not start successfully in the test machine: " + booted.output());
         }
         return machine;
     }
 
-    /** Lays a cable from this machine's switch, {@code eth0}, to another one. */
+    /** Connects another machine to this machine's bridge, {@code eth0}, with a veth pair. */
     void connect(Machine other) throws IOException, InterruptedException {
-        String port = "to" + other.first;
-        List<String> network = List.of("nsenter", "--target", first, "--net", "ip", "link");
+        String port = "to" + other.initPid;
+        List<String> network = List.of("nsenter", "--target", initPid, "--net", "ip", "link");
         List<List<String>> commands = List.of(
-                List.of("add", port, "type", "veth", "peer", "name", "eth0", "netns", other.first),
+                List.of("add", port, "type", "veth", "peer", "name", "eth0", "netns", other.initPid),
                 List.of("set", port, "master", "eth0", "up"));
         for (List<String> command : commands) {
             List<String> all = new ArrayList<>(network);
@@ -67,52 +70,53 @@ final class Machine implements AutoCloseable {
     }
 
     /**
-     * Runs a command there and returns what it says.
+     * Runs a command on the machine and returns its output.
      *
-     * @throws IOException if it fails, or runs for three minutes (it is ended then)
+     * @throws IOException if the command fails, or is terminated because it runs for more than three minutes
      */
     String run(String... command) throws IOException, InterruptedException {
         Commands.Result result = attempt(command);
         if (result.exit() != 0) {
-            throw new IOException(String.join(" ", command) + " ended with " + result.exit() + ": " + result.output());
+            throw new IOException(
+                    String.join(" ", command) + " exited with status " + result.exit() + ": " + result.output());
         }
         return result.output();
     }
 
-    /** Runs a command there that may fail. Several at once may run. */
+    /** Runs a command on the machine and returns its result even if it fails. May be called concurrently. */
     Commands.Result attempt(String... command) throws IOException, InterruptedException {
-        return type("", command);
+        return runWithInput("", command);
     }
 
-    /** The same with something to read for the command. */
-    Commands.Result type(String input, String... command) throws IOException, InterruptedException {
-        List<String> all = new ArrayList<>(List.of("timeout", LIMIT_SECONDS));
-        all.addAll(List.of("nsenter", "--target", first, "--all", "--root", "--wd"));
+    /** Like {@link #attempt}, but passes the given text to the command's standard input. */
+    Commands.Result runWithInput(String input, String... command) throws IOException, InterruptedException {
+        List<String> all = new ArrayList<>(List.of("timeout", TIMEOUT_SECONDS));
+        all.addAll(List.of("nsenter", "--target", initPid, "--all", "--root", "--wd"));
         all.addAll(List.of("env", "-i", "HOME=/root", "LC_ALL=C", "PATH=/usr/sbin:/usr/bin:/sbin:/bin"));
         all.addAll(List.of(command));
         Process process = new ProcessBuilder(all).redirectErrorStream(true).start();
-        try (OutputStream typed = process.getOutputStream()) {
-            typed.write(input.getBytes(StandardCharsets.UTF_8)); // Less than a pipe takes.
+        try (OutputStream stdin = process.getOutputStream()) {
+            stdin.write(input.getBytes(StandardCharsets.UTF_8)); // Fits in the pipe buffer, so it cannot block.
         }
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         return new Commands.Result(process.waitFor(), output.strip());
     }
 
-    /** A file of its own, as seen from outside. */
+    /** Returns the path under which a file of the machine is accessible from the host. */
     Path file(String path) {
-        return Path.of("/proc", first, "root" + path);
+        return Path.of("/proc", initPid, "root" + path);
     }
 
-    /** What its agent says, if one answers. */
+    /** Returns the status of the machine's agent, or empty if the agent does not reply. */
     Optional<AgentStatus> status() {
         try {
-            return Optional.of(new Agent(file("/var/lib/mfsha/control.sock")).status());
+            return Optional.of(new AgentClient(file("/var/lib/mfsha/control.sock")).status());
         } catch (IOException _) {
-            return Optional.empty(); // It may be on its way.
+            return Optional.empty(); // The agent may still be starting.
         }
     }
 
-    /** Switches it off, without a word to what runs there. */
+    /** Powers the machine off without shutting down its processes cleanly. */
     @Override
     public void close() throws IOException {
         script.getOutputStream().close();

@@ -15,7 +15,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.system.Commands;
 
-/** Each package in systems that were just installed: the oldest Debian that is still to be had, and one of today. */
+/**
+ * Installs each package format on freshly installed systems: the oldest Debian release that is still available, and the
+ * current one.
+ */
 @RequiresLab
 @Tag("long")
 @Timeout(1_200)
@@ -24,12 +27,14 @@ class OtherSystemsLabTest {
 
     @ParameterizedTest
     @CsvSource({"bullseye, deb", "bullseye, rpm", "bullseye, tar.xz", "trixie, deb", "trixie, rpm", "trixie, tar.xz"})
-    void aWitnessStartsWithNothingButThePackageAndACandidateLeadsOrHearsWhyNot(String release, String format)
+    void witnessStartsAndCandidateBecomesLeaderOrDoctorReportsOldNftables(String release, String format)
             throws Exception {
-        assumeTrue(isThere("debootstrap"), "debootstrap is not installed: run bin/setup --packages");
-        assumeTrue(PackageFile.isMade(".tar.xz"), "packages for other systems were not made: run make packages");
-        String script = text("first-start");
-        Process started = new ProcessBuilder(List.of(
+        assumeTrue(isInstalled("debootstrap"), "debootstrap is not installed: run bin/setup --packages");
+        assumeTrue(
+                PackageFile.isBuilt(".tar.xz"),
+                "the packages for other systems have not been built: run make packages");
+        String script = readResource("first-start");
+        Process process = new ProcessBuilder(List.of(
                         ROOT.resolve("bin/fresh-debian").toString(),
                         release,
                         "sh",
@@ -37,24 +42,24 @@ class OtherSystemsLabTest {
                         script,
                         "first-start",
                         format))
-                .redirectInput(PackageFile.made("." + format).toFile())
+                .redirectInput(PackageFile.built("." + format).toFile())
                 .redirectErrorStream(true)
                 .start();
 
-        String said = new String(started.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(started.waitFor()).as(said).isZero();
-        assertThat(said)
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).as(output).isZero();
+        assertThat(output)
                 .contains(
-                        "nothing runs yet",
+                        "the agent has not been started",
                         "w1 (here)",
-                        release.equals("bullseye") ? "the packet filter does not take" : "10.77.0.100/24 on m1");
+                        release.equals("bullseye") ? "could not load mfsha's nftables rules" : "10.77.0.100/24 on m1");
     }
 
-    private static boolean isThere(String program) throws IOException, InterruptedException {
-        return Commands.attempt(List.of("which", program)).exit() == 0;
+    private static boolean isInstalled(String program) throws IOException, InterruptedException {
+        return Commands.tryRun(List.of("which", program)).exit() == 0;
     }
 
-    private static String text(String resource) throws IOException {
+    private static String readResource(String resource) throws IOException {
         return Files.readString(
                 ROOT.resolve("lab/src/test/resources/org/mfsha/lab/packaging").resolve(resource));
     }

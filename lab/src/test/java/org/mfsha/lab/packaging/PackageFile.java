@@ -8,8 +8,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The packages that are tested. An installation makes a start-up cache, which takes a processor five seconds; further
- * machines get the one that the first has made, and the package finds that it fits.
+ * Locates the packages under test and shares the AOT cache between test machines. An installation takes five seconds of
+ * CPU time to create the cache. Later machines receive a copy from the first one, which the package then accepts as
+ * valid.
  */
 final class PackageFile {
     private static final String CACHE = "/usr/lib/mfsha/mfsha.aot";
@@ -20,43 +21,48 @@ final class PackageFile {
         return Path.of(System.getProperty("mfsha.root"), "build/packages");
     }
 
-    /** What {@code make deb} or {@code make packages} made last. */
-    static Path made(String ending) throws IOException {
-        return find(ending)
-                .orElseThrow(() -> new IOException("no " + ending + " in " + directory() + ": run `make packages`"));
+    /** Returns the package with the given suffix that {@code make deb} or {@code make packages} built last. */
+    static Path built(String suffix) throws IOException {
+        return find(suffix)
+                .orElseThrow(() ->
+                        new IOException("no " + suffix + " package found in " + directory() + ": run `make packages`"));
     }
 
-    static boolean isMade(String ending) throws IOException {
-        return find(ending).isPresent();
+    static boolean isBuilt(String suffix) throws IOException {
+        return find(suffix).isPresent();
     }
 
-    private static Optional<Path> find(String ending) throws IOException {
+    private static Optional<Path> find(String suffix) throws IOException {
         try (Stream<Path> files = Files.exists(directory()) ? Files.list(directory()) : Stream.empty()) {
-            return files.filter(file -> file.toString().endsWith(ending)).findFirst();
+            return files.filter(file -> file.toString().endsWith(suffix)).findFirst();
         }
     }
 
-    private static Path kept() {
+    private static Path savedCache() {
         return directory().resolve("mfsha.aot");
     }
 
-    /** To be called before the package is installed there. Returns whether there was a cache to lend. */
-    static boolean lendCache(Machine machine) throws IOException {
-        if (!Files.exists(kept())) {
+    /**
+     * Copies the saved AOT cache to a machine, and returns whether one was available. Call this before installing the
+     * package.
+     */
+    static boolean restoreCache(Machine machine) throws IOException {
+        if (!Files.exists(savedCache())) {
             return false;
         }
         Path cache = machine.file(CACHE);
         Files.createDirectories(cache.getParent());
-        Files.copy(kept(), cache);
+        Files.copy(savedCache(), cache);
         return true;
     }
 
-    /** To be called when the package is installed there. */
-    static void keepCache(Machine machine) throws IOException {
-        if (!Files.exists(kept())) {
-            Path fresh = Files.createTempFile(directory(), "cache", ".new"); // Another test may do the same now.
-            Files.copy(machine.file(CACHE), fresh, StandardCopyOption.REPLACE_EXISTING);
-            Files.move(fresh, kept(), StandardCopyOption.ATOMIC_MOVE);
+    /** Saves the machine's AOT cache unless one is already saved. Call this after installing the package. */
+    static void saveCache(Machine machine) throws IOException {
+        if (!Files.exists(savedCache())) {
+            Path temporary =
+                    Files.createTempFile(directory(), "cache", ".new"); // Another test may save it concurrently.
+            Files.copy(machine.file(CACHE), temporary, StandardCopyOption.REPLACE_EXISTING);
+            Files.move(temporary, savedCache(), StandardCopyOption.ATOMIC_MOVE);
         }
     }
 }

@@ -25,22 +25,28 @@ import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.Await;
 
-/** What an administrator does with the package, on three machines with systemd and without any other Java. */
+/**
+ * Tests the installation, upgrade and removal of the Debian package on three machines that run systemd and have no
+ * other Java runtime.
+ */
 @Tag("long")
 @RequiresLab
 @Timeout(300)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class PackageLabTest {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final List<String> NAMES = List.of("m1", "m2", "w1");
     private static final String CONFIGURATION = """
             CANDIDATES = m1@10.77.0.11, m2@10.77.0.12
             WITNESSES = w1@10.77.0.13
-            SHARED_ADDRESS = 10.77.0.100/24
+            VIRTUAL_IP = 10.77.0.100/24
             """;
 
-    /** What docs/networks.md has an administrator do, with the nodes' lines and the key. */
-    private static final String SECOND = """
+    /**
+     * Sets up a second file system as described in docs/how-to/networks.md. The arguments are the node settings and the
+     * cluster key.
+     */
+    private static final String SECOND_FILE_SYSTEM_SCRIPT = """
             mkdir -p /etc/mfs/second/mfsha.d
             install -d -o mfs -g mfs /var/lib/mfs-second
             cp /etc/mfs/mfsexports.cfg /etc/mfs/second/
@@ -65,11 +71,11 @@ class PackageLabTest {
 
     private final Map<String, Machine> machines = new LinkedHashMap<>();
     private Machine witness;
-    private String file;
+    private String packagePath;
 
     @BeforeAll
     void install(@TempDir Path directory) throws Exception {
-        file = PackageFile.made(".deb").toString();
+        packagePath = PackageFile.built(".deb").toString();
         for (String name : NAMES) {
             machines.put(name, Machine.boot(Files.createDirectory(directory.resolve(name))));
         }
@@ -83,27 +89,28 @@ class PackageLabTest {
             machine.run("ip", "address", "add", "10.77.0.1" + (NAMES.indexOf(name) + 1) + "/24", "dev", "eth0");
             machine.run("ip", "link", "set", "eth0", "up");
             machine.run("rm", "-rf", "/usr/lib/jvm", "/usr/local/lib/jvm", "/opt/java");
-            PackageFile.lendCache(machine);
-            assertThat(machine.run("dpkg", "--install", file)).contains("nothing runs yet", "first-steps.txt");
-            PackageFile.keepCache(machine);
-            assertThat(unit(machine, "ActiveState")).isEqualTo("inactive");
+            PackageFile.restoreCache(machine);
+            assertThat(machine.run("dpkg", "--install", packagePath))
+                    .contains("the agent has not been started", "first-steps.txt");
+            PackageFile.saveCache(machine);
+            assertThat(unitProperty(machine, "ActiveState")).isEqualTo("inactive");
         }
         first.run("mfsha", "keygen", "/etc/mfs/mfsha.key");
         String key = first.run("cat", "/etc/mfs/mfsha.key");
         for (String name : NAMES) {
-            begin(name, key);
+            configureAndStart(name, key);
         }
     }
 
     @AfterAll
-    void end() throws IOException {
+    void shutDownMachines() throws IOException {
         for (Machine machine : machines.values()) {
             machine.close();
         }
     }
 
-    /** As first-steps.txt says it. */
-    private void begin(String name, String key) throws IOException, InterruptedException {
+    /** Configures and starts the agent as described in first-steps.txt. */
+    private void configureAndStart(String name, String key) throws IOException, InterruptedException {
         Machine machine = machines.get(name);
         machine.run(
                 "sh", "-c", "cd /usr/share/doc/moosefs-master/examples && cp mfsmaster.cfg mfsexports.cfg /etc/mfs/");
@@ -112,23 +119,23 @@ class PackageLabTest {
         machine.run("systemctl", "enable", "--now", "mfsha");
     }
 
-    private static String unit(Machine machine, String property) throws IOException, InterruptedException {
+    private static String unitProperty(Machine machine, String property) throws IOException, InterruptedException {
         return machine.run("systemctl", "show", "--value", "--property=" + property, "mfsha");
     }
 
     private Optional<AgentStatus> leader() {
         return machines.values().stream()
                 .flatMap(machine -> machine.status().stream())
-                .filter(AgentStatus::leads)
+                .filter(AgentStatus::isLeader)
                 .findFirst();
     }
 
-    /** Somebody leads, and everybody else is there and ready. */
+    /** Waits until there is a leader and all other nodes are reachable and ready. */
     @BeforeEach
-    void calm() throws Exception {
+    void awaitSteadyState() throws Exception {
         Await.until(
                 "a leader and a hot standby",
-                LIMIT,
+                TIMEOUT,
                 () -> leader().stream()
                                 .flatMap(status -> status.nodes().stream())
                                 .filter(node -> node.reachable()
@@ -139,68 +146,69 @@ class PackageLabTest {
     }
 
     @Test
-    void anUpgradeOfOneNodeAfterTheOtherTakesOneHandover() throws Exception {
+    void rollingUpgradeCausesExactlyOneSwitchover() throws Exception {
         AgentStatus before = leader().orElseThrow();
         List<String> leaderLast = Stream.concat(
                         NAMES.stream().filter(name -> !name.equals(before.node())), Stream.of(before.node()))
                 .toList();
 
         for (String name : leaderLast) {
-            String agent = unit(machines.get(name), "MainPID");
-            assertThat(machines.get(name).run("dpkg", "--install", file))
-                    .contains(name + " may be missed now", "restarting the agent");
-            assertThat(unit(machines.get(name), "MainPID")).isNotEqualTo(agent);
-            calm();
+            String agentPid = unitProperty(machines.get(name), "MainPID");
+            assertThat(machines.get(name).run("dpkg", "--install", packagePath))
+                    .contains(name + " can now be restarted safely", "restarting the agent");
+            assertThat(unitProperty(machines.get(name), "MainPID")).isNotEqualTo(agentPid);
+            awaitSteadyState();
         }
 
         assertThat(leader().orElseThrow().epoch()).isEqualTo(before.epoch() + 1);
     }
 
     @Test
-    void anUpgradeOfAllNodesAtOnceRestartsOneAfterTheOther() throws Exception {
+    void concurrentUpgradeOfAllNodesRestartsAgentsOneAtATime() throws Exception {
         AgentStatus before = leader().orElseThrow();
         Map<String, Future<String>> upgrades = new LinkedHashMap<>();
-        Map<String, String> agents = new LinkedHashMap<>();
+        Map<String, String> agentPids = new LinkedHashMap<>();
         for (String name : NAMES) {
-            agents.put(name, unit(machines.get(name), "MainPID"));
+            agentPids.put(name, unitProperty(machines.get(name), "MainPID"));
         }
-        try (var atOnce = Executors.newVirtualThreadPerTaskExecutor()) {
-            machines.forEach(
-                    (name, machine) -> upgrades.put(name, atOnce.submit(() -> machine.run("dpkg", "--install", file))));
+        try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
+            machines.forEach((name, machine) ->
+                    upgrades.put(name, executor.submit(() -> machine.run("dpkg", "--install", packagePath))));
         }
         for (String name : NAMES) {
-            assertThat(upgrades.get(name).get()).contains(name + " may be missed now", "restarting the agent");
-            assertThat(unit(machines.get(name), "MainPID")).isNotEqualTo(agents.get(name));
+            assertThat(upgrades.get(name).get())
+                    .contains(name + " can now be restarted safely", "restarting the agent");
+            assertThat(unitProperty(machines.get(name), "MainPID")).isNotEqualTo(agentPids.get(name));
         }
-        calm();
+        awaitSteadyState();
 
         assertThat(machines.get(before.node()).run("mfsha", "history").lines())
                 .filteredOn(line -> line.startsWith("epoch "))
                 .filteredOn(line -> Long.parseLong(line.split("[ ,]", 3)[1]) > before.epoch())
-                .as("nobody took over from a leader that was lost, or had lost its majority")
+                .as("no takeover was caused by a failed leader or a lost quorum")
                 .isNotEmpty()
                 .noneMatch(line -> line.contains("-lost"));
     }
 
     @Test
-    void aFurtherFileSystemHasAgentsOfItsOwnAndThePackageKnowsThem() throws Exception {
+    void upgradeRestartsAgentsOfAllFileSystems() throws Exception {
         String key = machines.get("m1").run("sh", "-c", "mfsha keygen /root/second.key >&2 && cat /root/second.key");
         try {
             for (Machine machine : machines.values()) {
                 String name = NAMES.get(List.copyOf(machines.values()).indexOf(machine));
                 String nodes = "NODE_NAME = " + name + "\n" + CONFIGURATION.replace(".100/", ".101/");
-                machine.run("sh", "-ec", SECOND, nodes, key.substring(key.indexOf("mfsha-key")));
+                machine.run("sh", "-ec", SECOND_FILE_SYSTEM_SCRIPT, nodes, key.substring(key.indexOf("mfsha-key")));
                 machine.run("systemctl", "enable", "--now", "mfsha@second");
             }
             Await.until(
                     "a hot standby of the second file system",
-                    LIMIT,
+                    TIMEOUT,
                     () -> witness.attempt("mfsha", "status", "-c", "/etc/mfs/second/mfsha.cfg")
                             .output()
                             .contains(" yes "));
 
-            assertThat(witness.run("dpkg", "--install", file).split("restarting the agent", -1))
-                    .as("said once for each file system")
+            assertThat(witness.run("dpkg", "--install", packagePath).split("restarting the agent", -1))
+                    .as("one restart message per file system")
                     .hasSize(3);
             assertThat(witness.run("systemctl", "is-active", "mfsha", "mfsha@second"))
                     .isEqualTo("active\nactive");
@@ -212,32 +220,33 @@ class PackageLabTest {
     }
 
     @Test
-    void anAgentThatIsNeededOutlivesAnUpgradeAndNeedsNothingOfWhatIsInstalledNow() throws Exception {
+    void pausedLeaderKeepsRunningThroughUpgradeAndWithoutInstalledFiles() throws Exception {
         AgentStatus before = leader().orElseThrow();
-        Machine needed = machines.get(before.node());
-        String agent = unit(needed, "MainPID");
-        needed.run("mfsha", "pause");
+        Machine leaderMachine = machines.get(before.node());
+        String agentPid = unitProperty(leaderMachine, "MainPID");
+        leaderMachine.run("mfsha", "pause");
 
-        assertThat(needed.run("dpkg", "--install", file)).contains("a pause is on", "the agent goes on as it is");
-        assertThat(needed.run("mfsha", "status")).contains("mfsha was replaced while this agent runs");
-        assertThat(needed.attempt("dpkg", "--remove", "mfsha"))
+        assertThat(leaderMachine.run("dpkg", "--install", packagePath))
+                .contains("failover is paused", "the agent was not restarted");
+        assertThat(leaderMachine.run("mfsha", "status")).contains("the mfsha installation has changed");
+        assertThat(leaderMachine.attempt("dpkg", "--remove", "mfsha"))
                 .satisfies(refused -> assertThat(refused.exit()).isEqualTo(1))
-                .satisfies(refused -> assertThat(refused.output()).contains("this node is needed"));
+                .satisfies(refused -> assertThat(refused.output()).contains("the cluster needs this node"));
 
-        needed.run("mfsha", "resume");
-        needed.run("mv", "/usr/lib/mfsha", "/usr/lib/mfsha.away");
-        needed.run("pkill", "-KILL", "-x", "mfsmaster");
+        leaderMachine.run("mfsha", "resume");
+        leaderMachine.run("mv", "/usr/lib/mfsha", "/usr/lib/mfsha.away");
+        leaderMachine.run("pkill", "-KILL", "-x", "mfsmaster");
         Await.until(
-                "another leader",
-                LIMIT,
+                "a leader with a newer epoch",
+                TIMEOUT,
                 () -> leader().filter(now -> now.epoch() > before.epoch()).isPresent());
-        calm(); // It has started programs, loaded a new image and follows.
-        needed.run("mv", "/usr/lib/mfsha.away", "/usr/lib/mfsha");
-        assertThat(unit(needed, "MainPID")).isEqualTo(agent);
+        awaitSteadyState(); // The old agent has started programs, loaded a new replica and is replicating.
+        leaderMachine.run("mv", "/usr/lib/mfsha.away", "/usr/lib/mfsha");
+        assertThat(unitProperty(leaderMachine, "MainPID")).isEqualTo(agentPid);
     }
 
     @Test
-    void systemdStartsNoSecondMaster() throws Exception {
+    void systemdDoesNotStartSecondMaster() throws Exception {
         for (Machine machine : machines.values()) {
             machine.run("systemctl", "start", "moosefs-master");
             assertThat(machine.attempt("systemctl", "is-active", "moosefs-master")
@@ -247,41 +256,41 @@ class PackageLabTest {
     }
 
     @Test
-    void anAgentThatStandsStillIsStartedAnew() throws Exception {
-        String impatience = "/run/systemd/system/mfsha.service.d";
-        witness.run("mkdir", "-p", impatience);
-        witness.run("sh", "-c", "printf '[Service]\nWatchdogSec=1\n' >" + impatience + "/test.conf");
+    void systemdWatchdogRestartsFrozenAgent() throws Exception {
+        String dropInDirectory = "/run/systemd/system/mfsha.service.d";
+        witness.run("mkdir", "-p", dropInDirectory);
+        witness.run("sh", "-c", "printf '[Service]\nWatchdogSec=1\n' >" + dropInDirectory + "/test.conf");
         witness.run("systemctl", "daemon-reload");
         witness.run("systemctl", "restart", "mfsha");
-        String agent = unit(witness, "MainPID");
+        String agentPid = unitProperty(witness, "MainPID");
 
-        witness.run("kill", "-STOP", agent);
+        witness.run("kill", "-STOP", agentPid);
         Await.until(
-                "another agent",
-                LIMIT,
-                () -> unit(witness, "ActiveState").equals("active")
-                        && !unit(witness, "MainPID").equals(agent));
+                "systemd to restart the agent",
+                TIMEOUT,
+                () -> unitProperty(witness, "ActiveState").equals("active")
+                        && !unitProperty(witness, "MainPID").equals(agentPid));
         assertThat(witness.run("journalctl", "--unit=mfsha")).contains("Watchdog timeout");
-        witness.run("rm", "-r", impatience);
+        witness.run("rm", "-r", dropInDirectory);
         witness.run("systemctl", "daemon-reload");
         witness.run("systemctl", "restart", "mfsha");
     }
 
     @Test
-    void aRemovalEndsTheAgentAndAPurgeKeepsWhatItKnew() throws Exception {
+    void removalStopsAgentAndPurgeKeepsDataDirectory() throws Exception {
         String key = witness.run("cat", "/etc/mfs/mfsha.key");
         assertThat(witness.run("dpkg-query", "--show", "--showformat=${Conffiles}", "mfsha"))
-                .as("dpkg would ask about it in upgrades")
+                .as("conffiles, about which dpkg prompts during upgrades")
                 .doesNotContain("/mfsha.cfg");
 
         witness.run("dpkg", "--remove", "mfsha");
         assertThat(witness.attempt("pgrep", "java").output()).isEmpty();
-        witness.run("ls", "/etc/mfs/mfsha.cfg", "/etc/mfs/mfsha.key", "/var/lib/mfsha/ballot");
+        witness.run("ls", "/etc/mfs/mfsha.cfg", "/etc/mfs/mfsha.key", "/var/lib/mfsha/voter-state");
 
-        assertThat(witness.run("dpkg", "--purge", "mfsha")).contains("/var/lib/mfsha stays");
+        assertThat(witness.run("dpkg", "--purge", "mfsha")).contains("/var/lib/mfsha was not removed");
         assertThat(witness.run("find", "/etc", "/usr", "-name", "*mfsha*")).isEmpty();
 
-        witness.run("dpkg", "--install", file);
-        begin("w1", key);
+        witness.run("dpkg", "--install", packagePath);
+        configureAndStart("w1", key);
     }
 }

@@ -11,15 +11,15 @@ import org.junit.jupiter.api.Timeout;
 import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.TestLabs;
 
-/** Somebody has found this checkout, and tries what the README says. */
+/** Runs the commands of the README in the source checkout, as a new user would. */
 @Tag("long")
 @RequiresLab
 @Timeout(120)
 class ReadmeLabTest {
-    private final String lab = TestLabs.freshName();
+    private final String lab = TestLabs.uniqueName();
 
-    /** Somebody else may have a lab already. */
-    private String type(String line) throws Exception {
+    /** Runs a command with a unique lab name, because a lab with the default name may already exist. */
+    private String runCommand(String line) throws Exception {
         String command = line.replaceAll("bin/lab (\\w+)", "bin/lab $1 --name " + lab);
         Process shell = new ProcessBuilder("bash", "-c", command)
                 .directory(Path.of(System.getProperty("mfsha.root")).toFile())
@@ -31,18 +31,18 @@ class ReadmeLabTest {
     }
 
     @Test
-    void aClusterToPlayWithComesAndGoes() throws Exception {
-        List<Step> steps = Handbook.read("README.md").blocks().stream()
+    void readmeCommandsCreateAndRemoveDemoCluster() throws Exception {
+        List<Step> steps = GuideDocument.read("README.md").blocks().stream()
                 .flatMap(block -> block.steps(List.of()).stream())
                 .toList();
         assertThat(steps).extracting(Step::command).first().asString().startsWith("bin/lab up");
         assertThat(steps).extracting(Step::command).last().asString().startsWith("bin/lab down");
         try {
             for (Step step : steps) {
-                type(step.command());
+                runCommand(step.command());
             }
         } finally {
-            type("bin/lab down"); // What is gone already is no error.
+            runCommand("bin/lab down"); // Succeeds even if the lab is already removed.
         }
     }
 }

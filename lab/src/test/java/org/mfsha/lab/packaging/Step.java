@@ -7,55 +7,62 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A command of a {@link Handbook}.
+ * A command in a {@link GuideDocument}, with its expected output.
  *
- * @param line where it stands, from 1
- * @param hosts where it is typed
- * @param answer what it says there, as far as the document shows it; {@code ...} at the end of a line stands for anything
+ * @param line the line number in the document, starting at 1
+ * @param hosts the hosts on which the command is run
+ * @param expectedOutput the output shown in the document; {@code ...} at the end of a line matches any text
  */
-record Step(int line, List<String> hosts, String command, List<String> answer) {
-    /** A question at the beginning of an answer, and what is typed then, if anything. */
-    private static final Pattern QUESTION = Pattern.compile("(\\S.*:)(?: (\\S+))?");
+record Step(int line, List<String> hosts, String command, List<String> expectedOutput) {
+    /** Matches an interactive prompt at the start of the output, optionally followed by the user's input. */
+    private static final Pattern PROMPT = Pattern.compile("(\\S.*:)(?: (\\S+))?");
 
-    /** Times, sizes, hardware addresses, processes and fingerprints differ each time; the 1 of m1 does not. */
+    /**
+     * Matches values that differ between runs: times, sizes, MAC addresses, process IDs and fingerprints. Does not
+     * match digits in names such as m1.
+     */
     private static final Pattern NUMBER =
             Pattern.compile("\\b(?:[0-9a-f]{2}(?::[0-9a-f]{2}){5}|[0-9a-f]{8}|[0-9]+)(?![0-9a-z])|(?<=[0-9]T)[0-9]+");
 
     private static final Pattern SIZE = Pattern.compile("\\b[0-9.]+ [KMGT]?i?B\\b");
-    private static final Pattern BLANKS = Pattern.compile("\\s+");
+    private static final Pattern WHITESPACE = Pattern.compile("\\s+");
 
-    /** What is typed at its questions, a line each. */
-    String typed() {
-        return questions().stream()
-                .map(question -> Optional.ofNullable(question.group(2)).orElse("") + "\n")
+    /** Returns the input for the command's interactive prompts, one line per prompt. */
+    String input() {
+        return prompts().stream()
+                .map(prompt -> Optional.ofNullable(prompt.group(2)).orElse("") + "\n")
                 .collect(Collectors.joining());
     }
 
-    private List<Matcher> questions() {
-        return answer.stream()
-                .map(QUESTION::matcher)
+    private List<Matcher> prompts() {
+        return expectedOutput.stream()
+                .map(PROMPT::matcher)
                 .takeWhile(Matcher::matches)
                 .toList();
     }
 
-    /** The first line shown that a real answer does not have, or not in its place; numbers do not count. */
-    Optional<String> missingIn(String real) {
-        String rest = general(real);
-        List<Matcher> questions = questions();
-        for (int i = 0; i < answer.size(); i++) {
-            String shown = i < questions.size() ? questions.get(i).group(1) : answer.get(i);
-            String wanted = general(shown.replaceFirst("\\.\\.\\.$", ""));
-            int place = rest.indexOf(wanted);
-            if (place < 0) {
+    /**
+     * Returns the first expected line that is missing from the actual output or out of order. Numeric values are
+     * ignored.
+     */
+    Optional<String> firstMissingLine(String actualOutput) {
+        String rest = normalize(actualOutput);
+        List<Matcher> prompts = prompts();
+        for (int i = 0; i < expectedOutput.size(); i++) {
+            String shown = i < prompts.size() ? prompts.get(i).group(1) : expectedOutput.get(i);
+            String expected = normalize(shown.replaceFirst("\\.\\.\\.$", ""));
+            int index = rest.indexOf(expected);
+            if (index < 0) {
                 return Optional.of(shown.strip());
             }
-            rest = rest.substring(place + wanted.length());
+            rest = rest.substring(index + expected.length());
         }
         return Optional.empty();
     }
 
-    private static String general(String text) {
-        return BLANKS.matcher(NUMBER.matcher(SIZE.matcher(text).replaceAll("0 B"))
+    private static String normalize(String text) {
+        return WHITESPACE
+                .matcher(NUMBER.matcher(SIZE.matcher(text).replaceAll("0 B"))
                         .replaceAll("0")
                         .replaceAll("0 (s|min) ago", "0 ms ago"))
                 .replaceAll(" ")

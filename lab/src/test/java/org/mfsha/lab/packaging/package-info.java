@@ -1,5 +1,5 @@
 /**
- * The Debian package, installed for real: on copies of this system that are booted in namespaces and forgotten afterwards. And what
- * the documents have people type, typed.
+ * Tests that install the Debian package on disposable copies of this system, booted in namespaces, and tests that run
+ * the commands shown in the documentation.
  */
 package org.mfsha.lab.packaging;

@@ -11,13 +11,17 @@ import org.mfsha.lab.failover.SharedClusterTests;
 import org.mfsha.lab.system.Commands;
 
 /**
- * A user takes a snapshot of very many files, and mfsmaster, which does one thing at a time, answers nobody meanwhile. To kill
- * it would not help: the client asks the next master for the same.
+ * Tests that a busy mfsmaster is not mistaken for a hung one. mfsmaster is single-threaded, so it does not reply to any
+ * request while it takes a snapshot of very many files. Killing it would not help, because the client would repeat the
+ * request on the next master.
  */
 class BusyMasterLabTest extends SharedClusterTests {
     private static final int FILES = 1_000;
 
-    /** Half a million files in the last ones, which take half a second each time; four million take 4.5 s. */
+    /**
+     * Doubles a directory tree nine times. The last snapshots cover half a million files and take half a second each;
+     * four million files take 4.5 s.
+     */
     private static final String DOUBLE_NINE_TIMES = """
             set -e
             cd "$1"
@@ -37,9 +41,9 @@ class BusyMasterLabTest extends SharedClusterTests {
         return Cluster.start(Cluster.spec(), prepared -> prepared.setOnCandidates("MASTER_HANG_MILLIS", "150"));
     }
 
-    /** Guards {@code HealthCheck} and {@code Patience}. */
+    /** Regression test for {@code HealthCheck} and {@code HangDetector}. */
     @Test
-    void aMasterThatIsBusyWithOneRequestGoesOnLeading() throws Exception {
+    void masterBusyWithLongRequestRemainsLeader() throws Exception {
         Path mount = cluster.lab().mount("client1");
         Path tree = Files.createDirectory(mount.resolve("tree0"));
         for (int i = 0; i < FILES; i++) {

@@ -17,10 +17,13 @@ import org.mfsha.lab.failover.SharedClusterTests;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
-/** A candidate with nothing, with another cluster's data, with an old mfsmaster: none of them leads. */
+/**
+ * Tests that a candidate does not become the leader if it has no metadata, has another cluster's metadata, or runs an
+ * older mfsmaster.
+ */
 @Tag("long")
 class CandidateLabTest extends SharedClusterTests {
-    private Path foreign;
+    private Path foreignData;
     private Path mount;
 
     @Override
@@ -29,136 +32,140 @@ class CandidateLabTest extends SharedClusterTests {
     }
 
     @BeforeAll
-    void keepDataOfAnotherCluster() throws Exception {
-        foreign = Files.createDirectory(directory.resolve("foreign"));
+    void saveDataOfAnotherCluster() throws Exception {
+        foreignData = Files.createDirectory(directory.resolve("foreign"));
         try (Cluster other = Cluster.start(Cluster.spec().withHosts(2, 1, 0, 1))) {
             Files.createDirectory(other.lab().mount("client1").resolve("foreign"));
-            other.calm();
-            String another = other.besides(other.leader().node());
-            other.stopAgent(another);
-            Path data = other.lab().host(another).var("mfsha");
-            for (String part : List.of("images", "journals")) {
+            other.restoreSteadyState();
+            String otherStandby = other.otherCandidate(other.leader().node());
+            other.stopAgent(otherStandby);
+            Path data = other.lab().host(otherStandby).var("mfsha");
+            for (String part : List.of("replicas", "leader-log")) {
                 if (Files.exists(data.resolve(part))) {
-                    Commands.run("cp", "-a", data.resolve(part).toString(), foreign.toString());
+                    Commands.run("cp", "-a", data.resolve(part).toString(), foreignData.toString());
                 }
             }
         }
     }
 
     @BeforeAll
-    void work() throws Exception {
+    void createTestDirectory() throws Exception {
         mount = cluster.lab().mount("client1");
         Files.createDirectory(mount.resolve("kept"));
     }
 
-    /** Guards {@code Outlet.mayCreateMetadata} and {@code ImageSources.fromElsewhere}. */
+    /** Regression test for {@code ReplicaCoordinator}: only a node of a new cluster may create empty metadata. */
     @Test
-    void anEmptiedNodeLeadsNothingAndIsAStandbyOnceThereIsALeader() throws Exception {
+    void wipedNodeDoesNotBecomeLeaderAndRejoinsAsStandby() throws Exception {
         for (String host : List.of("m1", "m2", "w1")) {
             cluster.lab().powerOff(host);
         }
-        empty("m1"); // the one that would make an empty file system, were it a new cluster
+        wipeData("m1"); // In a new cluster, m1 would create the empty file system.
         cluster.lab().powerOn("m1");
         cluster.lab().powerOn("w1");
 
         cluster.awaitStatus(
                 "m1",
-                "that it waits for data",
+                "that it is waiting for metadata",
                 status -> status.node("m1")
-                                .filter(node -> node.whyNotHot().contains("no metadata here and no leader"))
+                                .filter(node -> node.notReadyReason()
+                                        .contains("this node has no metadata, and there is no leader"))
                                 .isPresent()
                         && status.node("w1").filter(AgentStatus.Node::reachable).isPresent());
         assertThat(cluster.lab().leader()).isEmpty();
 
         cluster.lab().powerOn("m2");
-        cluster.calm();
+        cluster.restoreSteadyState();
         assertThat(cluster.leader().node()).isEqualTo("m2");
         assertThat(mount.resolve("kept")).isDirectory();
-        handOverTo("m1");
+        switchOverTo("m1");
         assertThat(mount.resolve("kept")).isDirectory();
     }
 
-    /** Guards {@code ReplicaManager.isForeign}: epochs and versions of the other cluster look like this one's. */
+    /**
+     * Regression test for the metadata ID check in {@code ReplicaCoordinator}. The epochs and versions of the other
+     * cluster are indistinguishable from this cluster's.
+     */
     @Test
-    void anotherClustersDataIsRefusedToldAndSetAsideAndTheNodeIsAStandby() throws Exception {
+    void quarantinesDataOfAnotherClusterAndRejoinsAsStandby() throws Exception {
         String leader = cluster.leader().node();
-        String standby = cluster.besides(leader);
+        String standby = cluster.otherCandidate(leader);
         Files.createDirectory(mount.resolve("here-too"));
         cluster.stopAgent(standby);
         Path data = cluster.lab().host(standby).var("mfsha");
-        for (String part : List.of("images", "journals")) {
+        for (String part : List.of("replicas", "leader-log")) {
             Commands.run("rm", "-rf", data.resolve(part).toString());
         }
-        Commands.run("cp", "-a", foreign + "/.", data.toString());
+        Commands.run("cp", "-a", foreignData + "/.", data.toString());
 
         cluster.lab().start(standby);
 
-        cluster.awaitLog(standby, "is another cluster's");
-        cluster.calm();
-        assertThat(Commands.attempt(Archived.search(",foreign,", data.resolve("archive"))))
+        cluster.awaitLog(standby, "the standby's metadata belongs to another cluster");
+        cluster.restoreSteadyState();
+        assertThat(Commands.tryRun(ArchiveSearch.search(",foreign,", data.resolve("archive"))))
                 .returns(0, result -> result.exit());
-        handOverTo(standby);
+        switchOverTo(standby);
         assertThat(mount.resolve("here-too")).isDirectory();
         assertThat(mount.resolve("foreign")).doesNotExist();
     }
 
-    /** Guards {@code MasterVersions}. */
+    /** Regression test for {@code MasterVersions}. */
     @Test
-    void aCandidateWithAnOlderMasterDoesNotTakeOverAndIsToldAbout() throws Exception {
-        handOverTo("m1");
-        Path present = cluster.lab().host("m2").moosefs().program("mfsmaster");
-        Path old = directory.resolve("mfsmaster");
-        Files.writeString(old, """
+    void candidateWithOlderMfsmasterIsReportedAndDoesNotTakeOver() throws Exception {
+        switchOverTo("m1");
+        Path installedProgram = cluster.lab().host("m2").moosefs().program("mfsmaster");
+        Path olderProgram = directory.resolve("mfsmaster");
+        Files.writeString(olderProgram, """
                 #!/bin/sh
                 if [ "$1" = -v ]; then echo 'version: 3.0.116-1 ; build: 1'; exit; fi
                 exec '%s' "$@"
-                """.formatted(present));
-        Files.setPosixFilePermissions(old, PosixFilePermissions.fromString("rwxr-xr-x"));
-        cluster.set("m2", "MASTER_PROGRAM", old.toString());
+                """.formatted(installedProgram));
+        Files.setPosixFilePermissions(olderProgram, PosixFilePermissions.fromString("rwxr-xr-x"));
+        cluster.set("m2", "MASTER_PROGRAM", olderProgram.toString());
         cluster.stopAgent("m2");
         cluster.lab().start("m2");
 
         try {
             cluster.awaitProblem(
                     "m1",
-                    "m2 is not hot",
-                    "3.0.116 is older than the leader's " + MooseFs.chosen().version());
+                    "m2 is not a hot standby",
+                    "3.0.116 is older than the leader's " + MooseFs.selected().version());
             cluster.lab().powerOff("m1");
             cluster.awaitStatus(
                     "m2",
-                    "that nobody leads",
+                    "that there is no leader",
                     status -> status.leader().isEmpty()
-                            && status.whyNoLeader()
-                                    .filter("no node is ready to lead"::equals)
+                            && status.noLeaderReason()
+                                    .filter("no node is ready to become the leader"::equals)
                                     .isPresent());
             cluster.lab().powerOn("m1");
             assertThat(cluster.leader().node()).isEqualTo("m1");
         } finally {
-            cluster.set("m2", "MASTER_PROGRAM", present.toString());
+            cluster.set("m2", "MASTER_PROGRAM", installedProgram.toString());
             cluster.stopAgent("m2");
         }
-        cluster.calm();
-        handOverTo("m2");
+        cluster.restoreSteadyState();
+        switchOverTo("m2");
     }
 
-    private void empty(String host) throws Exception {
+    private void wipeData(String host) throws Exception {
         for (String data : List.of("mfsha", "mfs")) {
             Commands.run("find", cluster.lab().host(host).var(data).toString(), "-mindepth", "1", "-delete");
         }
     }
 
-    private void handOverTo(String host) throws Exception {
+    private void switchOverTo(String host) throws Exception {
         AgentStatus before = cluster.leader();
         if (!before.node().equals(host)) {
             cluster.lab().switchover(Optional.of(host));
             Await.until(
-                    host + " to lead",
-                    Cluster.LIMIT,
+                    host + " to become the leader",
+                    Cluster.TIMEOUT,
                     () -> cluster.lab()
                             .leader()
                             .filter(status -> status.node().equals(host))
                             .isPresent());
-            cluster.calm();
+            cluster.restoreSteadyState();
         }
     }
 }

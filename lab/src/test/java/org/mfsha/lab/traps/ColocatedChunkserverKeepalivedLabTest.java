@@ -3,12 +3,15 @@ package org.mfsha.lab.traps;
 import org.mfsha.lab.Keepalived;
 import org.mfsha.lab.failover.Cluster;
 
-/** The same cluster with external election, where the new leader learns of the lost host in another way. */
+/**
+ * Runs {@link ColocatedChunkserverLabTest} with external election, in which the new leader detects the failed host
+ * differently.
+ */
 class ColocatedChunkserverKeepalivedLabTest extends ColocatedChunkserverLabTest {
     @Override
     protected Cluster startCluster() throws Exception {
         return Cluster.start(Cluster.spec().withHosts(2, 0, 2, 2), prepared -> {
-            waitLongForChunkservers(prepared);
+            setLongChunkserverWait(prepared);
             prepared.setOnCandidates("ELECTION", "external");
             Keepalived.start(prepared.lab());
         });

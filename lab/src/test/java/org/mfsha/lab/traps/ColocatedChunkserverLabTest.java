@@ -16,26 +16,26 @@ import org.mfsha.lab.failover.Cluster;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
-/** The usual small cluster: one of three chunkservers runs on the leader's host and is lost with it. */
+/** Tests a typical small cluster in which one of three chunkservers runs on the leader's host and fails with it. */
 @Tag("long")
 @Tag("moosefs")
 class ColocatedChunkserverLabTest extends TwoMountsTests {
     private static final int FILES = 12;
 
-    /** Any wait for the lost chunkserver would exceed the test's timeout. */
+    /** Starts a cluster in which any wait for the failed chunkserver would exceed the test's timeout. */
     @Override
     protected Cluster startCluster() throws Exception {
-        return Cluster.start(Cluster.spec(), ColocatedChunkserverLabTest::waitLongForChunkservers);
+        return Cluster.start(Cluster.spec(), ColocatedChunkserverLabTest::setLongChunkserverWait);
     }
 
-    static void waitLongForChunkservers(Cluster cluster) throws IOException {
+    static void setLongChunkserverWait(Cluster cluster) throws IOException {
         cluster.setOnCandidates("CHUNKSERVER_WAIT_MILLIS", "60000");
         cluster.setOnCandidates("REPLICATIONS_DELAY_SECONDS", "600");
     }
 
     @Test
     @Timeout(55)
-    void readsAndWritesDoNotWaitForTheLostHostsChunkserver() throws Exception {
+    void readsAndWritesDoNotWaitForChunkserverOnFailedHost() throws Exception {
         Path disk = startChunkserver(cluster.lab().host(leader));
         int written = 0;
         while (written < FILES
@@ -52,9 +52,9 @@ class ColocatedChunkserverLabTest extends TwoMountsTests {
         }
         Await.until(
                 "the end of the recovery",
-                Cluster.LIMIT,
+                Cluster.TIMEOUT,
                 () -> !cluster.recovery().active());
-        assertThat(new Replicas(cluster.lab()).unusual(2)).isEmpty();
+        assertThat(new ChunkCopies(cluster.lab()).countOrVersionMismatches(2)).isEmpty();
     }
 
     private Path startChunkserver(Host host) throws Exception {
@@ -67,7 +67,7 @@ class ColocatedChunkserverLabTest extends TwoMountsTests {
                         "HDD_LEAVE_SPACE_DEFAULT = 16MiB",
                         "WORKING_USER = root",
                         "WORKING_GROUP = root",
-                        "MASTER_HOST = " + Cluster.SHARED_ADDRESS,
+                        "MASTER_HOST = " + Cluster.VIRTUAL_IP,
                         "MASTER_RECONNECTION_DELAY = 1"));
         String program = host.moosefs().program("mfschunkserver").toString();
         Commands.start(

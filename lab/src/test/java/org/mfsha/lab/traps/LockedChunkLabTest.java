@@ -20,104 +20,116 @@ import org.mfsha.lab.failover.Cluster;
 import org.mfsha.lab.system.Await;
 
 /**
- * A client has asked the leader for a chunk to write, the chunk is locked for it, and the answer dies with the leader. The
- * client asks again: without a cure the new master lets it wait for 30 s, up to four times.
+ * Tests a takeover in which the reply to a chunk write request is lost with the leader, after the chunk was locked for
+ * the client. The client repeats the request. Without mfsha's countermeasures, the new master would queue it for 30 s,
+ * up to four times.
  */
 class LockedChunkLabTest extends TwoMountsTests {
-    /** A new master lets whoever asks for a locked chunk wait so long before it looks again (matoclserv.c, 3.0.117). */
+    /**
+     * A new master queues a request for a locked chunk for this long before it checks the lock again (matoclserv.c,
+     * 3.0.117).
+     */
     private static final int QUEUED_SECONDS = 30;
 
-    /** What the answer that gets lost begins with: its type (MFSCommunication.h). */
-    private static final int WRITE_CHUNK_ANSWER = 435;
+    /** The message type of the reply to drop, which is the first field of the packet (MFSCommunication.h). */
+    private static final int WRITE_CHUNK_REPLY = 435;
 
-    private static final int TRUNCATE_ANSWER = 465;
+    private static final int TRUNCATE_REPLY = 465;
 
     private static final ProcessSelector CHUNKSERVER = new ProcessSelector.Named("mfschunkserver");
     private static final List<String> SERVERS = List.of("cs1", "cs2");
 
     @Override
     protected Cluster startCluster() throws Exception {
-        // Until they are back, also on a busy machine: before that a truncation fails.
+        // Wait long enough for the chunkservers to reconnect, even on a busy machine. A truncation fails until they do.
         return Cluster.start(Cluster.spec(), prepared -> prepared.setOnCandidates("CHUNKSERVER_WAIT_MILLIS", "60000"));
     }
 
     @AfterEach
-    void hear() throws Exception {
+    void stopDroppingReplies() throws Exception {
         cluster.on("client1", "nft", "delete", "table", "ip", "deaf");
     }
 
     /**
-     * The answer to a request of client1 that makes this line is lost, together with the leader. Answers before it arrive:
-     * the mount may have other things to ask first.
+     * Runs a request on client1, drops its reply, powers off the leader, and asserts that the request completes
+     * promptly. Only replies of the given type are dropped, because the mount may need to send other requests first.
+     *
+     * @param operation the operation of the changelog entry that the request produces
      */
-    private void assertGoesOnSoon(String line, int answer, String name, Callable<?> request) throws Exception {
-        int linesBefore = lines(line);
+    private void assertCompletesPromptlyAfterLostReply(
+            String operation, int replyType, String name, Callable<?> request) throws Exception {
+        int entriesBefore = countEntries(operation);
         String rules = "add table ip deaf; add chain ip deaf cut { type filter hook input priority -500; };"
-                + " add rule ip deaf cut tcp sport 9421 @ih,0,32 " + answer + " drop";
+                + " add rule ip deaf cut tcp sport 9421 @ih,0,32 " + replyType + " drop";
         assertThat(cluster.on("client1", "nft", rules)).returns(0, result -> result.exit());
-        var going = new FutureTask<>(request);
-        Thread.ofPlatform().daemon().name("request").start(going);
-        Await.until("the line " + line + " at the standby", Cluster.LIMIT, () -> lines(line) > linesBefore);
+        var pending = new FutureTask<>(request);
+        Thread.ofPlatform().daemon().name("request").start(pending);
+        Await.until(
+                "the changelog entry " + operation + " to reach the standby",
+                Cluster.TIMEOUT,
+                () -> countEntries(operation) > entriesBefore);
 
         cluster.lab().powerOff(leader);
-        assertThat(going).as("the answer is lost").isNotDone();
-        // Before the next leader resets their connections: what the last one told them and they have not read would be
-        // gone.
+        assertThat(pending).as("the request whose reply was dropped").isNotDone();
+        // Thaw the chunkservers before the new leader resets their connections, which would discard unread commands
+        // from the old leader.
         for (String server : SERVERS) {
             cluster.lab().thaw(server, CHUNKSERVER);
         }
-        hear();
+        stopDroppingReplies();
 
         cluster.awaitLeaderAbove(epoch);
-        going.get(QUEUED_SECONDS - 5, TimeUnit.SECONDS);
+        pending.get(QUEUED_SECONDS - 5, TimeUnit.SECONDS);
         assertThat(second.resolve(name)).hasContent("after");
-        assertThat(new Replicas(cluster.lab()).different()).isEmpty();
+        assertThat(new ChunkCopies(cluster.lab()).contentMismatches()).isEmpty();
     }
 
-    /** How many lines of this kind the standby has. */
-    private int lines(String operation) throws IOException {
-        Path images = cluster.lab().host(standby).var("mfsha").resolve("images");
-        int lines = 0;
-        try (var all = Files.list(images)) {
-            for (Path image : all.toList()) {
-                for (String line : Files.readAllLines(image.resolve("changelog.0.mfs"), StandardCharsets.ISO_8859_1)) {
-                    lines += line.contains("|" + operation + "(") ? 1 : 0;
+    /** Returns the number of entries for the given operation in the standby's changelog. */
+    private int countEntries(String operation) throws IOException {
+        Path replicasDirectory = cluster.lab().host(standby).var("mfsha").resolve("replicas");
+        int count = 0;
+        try (var all = Files.list(replicasDirectory)) {
+            for (Path replica : all.toList()) {
+                for (String line :
+                        Files.readAllLines(replica.resolve("changelog.0.mfs"), StandardCharsets.ISO_8859_1)) {
+                    count += line.contains("|" + operation + "(") ? 1 : 0;
                 }
             }
         }
-        return lines;
+        return count;
     }
 
-    /** The proxy lets the only session that has the file open take its lock over. */
+    /** The recovery proxy transfers the chunk lock to the only session that has the file open. */
     @Test
-    void aWriteWhoseAnswerDiesWithTheLeaderGoesOnSoon() throws Exception {
+    void writeCompletesPromptlyWhenReplyIsLostWithLeader() throws Exception {
         Files.writeString(first.resolve("alone"), "first");
         try (FileChannel file = FileChannel.open(first.resolve("alone"), StandardOpenOption.WRITE)) {
-            assertGoesOnSoon("WRITE", WRITE_CHUNK_ANSWER, "alone", () -> write(file));
+            assertCompletesPromptlyAfterLostReply("WRITE", WRITE_CHUNK_REPLY, "alone", () -> write(file));
         }
     }
 
-    /** The proxy fences a possible owner that stays silent. */
+    /** The recovery proxy fences an idle session that could be the owner of the lock. */
     @Test
-    void soItDoesWhenAnotherMountHasTheFileOpen() throws Exception {
+    void writeWithLostReplyCompletesPromptlyWhileAnotherMountHasFileOpen() throws Exception {
         Files.writeString(first.resolve("together"), "first");
         try (FileChannel file = FileChannel.open(first.resolve("together"), StandardOpenOption.WRITE);
                 FileChannel other = FileChannel.open(second.resolve("together"), StandardOpenOption.WRITE)) {
             assertThat(other.isOpen()).isTrue();
-            assertGoesOnSoon("WRITE", WRITE_CHUNK_ANSWER, "together", () -> write(file));
+            assertCompletesPromptlyAfterLostReply("WRITE", WRITE_CHUNK_REPLY, "together", () -> write(file));
         }
     }
 
-    /** Guards {@code TakeoverLines}: {@code UNLOCK} for a truncation. */
+    /** Regression test for the {@code UNLOCK} entry that {@code TakeoverEntries} appends for a truncation. */
     @Test
-    void aTruncationWhoseAnswerDiesWithTheLeaderGoesOnSoon() throws Exception {
+    void truncateCompletesPromptlyWhenReplyIsLostWithLeader() throws Exception {
         Files.writeString(first.resolve("long"), "after all");
 
         try (FileChannel file = FileChannel.open(first.resolve("long"), StandardOpenOption.WRITE)) {
             for (String server : SERVERS) {
-                cluster.lab().freeze(server, CHUNKSERVER); // so that the old leader cannot finish it
+                cluster.lab().freeze(server, CHUNKSERVER); // Prevents the old leader from finishing the truncation.
             }
-            assertGoesOnSoon("TRUNC", TRUNCATE_ANSWER, "long", () -> file.truncate("after".length()));
+            assertCompletesPromptlyAfterLostReply(
+                    "TRUNC", TRUNCATE_REPLY, "long", () -> file.truncate("after".length()));
         }
     }
 

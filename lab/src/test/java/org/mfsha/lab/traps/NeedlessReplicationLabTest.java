@@ -17,11 +17,12 @@ import org.mfsha.lab.failover.SharedClusterTests;
 import org.mfsha.lab.system.Await;
 
 /**
- * A chunkserver is slow to return after a takeover. MooseFS counts REPLICATIONS_DELAY_INIT from the start of the process
- * (chunks.c, 3.0.117), which was long ago on a standby: the new master would copy at once what has copies enough.
+ * Tests that the new master does not replicate chunks while a slow chunkserver may still reconnect after a takeover.
+ * MooseFS counts REPLICATIONS_DELAY_INIT from the start of the process (chunks.c, 3.0.117), which on a standby was long
+ * ago. The new master would therefore immediately replicate chunks that already have enough copies.
  *
- * <p>A loop over all chunks takes a minute at least, and what was written within the last hour is looked at by nothing
- * else; so about one file in sixty is copied in a second, once copying is allowed.
+ * <p>A scan of all chunks takes at least a minute, and only that scan checks chunks written within the last hour. Once
+ * replication is enabled, about one file in sixty is therefore replicated per second.
  */
 @Tag("long")
 class NeedlessReplicationLabTest extends SharedClusterTests {
@@ -29,7 +30,7 @@ class NeedlessReplicationLabTest extends SharedClusterTests {
     private static final int GOAL = 2;
     private static final int DELAY_SECONDS = 12;
     private static final ProcessSelector CHUNKSERVER = new ProcessSelector.Named("mfschunkserver");
-    private static final String SLOW = "cs3";
+    private static final String SLOW_SERVER = "cs3";
 
     @Override
     protected Cluster startCluster() throws Exception {
@@ -39,45 +40,53 @@ class NeedlessReplicationLabTest extends SharedClusterTests {
     private static void setDelays(Cluster cluster) throws IOException {
         cluster.setOnCandidates("REPLICATIONS_DELAY_SECONDS", Integer.toString(DELAY_SECONDS));
         for (String candidate : cluster.candidates()) {
-            // Every process is old enough for this delay, as a standby of an hour is for the usual minute.
+            // With a delay of 0, every process is older than the delay, just as an hour-old standby is with the default
+            // of one minute.
             Files.write(
                     cluster.lab().host(candidate).etc("mfsmaster.cfg"),
                     List.of("REPLICATIONS_DELAY_INIT = 0", "CHUNKS_LOOP_MIN_TIME = 60"),
                     StandardOpenOption.APPEND);
         }
-        // The first leader copies nothing at all: what is copied is copied by its successor.
+        // Disable chunk replication on the first leader, so that any new copy must have been created by its successor.
         Files.writeString(
                 cluster.lab().host(cluster.candidates().getFirst()).etc("mfsmaster.cfg"),
                 "CHUNKS_WRITE_REP_LIMIT = 0,0,0,0,0\n",
                 StandardOpenOption.APPEND);
     }
 
-    /** Guards {@code MasterLauncher}'s REPLICATIONS_DELAY_INIT and {@code RegistrationMonitor}. */
+    /**
+     * Regression test for {@code RegistrationMonitor} and for the REPLICATIONS_DELAY_INIT that {@code MasterLauncher}
+     * sets.
+     */
     @Test
-    void nothingIsCopiedWhileAChunkserverMayStillReturnAndWhatIsMissingIsCopiedAfterThat() throws Exception {
+    void replicatesChunksOnlyAfterConfiguredDelayFollowingTakeover() throws Exception {
         Path mount = cluster.lab().mount("client1");
         for (int i = 0; i < FILES; i++) {
             Files.writeString(mount.resolve("file" + i), "content " + i);
         }
-        var replicas = new Replicas(cluster.lab());
-        replicas.await(GOAL);
-        cluster.lab().freeze(SLOW, CHUNKSERVER);
-        long lost = System.nanoTime();
+        var chunkCopies = new ChunkCopies(cluster.lab());
+        chunkCopies.await(GOAL);
+        cluster.lab().freeze(SLOW_SERVER, CHUNKSERVER);
+        long failureNanos = System.nanoTime();
         cluster.lab().powerOff(leader);
         AgentStatus after = cluster.awaitLeaderAbove(epoch);
 
-        // The first copy tells when copying began; without the delay that is as soon as two chunkservers are back.
-        Await.until("a copy of a chunk that has too few", Cluster.LIMIT, () -> copied(replicas) > 0);
+        // The first new copy shows when replication started. Without the delay, it starts as soon as two chunkservers
+        // have reconnected.
+        Await.until(
+                "a new copy of an under-replicated chunk",
+                Cluster.TIMEOUT,
+                () -> countChunksAboveGoal(chunkCopies) > 0);
 
-        assertThat(System.nanoTime() - lost)
-                .as("nothing is copied for the time that the administrator set")
+        assertThat(System.nanoTime() - failureNanos)
+                .as("time until the first chunk was replicated")
                 .isGreaterThan(TimeUnit.SECONDS.toNanos(DELAY_SECONDS));
         assertThat(cluster.leader()).returns(after.epoch(), AgentStatus::epoch);
     }
 
-    /** Copies that are there beyond those that were asked for. */
-    private static long copied(Replicas replicas) throws IOException {
-        return replicas.all().values().stream()
+    /** Returns the number of chunks that have more copies on disk than the goal. */
+    private static long countChunksAboveGoal(ChunkCopies chunkCopies) throws IOException {
+        return chunkCopies.all().values().stream()
                 .filter(copies -> copies.size() > GOAL)
                 .count();
     }

@@ -35,12 +35,12 @@ import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.Mounts;
 
 /**
- * The recovery proxy with real daemons. Frozen chunkservers prolong the recovery for as long as a test needs. The exports admit only
- * the clients' own addresses, so every test also depends on the proxy preserving them.
+ * Tests the recovery proxy with real daemons. Frozen chunkservers prolong the recovery for as long as a test needs. The
+ * exports admit only the clients' own addresses, so every test also verifies that the proxy preserves source addresses.
  */
 @Tag("moosefs")
 class RecoveryLabTest extends TwoMountsTests {
-    /** Below the 10 s for which a mount sleeps after a reply without copies (readdata.c). */
+    /** Shorter than the 10 s for which a mount sleeps after a reply that lists no chunk copies (readdata.c). */
     private static final int TIMEOUT_SECONDS = 9;
 
     private static final ProcessSelector CHUNKSERVER = new ProcessSelector.Named("mfschunkserver");
@@ -64,8 +64,8 @@ class RecoveryLabTest extends TwoMountsTests {
     }
 
     @AfterEach
-    void repair() throws Exception {
-        thaw();
+    void revertFaults() throws Exception {
+        thawChunkservers();
         for (Path mount : extraMounts) {
             Mounts.detach(mount);
         }
@@ -74,7 +74,7 @@ class RecoveryLabTest extends TwoMountsTests {
     }
 
     @Test
-    void delaysOnlyRequestsThatNeedChunkserversAndThenHandsEveryClientOver() throws Exception {
+    void delaysOnlyRequestsThatNeedChunkserversThenHandsOverAllClients() throws Exception {
         Path shared = Files.createDirectory(first.resolve("shared"));
         Files.setPosixFilePermissions(shared, PosixFilePermissions.fromString("rwxrwxrwx"));
         List<Path> cold = writeFiles("cold", 6);
@@ -85,7 +85,7 @@ class RecoveryLabTest extends TwoMountsTests {
                     "client2",
                     second,
                     "python3 -c 'import fcntl; fcntl.lockf(open(\"shared/lock\", \"w\"), fcntl.LOCK_EX)'");
-            freeze();
+            freezeChunkservers();
             cluster.lab().powerOff(leader);
             cluster.awaitLeaderAbove(epoch);
 
@@ -105,7 +105,7 @@ class RecoveryLabTest extends TwoMountsTests {
             assertThat(cluster.recovery().proxiedClients()).isEqualTo(3);
 
             long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
-            thaw();
+            thawChunkservers();
 
             for (Future<String> read : reads) {
                 assertThat(read.get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS))
@@ -115,7 +115,8 @@ class RecoveryLabTest extends TwoMountsTests {
             assertThat(result(unprivileged)).isEqualTo(new Commands.Result(0, ""));
             awaitRecovery();
             assertThat(result(repair).output()).containsPattern("not changed:\\s+1");
-            assertThat(new Replicas(cluster.lab()).unusual(2)).isEmpty();
+            assertThat(new ChunkCopies(cluster.lab()).countOrVersionMismatches(2))
+                    .isEmpty();
             assertThat(local.resolve("shared/new")).hasContent("new");
             assertThat(cluster.on(standby, "sh", "-c", "nft list tables; ip rule")
                             .output())
@@ -166,7 +167,7 @@ class RecoveryLabTest extends TwoMountsTests {
         try (FileChannel one = FileChannel.open(first.resolve(name), CREATE, APPEND);
                 FileChannel other = FileChannel.open(second.resolve(name), APPEND)) {
             append(one, "0\n").force(true);
-            freeze();
+            freezeChunkservers();
             append(one, "1\n");
 
             takeover.call();
@@ -174,29 +175,30 @@ class RecoveryLabTest extends TwoMountsTests {
             Future<FileChannel> later = start(() -> append(other, "2\n"));
             Await.until(
                     "the second append to be delayed or done",
-                    Cluster.LIMIT,
+                    Cluster.TIMEOUT,
                     () -> later.isDone() || cluster.recovery().delayedRequestsTotal() > delayed);
-            thaw();
+            thawChunkservers();
 
-            later.get(Cluster.LIMIT.toSeconds(), TimeUnit.SECONDS).force(true);
+            later.get(Cluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS).force(true);
             one.force(true);
         }
         assertThat(second.resolve(name)).hasContent("0\n1\n2\n");
     }
 
     @Test
-    void completesACreateWhoseReplyWasLostAndKeepsTheErrorOfAnotherClient() throws Exception {
+    void completesCreateWithLostReplyButFailsSameCreateByAnotherClient() throws Exception {
         awaitRecovery();
         String dropCreateReplies =
                 "add table ip fault; add chain ip fault in { type filter hook input priority -500; };"
                         + " add rule ip fault in tcp sport 9421 @ih,0,32 483 drop";
         assertThat(cluster.on("client1", "nft", dropCreateReplies).exit()).isZero();
         Future<Commands.Result> creator = shell("client1", first, "set -C; echo mine >exclusive");
-        Await.until("the file", Cluster.LIMIT, () -> Files.exists(second.resolve("exclusive")));
+        Await.until(
+                "the file to be visible on client2", Cluster.TIMEOUT, () -> Files.exists(second.resolve("exclusive")));
         long version = cluster.leader().node(leader).orElseThrow().positionVersion();
         cluster.awaitStatus(
                 standby,
-                "that it has the entry",
+                "that it has replicated the changelog entry",
                 status -> status.node(standby).orElseThrow().positionVersion() >= version);
 
         cluster.lab().powerOff(leader);
@@ -213,7 +215,7 @@ class RecoveryLabTest extends TwoMountsTests {
 
     @Tag("long")
     @Test
-    void invalidatesThePageCacheOfAMountThatReconnectsAfterAnotherOneHasWritten() throws Exception {
+    void invalidatesPageCacheOfMountThatReconnectsAfterWriteByAnotherMount() throws Exception {
         Files.writeString(second.resolve("cached"), "old");
         try (FileChannel reader = FileChannel.open(first.resolve("cached"))) {
             assertThat(firstByte(reader)).isEqualTo('o');
@@ -227,7 +229,7 @@ class RecoveryLabTest extends TwoMountsTests {
             Files.writeString(second.resolve("cached"), "new", WRITE, StandardOpenOption.SYNC);
             cluster.on("client1", "nft", "delete", "table", "ip", "fault");
 
-            Await.until("the new content", Cluster.LIMIT, () -> firstByte(reader) == 'n');
+            Await.until("the new content", Cluster.TIMEOUT, () -> firstByte(reader) == 'n');
         }
     }
 
@@ -239,7 +241,7 @@ class RecoveryLabTest extends TwoMountsTests {
 
     @Tag("long")
     @Test
-    void reportsALostChunkWithMooseFsOwnErrorAfterRegistration() throws Exception {
+    void returnsMooseFsErrorForLostChunkAfterRegistration() throws Exception {
         Path strict = mount("client2", "-o", "mfserroronlostchunk");
         List<Path> before = chunkFiles();
         writeFiles("lost", 1);
@@ -260,7 +262,7 @@ class RecoveryLabTest extends TwoMountsTests {
             cluster.lab().powerOn(server);
         }
 
-        assertThat(read.get(Cluster.LIMIT.toSeconds(), TimeUnit.SECONDS).output())
+        assertThat(read.get(Cluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS).output())
                 .contains("No such device or address");
     }
 
@@ -275,16 +277,16 @@ class RecoveryLabTest extends TwoMountsTests {
                 "add table ip fault; add chain ip fault in { type filter hook input priority 0; };"
                         + " add rule ip fault in tcp dport 9421 tcp sport 512-1023 reject with tcp reset"
             })
-    void takesOverAndReportsTheCauseWhenTheProxyDoesNotWork(String fault) throws Exception {
+    void takesOverAndReportsProblemWhenProxyFails(String fault) throws Exception {
         assertThat(cluster.on(standby, "nft", fault).exit()).isZero();
-        freeze(); // Otherwise the recovery can end before the proxy gives up.
+        freezeChunkservers(); // Otherwise the recovery could end before the proxy fails.
 
         cluster.lab().switchover(Optional.empty());
 
-        cluster.awaitProblem(standby, "recovery proxy did not work");
-        thaw();
-        Path made = Files.createTempDirectory(first, "direct");
-        assertThat(second.resolve(made.getFileName())).isDirectory();
+        cluster.awaitProblem(standby, "recovery proxy failed during this node's takeover");
+        thawChunkservers();
+        Path created = Files.createTempDirectory(first, "direct");
+        assertThat(second.resolve(created.getFileName())).isDirectory();
         awaitRecovery();
     }
 
@@ -298,13 +300,13 @@ class RecoveryLabTest extends TwoMountsTests {
         return files;
     }
 
-    private void freeze() throws Exception {
+    private void freezeChunkservers() throws Exception {
         for (String server : SERVERS) {
             cluster.lab().freeze(server, CHUNKSERVER);
         }
     }
 
-    private void thaw() throws Exception {
+    private void thawChunkservers() throws Exception {
         for (String server : SERVERS) {
             cluster.lab().thaw(server, CHUNKSERVER);
         }
@@ -313,14 +315,14 @@ class RecoveryLabTest extends TwoMountsTests {
     private void awaitDelayedRequests(int count) throws Exception {
         Await.until(
                 count + " delayed requests",
-                Cluster.LIMIT,
+                Cluster.TIMEOUT,
                 () -> cluster.recovery().delayedRequests() >= count);
     }
 
     private void awaitRecovery() throws Exception {
         Await.until(
                 "the end of the recovery",
-                Cluster.LIMIT,
+                Cluster.TIMEOUT,
                 () -> !cluster.recovery().active());
     }
 
@@ -339,15 +341,18 @@ class RecoveryLabTest extends TwoMountsTests {
         Host host = cluster.lab().host(name);
         Path path = Files.createTempDirectory(host.directory(), "mnt");
         List<String> command = new ArrayList<>(List.of(
-                host.moosefs().program("mfsmount").toString(), path.toString(), "-f", "-H", Cluster.SHARED_ADDRESS));
+                host.moosefs().program("mfsmount").toString(), path.toString(), "-f", "-H", Cluster.VIRTUAL_IP));
         command.addAll(List.of(options));
         Commands.start(host.namespace().inside(command), host.logDirectory().resolve("extra-mount.log"));
-        Await.until("a mount on " + name, Cluster.LIMIT, () -> Mounts.isMountPoint(path));
+        Await.until("a mount on " + name, Cluster.TIMEOUT, () -> Mounts.isMountPoint(path));
         extraMounts.add(path);
         return path;
     }
 
-    /** Runs in the background: {@link Cluster#on} would block every other command of the lab until it ends. */
+    /**
+     * Runs a shell script in the background. {@link Cluster#on} would block all other lab commands until the script
+     * exits.
+     */
     private Future<Commands.Result> shell(String host, Path workingDirectory, String script) throws IOException {
         Path log = Files.createTempFile(directory, "shell", ".log");
         Path status = Path.of(log + ".status");
@@ -359,7 +364,7 @@ class RecoveryLabTest extends TwoMountsTests {
                         .inside(List.of("sh", "-c", wrapped, workingDirectory.toString(), status.toString())),
                 log);
         return start(() -> {
-            Await.until("the end of " + script, Cluster.LIMIT.multipliedBy(2), () -> Files.exists(status));
+            Await.until("the script to finish: " + script, Cluster.TIMEOUT.multipliedBy(2), () -> Files.exists(status));
             return new Commands.Result(
                     Integer.parseInt(Files.readString(status).strip()),
                     Files.readString(log).strip());
@@ -371,8 +376,8 @@ class RecoveryLabTest extends TwoMountsTests {
         return file;
     }
 
-    private static <T> Future<T> start(Callable<T> work) {
-        FutureTask<T> task = new FutureTask<>(work);
+    private static <T> Future<T> start(Callable<T> action) {
+        FutureTask<T> task = new FutureTask<>(action);
         Thread.ofPlatform().daemon().name("application").start(task);
         return task;
     }

@@ -15,7 +15,7 @@ import org.mfsha.lab.failover.SharedClusterTests;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
-/** A node comes back with changes that the new leader never got. */
+/** Tests a node that rejoins with changelog entries that the new leader never received. */
 class ReturningNodeLabTest extends SharedClusterTests {
     private Path mount;
     private List<String> standbys;
@@ -26,64 +26,76 @@ class ReturningNodeLabTest extends SharedClusterTests {
     }
 
     @BeforeEach
-    void lookAround() throws Exception {
+    void findMountAndStandbys() throws Exception {
         mount = cluster.lab().mount("client1");
         standbys = cluster.candidates().stream()
                 .filter(name -> !name.equals(leader))
                 .toList();
     }
 
-    /** Guards {@code ImageSources}: a former leader's files are compared with the leader's history, cut and reported. */
+    /**
+     * Regression test for {@code ReplicaSources}: a former leader's changelog is compared with the new leader's lineage,
+     * and the diverged entries are reported and removed.
+     */
     @Test
-    void whatOnlyAFormerLeaderHadIsNamedAndSetAsideAndTheNodeIsAStandbyAgain() throws Exception {
-        standbys.forEach(this::keepChangesFrom);
+    void formerLeaderReportsAndQuarantinesLostEntriesAndRejoinsAsStandby() throws Exception {
+        standbys.forEach(this::blockReplicationTo);
         Files.createDirectory(mount.resolve("only-here"));
 
         cluster.lab().powerOff(leader);
         cluster.awaitLeaderAbove(epoch);
-        Await.until("the loss", Cluster.LIMIT, () -> !Files.exists(mount.resolve("only-here")));
+        Await.until(
+                "the unreplicated directory to disappear",
+                Cluster.TIMEOUT,
+                () -> !Files.exists(mount.resolve("only-here")));
         Files.createDirectory(mount.resolve("afterwards"));
-        cluster.calm();
+        cluster.restoreSteadyState();
 
-        assertNamedAndSetAside(leader, "only-here");
+        assertLossReportedAndQuarantined(leader, "only-here");
         assertThat(mount.resolve("afterwards")).isDirectory();
         assertThat(mount.resolve("only-here")).doesNotExist();
     }
 
-    /** Guards {@code ReplicaManager}: a standby that has more than a new leader's history does not follow it as it is. */
+    /**
+     * Regression test for {@code ReplicaController}: a standby that has entries beyond the new leader's history must not
+     * keep replicating with its diverged replica.
+     */
     @Tag("long")
     @Test
-    void whatAStandbyHadBeyondTheNewLeaderIsNamedAndSetAsideAndItFollows() throws Exception {
+    void standbyAheadOfNewLeaderReportsAndQuarantinesExtraEntries() throws Exception {
         String behind = standbys.getFirst();
         String ahead = standbys.getLast();
-        keepChangesFrom(behind);
+        blockReplicationTo(behind);
         Files.createDirectory(mount.resolve("ahead"));
-        Await.until("the change at " + ahead, Cluster.LIMIT, () -> holds(ahead, "images", "ahead"));
+        Await.until(
+                "the changelog entry to reach " + ahead,
+                Cluster.TIMEOUT,
+                () -> hasEntryFor(ahead, "replicas", "ahead"));
 
         cluster.lab().cut(ahead);
         cluster.lab().powerOff(leader);
         assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(behind);
         Files.createDirectory(mount.resolve("later"));
-        cluster.calm();
+        cluster.restoreSteadyState();
 
-        assertNamedAndSetAside(ahead, "ahead");
-        assertNamedAndSetAside(leader, "ahead");
+        assertLossReportedAndQuarantined(ahead, "ahead");
+        assertLossReportedAndQuarantined(leader, "ahead");
         assertThat(mount.resolve("later")).isDirectory();
         assertThat(mount.resolve("ahead")).doesNotExist();
         assertThat(cluster.leader().node()).isEqualTo(behind);
     }
 
-    private void assertNamedAndSetAside(String host, String name) throws Exception {
+    private void assertLossReportedAndQuarantined(String host, String name) throws Exception {
         assertThat(cluster.lab().agent(host).history())
                 .flatExtracting(takeover -> takeover.lost())
                 .anyMatch(change -> change.contains("\"/" + name + "\""));
-        cluster.awaitProblem(host, " lost with epoch ");
-        Await.until("the old files aside", Cluster.LIMIT, () -> holds(host, "archive", name));
+        cluster.awaitProblem(host, " lost in the takeover of epoch ");
+        Await.until("the diverged files to be quarantined", Cluster.TIMEOUT, () -> hasEntryFor(host, "archive", name));
         assertThat(cluster.leader().node(host)).get().returns("standby", AgentStatus.Node::role);
     }
 
-    /** Until calm() the leader's changes do not reach this standby. */
-    private void keepChangesFrom(String standby) {
+    /** Blocks replication from the leader to the given standby, until {@link Cluster#restoreSteadyState} removes the rule. */
+    private void blockReplicationTo(String standby) {
         try {
             String rules = "add table ip fault; add chain ip fault cut { type filter hook output priority -500; };"
                     + " add rule ip fault cut ip daddr "
@@ -97,8 +109,11 @@ class ReturningNodeLabTest extends SharedClusterTests {
         }
     }
 
-    private boolean holds(String host, String place, String name) throws IOException, InterruptedException {
-        Path directory = cluster.lab().host(host).var("mfsha").resolve(place);
-        return Commands.attempt(Archived.search("," + name + ",", directory)).exit() == 0;
+    private boolean hasEntryFor(String host, String subdirectory, String name)
+            throws IOException, InterruptedException {
+        Path directory = cluster.lab().host(host).var("mfsha").resolve(subdirectory);
+        return Commands.tryRun(ArchiveSearch.search("," + name + ",", directory))
+                        .exit()
+                == 0;
     }
 }

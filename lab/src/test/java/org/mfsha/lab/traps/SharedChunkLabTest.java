@@ -25,8 +25,8 @@ import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
 /**
- * Two mounts write the same chunk while the leader is lost: what fsync promised is there, and every copy of every chunk
- * holds the same.
+ * Tests a takeover while two mounts write to the same chunk. All fsynced data must survive, and all copies of each
+ * chunk must be identical.
  */
 @Tag("long")
 @Tag("moosefs")
@@ -34,69 +34,74 @@ class SharedChunkLabTest extends TwoMountsTests {
     enum Fault {
         SWITCHOVER {
             @Override
-            void happen(Cluster cluster, String leader) throws IOException, InterruptedException {
+            void inject(Cluster cluster, String leader) throws IOException, InterruptedException {
                 cluster.lab().switchover(Optional.empty());
             }
         },
         MASTER_KILLED {
             @Override
-            void happen(Cluster cluster, String leader) throws IOException, InterruptedException {
+            void inject(Cluster cluster, String leader) throws IOException, InterruptedException {
                 cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
             }
         },
         HOST_LOST {
             @Override
-            void happen(Cluster cluster, String leader) throws IOException, InterruptedException {
+            void inject(Cluster cluster, String leader) throws IOException, InterruptedException {
                 cluster.lab().powerOff(leader);
             }
         };
 
-        abstract void happen(Cluster cluster, String leader) throws IOException, InterruptedException;
+        abstract void inject(Cluster cluster, String leader) throws IOException, InterruptedException;
     }
 
-    /** The chunkservers of a new file system register after the first recovery has ended, so no proxy covers that. */
+    /**
+     * Waits for the chunkservers to register. In a new file system they do so after the first recovery has ended, so no
+     * recovery proxy covers that period.
+     */
     @BeforeAll
     void awaitChunkservers() throws Exception {
-        RecoveryWait.awaitSteadyState(cluster.lab(), Cluster.LIMIT);
-        // MooseFS 4 wakes the waiters of a chunk only from the next whole second on.
+        RecoveryWait.awaitSteadyState(cluster.lab(), Cluster.TIMEOUT);
+        // MooseFS 4 does not wake requests that wait for a chunk until the next whole second.
         TimeUnit.MILLISECONDS.sleep(1_100);
     }
 
-    private void lose(Fault fault) throws Exception {
-        fault.happen(cluster, leader);
+    private void injectAndAwaitTakeover(Fault fault) throws Exception {
+        fault.inject(cluster, leader);
         cluster.awaitLeaderAbove(epoch);
     }
 
     @ParameterizedTest
     @EnumSource
-    void whatTwoMountsWroteIntoOneChunkIsThereAndOnAllDisksTheSame(Fault fault) throws Exception {
+    void concurrentWritesToOneChunkSurviveTakeoverWithIdenticalCopies(Fault fault) throws Exception {
         String name = "shared-" + fault;
         try (var writers = SharedWriters.start(List.of(first.resolve(name), second.resolve(name)))) {
             writers.awaitProgress();
 
-            lose(fault);
+            injectAndAwaitTakeover(fault);
 
             writers.awaitProgress();
             writers.finish();
             assertThat(writers.errors()).isEmpty();
-            assertHolds(name, writers.history());
+            assertFileMatchesHistory(name, writers.history());
         }
     }
 
-    private void assertHolds(String name, WriteHistory history) throws Exception {
-        var replicas = new Replicas(cluster.lab());
+    private void assertFileMatchesHistory(String name, WriteHistory history) throws Exception {
+        var chunkCopies = new ChunkCopies(cluster.lab());
         Await.until(
                 "two copies of each chunk",
-                Cluster.LIMIT,
-                () -> replicas.unusual(2).isEmpty());
+                Cluster.TIMEOUT,
+                () -> chunkCopies.countOrVersionMismatches(2).isEmpty());
         SoftAssertions.assertSoftly(softly -> {
             softly.assertThat(history.violations(read(first.resolve(name))))
-                    .as("seen by one mount")
+                    .as("violations in the file as read by client1")
                     .isEmpty();
             softly.assertThat(history.violations(read(second.resolve(name))))
-                    .as("seen by the other")
+                    .as("violations in the file as read by client2")
                     .isEmpty();
-            softly.assertThat(differences(replicas)).as("copies that differ").isEmpty();
+            softly.assertThat(differences(chunkCopies))
+                    .as("chunks whose copies differ")
+                    .isEmpty();
         });
     }
 
@@ -108,89 +113,99 @@ class SharedChunkLabTest extends TwoMountsTests {
         }
     }
 
-    private static List<String> differences(Replicas replicas) {
+    private static List<String> differences(ChunkCopies chunkCopies) {
         try {
-            return replicas.different();
+            return chunkCopies.contentMismatches();
         } catch (IOException e) {
             throw new java.io.UncheckedIOException(e);
         }
     }
 
-    /** Guards {@code TakeoverLines}: what a snapshot has touched since it was locked stays locked. */
+    /**
+     * Regression test for {@code TakeoverEntries}: a locked chunk stays locked if a snapshot has referenced it since it
+     * was locked.
+     */
     @Test
     @Timeout(300)
-    void aSnapshotTakenAroundItHoldsWhatWasAcknowledgedBefore(@TempDir Path directory) throws Exception {
+    void snapshotsAroundSwitchoverContainAllEarlierAcknowledgedWrites(@TempDir Path directory) throws Exception {
         String name = "original";
         Path log = directory.resolve("snapshots");
         try (var writers = SharedWriters.start(List.of(first.resolve(name), second.resolve(name)))) {
             writers.awaitProgress();
-            long snapshots = Commands.start(
-                    cluster.lab().host("client2").namespace().inside(List.of("sh", "-c", snapshotsOf(name))), log);
+            long snapshotLoopPid = Commands.start(
+                    cluster.lab().host("client2").namespace().inside(List.of("sh", "-c", snapshotLoopScript(name))),
+                    log);
             try {
-                Await.until("a snapshot", Cluster.LIMIT, () -> taken(log).size() >= 2);
-
-                lose(Fault.SWITCHOVER);
-
-                int sofar = taken(log).size();
                 Await.until(
-                        "a snapshot of the new master",
-                        Cluster.LIMIT,
-                        () -> taken(log).size() > sofar);
+                        "the first two snapshots",
+                        Cluster.TIMEOUT,
+                        () -> snapshotTimes(log).size() >= 2);
+
+                injectAndAwaitTakeover(Fault.SWITCHOVER);
+
+                int countBefore = snapshotTimes(log).size();
+                Await.until(
+                        "a snapshot taken by the new master",
+                        Cluster.TIMEOUT,
+                        () -> snapshotTimes(log).size() > countBefore);
             } finally {
-                Commands.run("kill", Long.toString(snapshots));
+                Commands.run("kill", Long.toString(snapshotLoopPid));
             }
             writers.awaitProgress();
             writers.finish();
             assertThat(writers.errors()).isEmpty();
-            assertHolds(name, writers.history());
-            List<Long> taken = taken(log);
-            for (int i = 0; i < taken.size(); i++) {
+            assertFileMatchesHistory(name, writers.history());
+            List<Long> times = snapshotTimes(log);
+            for (int i = 0; i < times.size(); i++) {
                 byte[] content = read(first.resolve(name + "." + (i + 1)));
-                assertThat(writers.history().violations(content, OptionalLong.of(taken.get(i))))
-                        .as("snapshot %d of %d", i + 1, taken.size())
+                assertThat(writers.history().violations(content, OptionalLong.of(times.get(i))))
+                        .as("snapshot %d of %d", i + 1, times.size())
                         .isEmpty();
             }
         }
     }
 
-    /** Takes snapshots, and tells of each, when it is there, since when the machine had been up when it was asked for. */
-    private String snapshotsOf(String name) {
+    /**
+     * Returns a script that takes snapshots in a loop. After each successful snapshot, it prints the system uptime at
+     * which the snapshot was requested.
+     */
+    private String snapshotLoopScript(String name) {
         return "cd '" + second + "'; i=1; while :; do begun=$(cut -d' ' -f1 /proc/uptime); if mfsmakesnapshot " + name
                 + " " + name + ".$i; then echo taken $begun; i=$((i+1)); fi; sleep 0.2; done";
     }
 
-    private static List<Long> taken(Path log) throws IOException {
-        List<Long> taken = new ArrayList<>();
+    private static List<Long> snapshotTimes(Path log) throws IOException {
+        List<Long> times = new ArrayList<>();
         if (Files.exists(log)) {
             for (String line : Files.readAllLines(log)) {
                 if (line.startsWith("taken ")) {
-                    taken.add((long) (Double.parseDouble(line.substring("taken ".length())) * 1e9));
+                    times.add((long) (Double.parseDouble(line.substring("taken ".length())) * 1e9));
                 }
             }
         }
-        return taken;
+        return times;
     }
 
     @ParameterizedTest
     @EnumSource
-    void aFileThatOneMountCutsWhileAnotherWritesIsTheSameOnAllDisks(Fault fault) throws Exception {
+    void concurrentTruncateAndWriteSurviveTakeoverWithIdenticalCopies(Fault fault) throws Exception {
         String name = "cut-" + fault;
-        try (var cutter = Cutter.start(first.resolve(name), second.resolve(name))) {
-            cutter.awaitProgress();
+        try (var workload = TruncateWorkload.start(first.resolve(name), second.resolve(name))) {
+            workload.awaitProgress();
 
-            lose(fault);
+            injectAndAwaitTakeover(fault);
 
-            cutter.awaitProgress();
-            cutter.finish();
-            assertThat(cutter.errors()).isEmpty();
-            var replicas = new Replicas(cluster.lab());
+            workload.awaitProgress();
+            workload.finish();
+            assertThat(workload.errors()).isEmpty();
+            var chunkCopies = new ChunkCopies(cluster.lab());
             Await.until(
                     "two copies of each chunk",
-                    Cluster.LIMIT,
-                    () -> replicas.unusual(2).isEmpty());
-            assertThat(replicas.different()).isEmpty();
-            assertThat(cutter.violations(read(first.resolve(name)))).isEmpty();
-            assertThat(cutter.violations(read(second.resolve(name)))).isEmpty();
+                    Cluster.TIMEOUT,
+                    () -> chunkCopies.countOrVersionMismatches(2).isEmpty());
+            assertThat(chunkCopies.contentMismatches()).isEmpty();
+            assertThat(workload.violations(read(first.resolve(name)))).isEmpty();
+            assertThat(workload.violations(read(second.resolve(name)))).isEmpty();
         }
     }
 }

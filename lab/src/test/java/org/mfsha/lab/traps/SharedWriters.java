@@ -16,31 +16,32 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 import org.mfsha.lab.system.Await;
 
 /**
- * One file of {@value #FILE_BYTES} bytes, written by one thread on each of several mounts: cells of its own and cells that
- * all write, taking turns within each 64 KiB block. Every write is followed by an fsync, now and then only after a hundred
- * of them, so that the mount keeps its hold on the chunk for longer than a second.
+ * Writes to one file of {@value #FILE_BYTES} bytes from several mounts, with one thread per mount. The file is divided
+ * into cells. Cells that belong to one writer and cells shared by all writers alternate within each 64 KiB block.
+ * Usually each write is followed by an fsync. Occasionally a writer issues a hundred writes before the fsync, so that
+ * its mount holds the chunk for more than a second.
  */
 final class SharedWriters implements AutoCloseable {
     static final int FILE_BYTES = 256 * 1024;
     private static final int CELL_UNITS = 4096 / WriteHistory.UNIT_BYTES;
     private static final int CELLS = FILE_BYTES / 4096;
     private static final int LONG_BATCH = 100;
-    /** An idle mount lets go of its chunk after 100 ms, a busy one after 25 s (writedata.c, 3.0.117). */
-    private static final int REST_MILLIS = 150;
+    /** An idle mount releases its chunk after 100 ms, a busy one after 25 s (writedata.c, 3.0.117). */
+    private static final int IDLE_MILLIS = 150;
 
-    private static final Duration LIMIT = Duration.ofSeconds(45);
+    private static final Duration TIMEOUT = Duration.ofSeconds(45);
 
     private final WriteHistory history = new WriteHistory();
     private final List<String> errors = new CopyOnWriteArrayList<>();
     private final List<Thread> threads = new ArrayList<>();
     private final AtomicIntegerArray batches;
-    private volatile boolean ending;
+    private volatile boolean stopping;
 
     private SharedWriters(int writers) {
         this.batches = new AtomicIntegerArray(writers);
     }
 
-    /** Begins to write; each path is the same file, on another mount. */
+    /** Creates the file and starts the writers. The paths must refer to the same file on different mounts. */
     static SharedWriters start(List<Path> paths) throws IOException {
         var writers = new SharedWriters(paths.size());
         try (FileChannel file =
@@ -58,21 +59,22 @@ final class SharedWriters implements AutoCloseable {
     }
 
     private void write(int writer, Path path) {
-        Random dice = new Random(writer);
+        Random random = new Random(writer);
         try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
-            while (!ending) {
-                boolean longBatch = dice.nextInt(10) == 0;
+            while (!stopping) {
+                boolean longBatch = random.nextInt(10) == 0;
                 List<WriteHistory.Write> batch = new ArrayList<>();
-                for (int i = longBatch ? LONG_BATCH : 1; i > 0 && !ending; i--) {
-                    WriteHistory.Write write = history.begin(anywhere(dice, writer), 1 + dice.nextInt(8));
+                for (int i = longBatch ? LONG_BATCH : 1; i > 0 && !stopping; i--) {
+                    WriteHistory.Write write =
+                            history.startWrite(randomFirstUnit(random, writer), 1 + random.nextInt(8));
                     file.write(write.bytes(), write.offset());
                     batch.add(write);
-                    TimeUnit.MILLISECONDS.sleep(longBatch ? 10 : 0); // the length of a hold is the point
+                    TimeUnit.MILLISECONDS.sleep(longBatch ? 10 : 0); // Prolongs the time for which the chunk is held.
                 }
                 file.force(true);
-                batch.forEach(WriteHistory.Write::acknowledged);
+                batch.forEach(WriteHistory.Write::markAcknowledged);
                 batches.incrementAndGet(writer);
-                TimeUnit.MILLISECONDS.sleep(REST_MILLIS);
+                TimeUnit.MILLISECONDS.sleep(IDLE_MILLIS);
             }
         } catch (IOException e) {
             errors.add("writer " + writer + ": " + e);
@@ -81,21 +83,21 @@ final class SharedWriters implements AutoCloseable {
         }
     }
 
-    /** The first unit of a write in one of this writer's cells or in one of everybody's. */
-    private int anywhere(Random dice, int writer) {
+    /** Returns a random first unit for a write, in one of this writer's own cells or in a shared cell. */
+    private int randomFirstUnit(Random random, int writer) {
         int kinds = batches.length() + 1;
-        int kind = dice.nextBoolean() ? writer : batches.length();
-        int cell = dice.nextInt(CELLS / kinds) * kinds + kind;
-        return cell * CELL_UNITS + dice.nextInt(CELL_UNITS - 8);
+        int kind = random.nextBoolean() ? writer : batches.length();
+        int cell = random.nextInt(CELLS / kinds) * kinds + kind;
+        return cell * CELL_UNITS + random.nextInt(CELL_UNITS - 8);
     }
 
-    /** Waits until every writer has got something done from now on. */
+    /** Waits until every writer has completed three more batches. */
     void awaitProgress() throws IOException, InterruptedException, TimeoutException {
         int[] before = new int[batches.length()];
         for (int i = 0; i < before.length; i++) {
             before[i] = batches.get(i);
         }
-        Await.until("progress of every writer " + errors, LIMIT, () -> {
+        Await.until("every writer to make progress; errors so far: " + errors, TIMEOUT, () -> {
             for (int i = 0; i < before.length; i++) {
                 if (batches.get(i) < before[i] + 3) {
                     return false;
@@ -105,12 +107,12 @@ final class SharedWriters implements AutoCloseable {
         });
     }
 
-    /** Ends the writing; everything is acknowledged then. */
+    /** Stops the writers after their final fsync, so that all writes are acknowledged. */
     void finish() throws InterruptedException {
-        ending = true;
+        stopping = true;
         for (Thread thread : threads) {
-            if (!thread.join(LIMIT)) {
-                errors.add(thread.getName() + " does not end");
+            if (!thread.join(TIMEOUT)) {
+                errors.add(thread.getName() + " did not stop in time");
             }
         }
     }
@@ -119,14 +121,14 @@ final class SharedWriters implements AutoCloseable {
         return history;
     }
 
-    /** What the writers were told went wrong. */
+    /** Returns the errors that the writers encountered. */
     List<String> errors() {
         return errors;
     }
 
     @Override
     public void close() {
-        ending = true;
+        stopping = true;
         threads.forEach(Thread::interrupt);
     }
 }

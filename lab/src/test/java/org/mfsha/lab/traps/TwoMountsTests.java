@@ -4,12 +4,12 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeAll;
 import org.mfsha.lab.failover.SharedClusterTests;
 
-/** Tests of two clients that work on the same files. */
+/** Base class for tests in which two clients access the same files. */
 abstract class TwoMountsTests extends SharedClusterTests {
-    /** The file system as client1 sees it. */
+    /** The mount point of client1. */
     Path first;
 
-    /** The file system as client2 sees it. */
+    /** The mount point of client2. */
     Path second;
 
     @BeforeAll

@@ -6,20 +6,21 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * Who wrote what where, and from when on it was promised to last. A file is units of {@value #UNIT_BYTES} bytes; each
- * says which write it is from. Thread-safe.
+ * Records the writes to a file with their start and acknowledgement times, and checks the file's content against them.
+ * The file consists of units of {@value #UNIT_BYTES} bytes, each of which identifies the write that produced it.
+ * Thread-safe.
  */
 final class WriteHistory {
     static final int UNIT_BYTES = 16;
 
     private final List<Write> writes = new ArrayList<>();
 
-    /** A contiguous write; it is acknowledged when an fsync that began after it has returned. */
+    /** A contiguous write. It counts as acknowledged once an fsync that started after it has returned. */
     static final class Write {
         private final int number;
         private final int firstUnit;
         private final int units;
-        private final long beganNanos = System.nanoTime();
+        private final long startNanos = System.nanoTime();
         private volatile long acknowledgedNanos = Long.MAX_VALUE;
 
         private Write(int number, int firstUnit, int units) {
@@ -40,7 +41,7 @@ final class WriteHistory {
             return bytes.flip();
         }
 
-        void acknowledged() {
+        void markAcknowledged() {
             acknowledgedNanos = System.nanoTime();
         }
 
@@ -48,8 +49,8 @@ final class WriteHistory {
             return unit >= firstUnit && unit < firstUnit + units;
         }
 
-        private boolean matches(int unit, long second) {
-            return second == (long) number * firstUnit + unit - firstUnit;
+        private boolean matches(int unit, long checkValue) {
+            return checkValue == (long) number * firstUnit + unit - firstUnit;
         }
 
         @Override
@@ -58,62 +59,63 @@ final class WriteHistory {
         }
     }
 
-    /** A write begins. Its number is above 0. */
-    synchronized Write begin(int firstUnit, int units) {
+    /** Records the start of a write. Writes are numbered from 1. */
+    synchronized Write startWrite(int firstUnit, int units) {
         Write write = new Write(writes.size() + 1, firstUnit, units);
         writes.add(write);
         return write;
     }
 
-    /** How many there were. */
+    /** Returns the number of recorded writes. */
     synchronized int size() {
         return writes.size();
     }
 
-    /** What is wrong with this content of the file, in words, at most ten things. */
+    /** Checks the final content of the file and describes the violations. Stops checking units after ten violations. */
     List<String> violations(byte[] content) {
         return violations(content, OptionalLong.empty());
     }
 
     /**
-     * What is wrong, in words.
+     * Checks the content of the file and describes the violations.
      *
-     * @param takenNanos when the content was taken, if writing went on: only what was acknowledged before must be there
+     * @param capturedNanos the time at which the content was captured, if writing continued afterwards. Only writes
+     *     acknowledged before that time must be present
      */
-    synchronized List<String> violations(byte[] content, OptionalLong takenNanos) {
-        long until = takenNanos.orElse(Long.MAX_VALUE - 1);
+    synchronized List<String> violations(byte[] content, OptionalLong capturedNanos) {
+        long until = capturedNanos.orElse(Long.MAX_VALUE - 1);
         ByteBuffer bytes = ByteBuffer.wrap(content);
         List<String> violations = new ArrayList<>();
         for (int unit = 0; unit < content.length / UNIT_BYTES && violations.size() < 10; unit++) {
             long number = bytes.getLong(unit * UNIT_BYTES);
-            long second = bytes.getLong(unit * UNIT_BYTES + 8);
-            long beganNanos = Long.MIN_VALUE;
+            long checkValue = bytes.getLong(unit * UNIT_BYTES + 8);
+            long startNanos = Long.MIN_VALUE;
             long acknowledgedNanos = Long.MIN_VALUE;
-            if (number != 0 || second != 0) {
+            if (number != 0 || checkValue != 0) {
                 if (number < 1 || number > writes.size()) {
-                    violations.add("unit " + unit + " holds " + number + ", which nobody wrote");
+                    violations.add("unit " + unit + " contains data of write " + number + ", which was never issued");
                     continue;
                 }
-                Write seen = writes.get((int) number - 1);
-                if (!seen.covers(unit) || !seen.matches(unit, second)) {
-                    violations.add("unit " + unit + " holds a part of " + seen + " that belongs elsewhere");
+                Write found = writes.get((int) number - 1);
+                if (!found.covers(unit) || !found.matches(unit, checkValue)) {
+                    violations.add("unit " + unit + " contains data of " + found + " that belongs at another offset");
                 }
-                beganNanos = seen.beganNanos;
-                acknowledgedNanos = seen.acknowledgedNanos;
+                startNanos = found.startNanos;
+                acknowledgedNanos = found.acknowledgedNanos;
             }
-            long before = acknowledgedNanos == Long.MAX_VALUE ? beganNanos : acknowledgedNanos;
+            long before = acknowledgedNanos == Long.MAX_VALUE ? startNanos : acknowledgedNanos;
             int at = unit;
             writes.stream()
-                    .filter(write -> write.covers(at) && write.acknowledgedNanos < until && write.beganNanos > before)
+                    .filter(write -> write.covers(at) && write.acknowledgedNanos < until && write.startNanos > before)
                     .findFirst()
-                    .ifPresent(write -> violations.add("unit " + at + " holds write " + number + ", but " + write
-                            + " began after that one had ended, and was acknowledged"));
+                    .ifPresent(write -> violations.add("unit " + at + " contains data of write " + number
+                            + ", but the later " + write + " was acknowledged and should have overwritten it"));
         }
         int end = content.length / UNIT_BYTES;
         writes.stream()
                 .filter(write -> write.acknowledgedNanos < until && write.firstUnit + write.units > end)
                 .findFirst()
-                .ifPresent(write -> violations.add("the file ends before " + write));
+                .ifPresent(write -> violations.add("the file is too short to contain the acknowledged " + write));
         return violations;
     }
 }

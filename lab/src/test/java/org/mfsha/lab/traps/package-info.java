@@ -1,8 +1,8 @@
 /**
- * What a takeover of MooseFS can trip over, one class per trap. Each test fails without the cure it names: that was seen
- * once, with the cure taken out.
+ * Regression tests for the pitfalls of a MooseFS takeover, one class per pitfall. Each test names the countermeasure
+ * that it covers, and was seen to fail once with that countermeasure removed.
  *
- * <p>A cure that only matters to a standby of some age is tested with an {@link org.mfsha.lab.traps.EarlyBirth}: an
- * mfsmaster that believes it was started minutes ago.
+ * <p>Countermeasures that matter only for a long-running standby are tested with
+ * {@link org.mfsha.lab.traps.BackdatedMaster}, an mfsmaster that appears to have started minutes ago.
  */
 package org.mfsha.lab.traps;

@@ -6,9 +6,9 @@ import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
 final class ServingHostsTest {
-    /** Its parent does not ask for it, so it stays a zombie and can be looked at as long as we like. */
+    /** The parent never reaps the killed child, so the child stays a zombie and can be inspected without a race. */
     @Test
-    void whoeverIsKilledDoesNotServeAnyMore() throws IOException {
+    void detectsZombieProcessAsKilled() throws IOException {
         Process parent = new ProcessBuilder("sh", "-c", "sleep 60 & kill -9 $!; echo $!; exec sleep 60").start();
         try (var output = parent.inputReader()) {
             long killed = Long.parseLong(output.readLine());

@@ -18,8 +18,8 @@ import org.mfsha.linux.LinuxException;
 import org.mfsha.linux.NativeFunction;
 
 /**
- * A fanotify group that asks us before anyone reads one file (fanotify(7), linux/fanotify.h). For one
- * thread. Closing it lets all waiting reads go.
+ * A fanotify group that receives a permission event before every read of one file (fanotify(7), linux/fanotify.h).
+ * Closing the group allows all pending reads. Not thread-safe.
  */
 final class Fanotify implements AutoCloseable {
     private static final NativeFunction INIT = NativeFunction.bind("fanotify_init", INT, INT, INT);
@@ -34,13 +34,16 @@ final class Fanotify implements AutoCloseable {
     private static final int O_CLOEXEC = 0x80000;
     private static final int METADATA_BYTES = 24;
 
-    /** A process that waits for our answer: its id in our PID namespace, and the event's descriptor. */
+    /**
+     * A process blocked on a permission event: its PID in this process's PID namespace, and the event's file
+     * descriptor.
+     */
     record Reader(long pid, FileDescriptor event) {}
 
     private final FileDescriptor group;
     private final Arena arena = Arena.ofShared();
     private final MemorySegment buffer = arena.allocate(64 * METADATA_BYTES, 8);
-    private final MemorySegment answer = arena.allocate(8, 4);
+    private final MemorySegment response = arena.allocate(8, 4);
 
     private Fanotify(FileDescriptor group) {
         this.group = group;
@@ -63,7 +66,7 @@ final class Fanotify implements AutoCloseable {
         return group;
     }
 
-    /** The readers that came since the last call. */
+    /** Returns the readers whose permission events arrived since the last call. */
     List<Reader> newReaders() throws LinuxException {
         List<Reader> readers = new ArrayList<>();
         OptionalInt length = group.read(buffer);
@@ -85,11 +88,11 @@ final class Fanotify implements AutoCloseable {
 
     void allow(Reader reader) throws LinuxException {
         try (FileDescriptor event = reader.event()) {
-            answer.set(JAVA_INT, 0, event.number());
-            answer.set(JAVA_INT, 4, FAN_ALLOW);
-            group.write(answer);
+            response.set(JAVA_INT, 0, event.number());
+            response.set(JAVA_INT, 4, FAN_ALLOW);
+            group.write(response);
         } catch (LinuxException e) {
-            // The reader was killed while it waited: the kernel has no question any more.
+            // ENOENT means that the reader was killed while it was blocked, so the event is no longer pending.
             if (e.errno() != Errno.ENOENT) {
                 throw e;
             }

@@ -5,17 +5,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** Whether a gate could be set up, without anybody to hold. */
+/** Checks whether this host supports the gate, without blocking any process. */
 public final class GateProbe {
     private GateProbe() {}
 
     /**
-     * Tries it on a new file, which is removed again.
+     * Sets a fanotify mark on a temporary file and then deletes the file.
      *
-     * @param directory on the file system where images will be
-     * @return what the kernel says when it cannot
+     * @param directory a directory on the file system that will contain the replicas
+     * @return the kernel's error message; empty if the gate is supported
      */
-    public static Optional<String> obstacle(Path directory) throws IOException {
+    public static Optional<String> blocker(Path directory) throws IOException {
         Path file = Files.createTempFile(directory, ".mfsha-gate", "");
         try (Fanotify _ = Fanotify.watch(file)) {
             return Optional.empty();

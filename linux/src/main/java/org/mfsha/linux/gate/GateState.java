@@ -8,29 +8,29 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
-/** What the gate's users and its thread tell each other. Thread-safe. */
+/** The state shared between the callers of {@link ReadGate} and the gate's thread. Thread-safe. */
 final class GateState {
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
-    private OptionalLong watched = OptionalLong.empty();
-    private OptionalLong held = OptionalLong.empty();
+    private OptionalLong watchedPid = OptionalLong.empty();
+    private OptionalLong heldPosition = OptionalLong.empty();
     private Optional<IOException> failure = Optional.empty();
     private boolean released;
-    private boolean ended;
+    private boolean stopped;
 
     void watch(long pid) {
         lock.lock();
         try {
-            watched = OptionalLong.of(pid);
+            watchedPid = OptionalLong.of(pid);
         } finally {
             lock.unlock();
         }
     }
 
-    OptionalLong watched() {
+    OptionalLong watchedPid() {
         lock.lock();
         try {
-            return watched;
+            return watchedPid;
         } finally {
             lock.unlock();
         }
@@ -45,7 +45,7 @@ final class GateState {
         }
     }
 
-    boolean released() {
+    boolean isReleased() {
         lock.lock();
         try {
             return released;
@@ -54,51 +54,51 @@ final class GateState {
         }
     }
 
-    void held(OptionalLong position) {
+    void setHeldPosition(OptionalLong position) {
         lock.lock();
         try {
-            held = position;
+            heldPosition = position;
             changed.signalAll();
         } finally {
             lock.unlock();
         }
     }
 
-    OptionalLong held() {
+    OptionalLong heldPosition() {
         lock.lock();
         try {
-            return held;
+            return heldPosition;
         } finally {
             lock.unlock();
         }
     }
 
-    /** The thread's last word. */
-    void end(Optional<IOException> why) {
+    /** Records that the gate's thread has stopped, with the cause if it failed. */
+    void markStopped(Optional<IOException> cause) {
         lock.lock();
         try {
-            held = OptionalLong.empty();
-            failure = why;
-            ended = true;
+            heldPosition = OptionalLong.empty();
+            failure = cause;
+            stopped = true;
             changed.signalAll();
         } finally {
             lock.unlock();
         }
     }
 
-    boolean awaitHeldAt(Size size, Duration time) throws IOException, InterruptedException {
-        long left = time.toNanos();
+    boolean awaitHeldAt(Size size, Duration timeout) throws IOException, InterruptedException {
+        long remaining = timeout.toNanos();
         lock.lock();
         try {
-            while (!(held.isPresent() && held.getAsLong() >= size.bytes())) {
+            while (!(heldPosition.isPresent() && heldPosition.getAsLong() >= size.bytes())) {
                 if (failure.isPresent()) {
-                    throw new IOException("the gate is broken", failure.get());
+                    throw new IOException("the gate failed and no longer blocks reads", failure.get());
                 }
-                if (ended || left <= 0) {
+                if (stopped || remaining <= 0) {
                     return false;
                 }
-                left = changed.awaitNanos(Math.min(left, TimeUnit.SECONDS.toNanos(1)))
-                        + Math.max(0, left - TimeUnit.SECONDS.toNanos(1));
+                remaining = changed.awaitNanos(Math.min(remaining, TimeUnit.SECONDS.toNanos(1)))
+                        + Math.max(0, remaining - TimeUnit.SECONDS.toNanos(1));
             }
             return true;
         } finally {
@@ -106,7 +106,7 @@ final class GateState {
         }
     }
 
-    /** The file's size now. */
+    /** Supplies the current size of the file. */
     interface Size {
         long bytes() throws IOException;
     }

@@ -11,25 +11,31 @@ import org.mfsha.linux.EventDescriptor;
 import org.mfsha.linux.FileDescriptor;
 import org.mfsha.linux.gate.Fanotify.Reader;
 
-/** Answers the kernel's questions, until the gate is released or closed. */
+/** Responds to fanotify permission events until the gate is released or closed. */
 final class GateThread implements Runnable {
     private static final System.Logger LOG = System.getLogger(GateThread.class.getName());
-    /** Looks again even without a wake-up, should /proc have been unreadable for a moment. */
-    private static final Duration LOOK_AGAIN = Duration.ofMillis(500);
+    /**
+     * Pending reads are rechecked at this interval even without a wake-up, in case /proc was temporarily unreadable.
+     */
+    private static final Duration RECHECK_INTERVAL = Duration.ofMillis(500);
 
     private final Fanotify fanotify;
-    private final EventDescriptor wake;
+    private final EventDescriptor wakeup;
     private final ReadPosition positions;
     private final GateState.Size size;
     private final GateState state;
-    private final long self = ProcessHandle.current().pid();
+    private final long selfPid = ProcessHandle.current().pid();
     private final List<Reader> waiting = new ArrayList<>();
-    /** Where the watched process stands: it does not move while it waits, and to look is dear. */
-    private OptionalLong standing = OptionalLong.empty();
+    /**
+     * The file position of the watched process. It is cached because reading it is expensive and it cannot change while
+     * the process is blocked.
+     */
+    private OptionalLong cachedPosition = OptionalLong.empty();
 
-    GateThread(Fanotify fanotify, EventDescriptor wake, ReadPosition positions, GateState.Size size, GateState state) {
+    GateThread(
+            Fanotify fanotify, EventDescriptor wakeup, ReadPosition positions, GateState.Size size, GateState state) {
         this.fanotify = fanotify;
-        this.wake = wake;
+        this.wakeup = wakeup;
         this.positions = positions;
         this.size = size;
         this.state = state;
@@ -39,9 +45,12 @@ final class GateThread implements Runnable {
     public void run() {
         Optional<IOException> failure = Optional.empty();
         try {
-            answerUntilReleased();
+            processEventsUntilReleased();
         } catch (IOException e) {
-            LOG.log(System.Logger.Level.ERROR, "the gate is broken and lets its reader go", e);
+            LOG.log(
+                    System.Logger.Level.ERROR,
+                    "the gate failed and no longer holds mfsmaster at the end of the changelog",
+                    e);
             failure = Optional.of(e);
         }
         try {
@@ -52,54 +61,59 @@ final class GateThread implements Runnable {
         } catch (IOException e) {
             failure = Optional.of(e);
         }
-        state.end(failure);
+        state.markStopped(failure);
     }
 
-    private void answerUntilReleased() throws IOException {
-        while (!state.released()) {
-            if (!FileDescriptor.awaitReadable(List.of(fanotify.descriptor(), wake.descriptor()), LOOK_AGAIN)) {
-                standing = OptionalLong.empty(); // The process may be gone.
+    private void processEventsUntilReleased() throws IOException {
+        while (!state.isReleased()) {
+            if (!FileDescriptor.awaitReadable(List.of(fanotify.descriptor(), wakeup.descriptor()), RECHECK_INTERVAL)) {
+                cachedPosition = OptionalLong.empty(); // The process may have exited.
             }
-            // Cleared before looking: a signal that comes later makes us look again.
-            wake.clear();
-            answer();
+            // Clear before processing, so that a later signal triggers another iteration.
+            wakeup.clear();
+            processEvents();
         }
-        answer();
+        processEvents();
     }
 
-    private void answer() throws IOException {
-        List<Reader> more = fanotify.newReaders();
-        if (!more.isEmpty()) {
-            standing = OptionalLong.empty();
-            waiting.addAll(more);
+    private void processEvents() throws IOException {
+        List<Reader> newReaders = fanotify.newReaders();
+        if (!newReaders.isEmpty()) {
+            cachedPosition = OptionalLong.empty();
+            waiting.addAll(newReaders);
         }
-        for (Iterator<Reader> all = waiting.iterator(); all.hasNext(); ) {
-            Reader reader = all.next();
-            if (isFree(reader) || (isWatched(reader) && isBeforeTheEnd(reader))) {
-                standing = isWatched(reader) ? OptionalLong.empty() : standing;
+        for (Iterator<Reader> iterator = waiting.iterator(); iterator.hasNext(); ) {
+            Reader reader = iterator.next();
+            if (isExempt(reader) || (isWatched(reader) && isBeforeEndOfFile(reader))) {
+                cachedPosition = isWatched(reader) ? OptionalLong.empty() : cachedPosition;
                 fanotify.allow(reader);
-                all.remove();
+                iterator.remove();
             }
         }
-        state.held(standing);
+        state.setHeldPosition(cachedPosition);
     }
 
-    /** The position first, then the size: a file that grew in between lets go, rightly. */
-    private boolean isBeforeTheEnd(Reader reader) throws IOException {
-        if (standing.isEmpty()) {
-            standing = positions.of(reader.pid());
+    /** Reads the position before the size. If the file grows in between, the read is correctly allowed. */
+    private boolean isBeforeEndOfFile(Reader reader) throws IOException {
+        if (cachedPosition.isEmpty()) {
+            cachedPosition = positions.of(reader.pid());
         }
-        return standing.isPresent() && standing.getAsLong() < size.bytes();
+        return cachedPosition.isPresent() && cachedPosition.getAsLong() < size.bytes();
     }
 
     private boolean isWatched(Reader reader) {
-        OptionalLong watched = state.watched();
-        return watched.isPresent() && watched.getAsLong() == reader.pid();
+        OptionalLong watchedPid = state.watchedPid();
+        return watchedPid.isPresent() && watchedPid.getAsLong() == reader.pid();
     }
 
-    /** Our own reads, everybody's after the release, and strangers' once we know whom to hold. */
-    private boolean isFree(Reader reader) {
-        OptionalLong watched = state.watched();
-        return reader.pid() == self || state.released() || (watched.isPresent() && watched.getAsLong() != reader.pid());
+    /**
+     * A read is never blocked if it comes from this process, if the gate is released, or if the watched process is
+     * known and is not the reader.
+     */
+    private boolean isExempt(Reader reader) {
+        OptionalLong watchedPid = state.watchedPid();
+        return reader.pid() == selfPid
+                || state.isReleased()
+                || (watchedPid.isPresent() && watchedPid.getAsLong() != reader.pid());
     }
 }

@@ -9,75 +9,81 @@ import java.util.OptionalLong;
 import org.mfsha.linux.EventDescriptor;
 
 /**
- * Holds one process at the end of one file; see the package's text for the rules. Needs
- * CAP_SYS_ADMIN. Thread-safe.
+ * Blocks one process when it reads at the end of one file. The package documentation lists the rules for the file's
+ * writer. Requires CAP_SYS_ADMIN. Thread-safe.
  *
- * <p>Until {@link #hold} says whom to hold, every other process's read of the file waits. Afterwards
- * only that process waits, and only at the end. Reads of this process always go through. When this
- * process dies the kernel lets all reads go.
+ * <p>Until {@link #hold} names the process to hold, all reads of the file by other processes block. After that, only
+ * the named process blocks, and only at the end of the file. Reads by the current process are always allowed. If the
+ * current process dies, the kernel allows all reads.
  */
 public final class ReadGate implements AutoCloseable {
     private final FileChannel file;
-    private final EventDescriptor wake;
+    private final EventDescriptor wakeup;
     private final GateState state;
     private final Thread thread;
 
-    private ReadGate(FileChannel file, EventDescriptor wake, GateState state, Thread thread) {
+    private ReadGate(FileChannel file, EventDescriptor wakeup, GateState state, Thread thread) {
         this.file = file;
-        this.wake = wake;
+        this.wakeup = wakeup;
         this.state = state;
         this.thread = thread;
     }
 
     /**
-     * Opens a gate before a file that exists. From now on reads of it wait.
+     * Creates a gate for an existing file. From now on, reads of the file by other processes block.
      *
-     * @throws org.mfsha.linux.LinuxException when the kernel refuses, EPERM for instance
+     * @throws org.mfsha.linux.LinuxException if the kernel refuses, for example with EPERM
      */
     public static ReadGate open(Path path) throws IOException {
-        Fanotify events = Fanotify.watch(path); // What the kernel may refuse comes first: nothing to give back then.
+        Fanotify events = Fanotify.watch(path); // Most likely to fail, so done first: nothing to clean up yet.
         FileChannel file = FileChannel.open(path, StandardOpenOption.READ);
-        EventDescriptor wake = EventDescriptor.open();
+        EventDescriptor wakeup = EventDescriptor.open();
         GateState state = new GateState();
-        GateThread work = new GateThread(events, wake, new ReadPosition(path), file::size, state);
+        GateThread task = new GateThread(events, wakeup, new ReadPosition(path), file::size, state);
         Thread thread =
-                Thread.ofPlatform().daemon().name("gate-" + path.getFileName()).start(work);
-        return new ReadGate(file, wake, state, thread);
-    }
-
-    /** Names the process to hold, as our PID namespace numbers it; all others go through from now on. */
-    public void hold(long pid) throws IOException {
-        state.watch(pid);
-        wake.signal();
+                Thread.ofPlatform().daemon().name("gate-" + path.getFileName()).start(task);
+        return new ReadGate(file, wakeup, state, thread);
     }
 
     /**
-     * Waits until the process is held at the end of the file as it is now.
-     *
-     * @return false when the time is over, or the gate was released
-     * @throws IOException when the gate is broken: its process was let go
+     * Sets the process to hold, by its PID in this process's PID namespace. Reads by all other processes are allowed
+     * from now on.
      */
-    public boolean awaitHeld(Duration time) throws IOException, InterruptedException {
-        return state.awaitHeldAt(file::size, time);
+    public void hold(long pid) throws IOException {
+        state.watch(pid);
+        wakeup.signal();
     }
 
-    /** Says that the file has more whole lines: a held read goes if its position is before the end. */
-    public void grown() throws IOException {
-        wake.signal();
+    /**
+     * Waits until the process is blocked at the current end of the file.
+     *
+     * @return false if the timeout expired or the gate was released
+     * @throws IOException if the gate has failed and therefore no longer holds the process
+     */
+    public boolean awaitHeld(Duration timeout) throws IOException, InterruptedException {
+        return state.awaitHeldAt(file::size, timeout);
     }
 
-    /** Lets everything through from now on, for good. The held read meets the end of the file. */
+    /**
+     * Notifies the gate that complete lines were appended. A blocked read proceeds if its position is now before the
+     * end of the file.
+     */
+    public void notifyAppended() throws IOException {
+        wakeup.signal();
+    }
+
+    /** Permanently allows all reads. The blocked read then reaches the end of the file. */
     public void release() throws IOException {
         state.release();
-        wake.signal();
+        wakeup.signal();
     }
 
-    /** The position in bytes that the process is held at; empty while it is not held. */
+    /** Returns the byte offset at which the process is blocked; empty if it is not blocked. */
     public OptionalLong heldPosition() {
-        return state.held();
+        return state.heldPosition();
     }
 
-    /** Releases the gate and ends its thread. */
+    /** Releases the gate and stops its thread. */
     @Override
     public void close() throws IOException {
         if (!file.isOpen()) {
@@ -90,7 +96,7 @@ public final class ReadGate implements AutoCloseable {
             Thread.currentThread().interrupt();
         }
         if (!thread.isAlive()) {
-            wake.close(); // never under a thread that polls it: the number could be another file's by then
+            wakeup.close(); // Unsafe while the thread polls it: the descriptor number could be reused.
         }
         file.close();
     }

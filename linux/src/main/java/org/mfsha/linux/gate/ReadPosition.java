@@ -9,40 +9,40 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.OptionalLong;
 
-/** Where another process stands in a file, from {@code /proc/PID/fdinfo} (proc_pid_fdinfo(5)). */
+/** Reads the position of another process in a file from {@code /proc/PID/fdinfo} (proc_pid_fdinfo(5)). */
 final class ReadPosition {
     private final Object fileKey;
 
-    /** For the file, by its device and inode: it may be renamed later. */
+    /** Identifies the file by device and inode, so it may be renamed later. */
     ReadPosition(Path file) throws IOException {
         this.fileKey = Files.readAttributes(file, BasicFileAttributes.class).fileKey();
     }
 
     /**
-     * The position of the process in bytes; of several descriptors the farthest one, which errs on the
-     * side of holding. Empty when the process is gone, or does not let us look.
+     * Returns the process's byte offset in the file. If the file is open more than once, returns the highest offset,
+     * which errs on the side of blocking. Empty if the process has exited or its descriptors cannot be read.
      */
     OptionalLong of(long pid) {
-        OptionalLong farthest = OptionalLong.empty();
+        OptionalLong maxPosition = OptionalLong.empty();
         try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(Path.of("/proc/" + pid + "/fd"))) {
             for (Path descriptor : descriptors) {
-                if (isTheFile(descriptor)) {
+                if (refersToFile(descriptor)) {
                     long position = position(pid, descriptor.getFileName());
-                    farthest = OptionalLong.of(Math.max(position, farthest.orElse(0)));
+                    maxPosition = OptionalLong.of(Math.max(position, maxPosition.orElse(0)));
                 }
             }
-            return farthest;
+            return maxPosition;
         } catch (IOException | DirectoryIteratorException e) {
             return OptionalLong.empty();
         }
     }
 
-    private boolean isTheFile(Path descriptor) throws IOException {
+    private boolean refersToFile(Path descriptor) throws IOException {
         try {
             return fileKey.equals(
                     Files.readAttributes(descriptor, BasicFileAttributes.class).fileKey());
         } catch (NoSuchFileException e) {
-            return false; // another thread of that process closed it
+            return false; // Another thread of that process has closed the descriptor.
         }
     }
 
@@ -53,6 +53,6 @@ final class ReadPosition {
                 return Long.parseLong(line.substring("pos:".length()).trim());
             }
         }
-        throw new IOException("no position in fdinfo of " + pid);
+        throw new IOException("could not find the file position in the fdinfo of process " + pid);
     }
 }

@@ -1,24 +1,28 @@
 /**
- * The gate: it holds one process at the end of one file.
+ * Implements the gate, which blocks one process when it reads at the end of one file.
  *
- * <p>A standby's {@code mfsmaster -a} replays its changelog and opens its ports when a read meets the
- * end of the file. {@link org.mfsha.linux.gate.ReadGate} asks the kernel for permission events on that
- * file (fanotify(7), {@code FAN_ACCESS_PERM}) and answers the read at the end only when the file has
- * grown, or when the standby is promoted. It lets every read before the end through.
+ * <p>A standby's {@code mfsmaster -a} replays its changelog and opens its ports as soon as a read reaches the end of
+ * that file. {@link org.mfsha.linux.gate.ReadGate} subscribes to permission events for the file (fanotify(7),
+ * {@code FAN_ACCESS_PERM}). It allows every read before the end of the file, but delays a read at the end until the
+ * file has grown or the standby is promoted.
  *
  * <pre>
- * ReadGate: the door, used by many threads --> GateThread: reads events, answers --> Fanotify: the kernel
- *                                                        \--> ReadPosition: /proc/PID/fdinfo
+ * ReadGate (thread-safe API) --> GateThread (responds to events) --> Fanotify (kernel interface)
+ *                                                               \--> ReadPosition (/proc/PID/fdinfo)
  * </pre>
  *
- * <p>The answer is never late nor early by a race: a read that is let go because its position is before
- * the end finds at least that many bytes, for files only grow; and a file that grows after it was found
- * ended wakes the thread, which looks again.
+ * <p>The design is free of races. The file only grows, so a read that is allowed because its position is before the end
+ * always finds data. If the file grows after a read was blocked, the gate's thread is woken up and checks that read
+ * again.
  *
- * <p>What the writer of the file must obey: whole lines only; and nothing at all while the process has
- * not been held at the end, because it first probes the file's beginning and end, and a half-visible
- * line makes it skip the file ({@code changelog_findlastversion}, changelog.c 3.0.117). An empty file
- * is fine: the first probe itself is a read at the end and is held. Then the first append is followed
- * by a probe again: append nothing more until {@code awaitHeld} says so.
+ * <p>The writer of the file must follow these rules:
+ * <ul>
+ *   <li>Append only complete lines.
+ *   <li>Append nothing until the process is blocked at the end of the file. mfsmaster first probes the start and the
+ *       end of the file, and skips the file if it sees a partial line ({@code changelog_findlastversion}, changelog.c
+ *       3.0.117).
+ *   <li>The file may be empty. The first probe is then a read at the end, and blocks. The probing continues after the
+ *       first append, so append nothing more until {@code awaitHeld} returns true.
+ * </ul>
  */
 package org.mfsha.linux.gate;

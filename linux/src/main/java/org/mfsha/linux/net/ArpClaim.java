@@ -2,5 +2,5 @@ package org.mfsha.linux.net;
 
 import java.net.Inet4Address;
 
-/** Another machine said by ARP that it has the address. */
+/** A claim to an IPv4 address that another machine made in an ARP packet. */
 public record ArpClaim(Inet4Address address, MacAddress owner) {}

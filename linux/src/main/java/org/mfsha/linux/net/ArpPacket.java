@@ -6,16 +6,16 @@ import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
-/** An ARP packet for IPv4 over Ethernet in its frame (RFC 826). */
+/** An ARP packet for IPv4 over Ethernet (RFC 826), encoded as a complete Ethernet frame. */
 record ArpPacket(short operation, MacAddress sender, Inet4Address senderIp, MacAddress target, Inet4Address targetIp) {
     static final short REQUEST = 1;
     static final short REPLY = 2;
     static final MacAddress BROADCAST = new MacAddress("ff:ff:ff:ff:ff:ff");
-    static final MacAddress NOBODY = new MacAddress("00:00:00:00:00:00");
+    static final MacAddress UNSPECIFIED = new MacAddress("00:00:00:00:00:00");
     private static final long ARP_ETHERNET_IPV4 = 0x0806_0001_0800_0604L;
     private static final int FRAME_BYTES = 42;
 
-    /** As it goes over the wire to one host, or to all. */
+    /** Encodes the packet as an Ethernet frame for a unicast or broadcast destination. */
     byte[] frame(MacAddress destination) {
         return ByteBuffer.allocate(FRAME_BYTES)
                 .put(destination.bytes())
@@ -37,19 +37,19 @@ record ArpPacket(short operation, MacAddress sender, Inet4Address senderIp, MacA
         return Optional.of(new ArpPacket(packet.getShort(), mac(packet), ip(packet), mac(packet), ip(packet)));
     }
 
-    private static MacAddress mac(ByteBuffer from) {
+    private static MacAddress mac(ByteBuffer buffer) {
         byte[] bytes = new byte[6];
-        from.get(bytes);
+        buffer.get(bytes);
         return MacAddress.of(bytes);
     }
 
-    private static Inet4Address ip(ByteBuffer from) {
+    private static Inet4Address ip(ByteBuffer buffer) {
         byte[] bytes = new byte[4];
-        from.get(bytes);
+        buffer.get(bytes);
         try {
             return (Inet4Address) InetAddress.getByAddress(bytes);
         } catch (UnknownHostException e) {
-            throw new IllegalStateException("four bytes are an address", e);
+            throw new IllegalStateException("could not convert four bytes to an IPv4 address", e);
         }
     }
 }

@@ -15,8 +15,8 @@ import java.util.Set;
 import org.mfsha.linux.NativeSocket;
 
 /**
- * ARP on one interface (packet(7)). Needs CAP_NET_RAW. Many threads may announce; one at a time may
- * probe or listen, for each packet is received once.
+ * Sends and receives ARP packets on one interface (packet(7)). Requires CAP_NET_RAW. Several threads may announce
+ * concurrently, but only one at a time may probe or wait for claims, because each packet is received only once.
  */
 public final class ArpSocket implements AutoCloseable {
     private static final int AF_PACKET = 17;
@@ -40,11 +40,11 @@ public final class ArpSocket implements AutoCloseable {
     /**
      * Opens a socket on an Ethernet interface.
      *
-     * @throws IOException when there is no such interface, it has no Ethernet address, or the kernel refuses
+     * @throws IOException if the interface does not exist or has no MAC address, or if the kernel refuses
      */
     public static ArpSocket open(String interfaceName) throws IOException {
         MacAddress mac = InterfaceAddresses.mac(interfaceName)
-                .orElseThrow(() -> new IOException("no Ethernet interface " + interfaceName));
+                .orElseThrow(() -> new IOException("could not find Ethernet interface " + interfaceName));
         byte[] link = linkAddress(NetworkInterface.getByName(interfaceName).getIndex());
         NativeSocket socket =
                 NativeSocket.open(AF_PACKET, SOCK_RAW, Short.toUnsignedInt(Short.reverseBytes(ETH_P_ARP)));
@@ -57,49 +57,54 @@ public final class ArpSocket implements AutoCloseable {
         }
     }
 
-    /** Tells everybody that the address is here: one gratuitous request and one reply (RFC 5944, 4.6). */
+    /** Broadcasts that this host owns the address, with one gratuitous ARP request and one reply (RFC 5944, 4.6). */
     public void announce(Inet4Address address) throws IOException {
-        send(new ArpPacket(ArpPacket.REQUEST, mac, address, ArpPacket.NOBODY, address));
+        send(new ArpPacket(ArpPacket.REQUEST, mac, address, ArpPacket.UNSPECIFIED, address));
         send(new ArpPacket(ArpPacket.REPLY, mac, address, ArpPacket.BROADCAST, address));
     }
 
     /**
-     * Tells single hosts the same: switches and hypervisors may drop broadcasts about an address that they do not know. Whose
-     * hardware address is not known here yet is asked for it and told the next time; repeat this some ten milliseconds later.
+     * Announces the address to individual hosts by unicast, because switches and hypervisors may drop broadcasts about
+     * an address that is unknown to them. A host that is not in the ARP cache is only resolved, and is notified by the
+     * next call. Callers should therefore repeat the call after some tens of milliseconds.
      */
     public void announceTo(Set<Inet4Address> hosts, Inet4Address address) throws IOException {
-        Map<Inet4Address, MacAddress> neighbours = Neighbours.on(interfaceName);
+        Map<Inet4Address, MacAddress> neighbours = ArpCache.on(interfaceName);
         for (Inet4Address host : hosts) {
             MacAddress neighbour = neighbours.get(host);
             if (neighbour == null) {
-                acquaint(host);
+                triggerArpResolution(host);
             } else {
-                send(new ArpPacket(ArpPacket.REQUEST, mac, address, ArpPacket.NOBODY, address), neighbour);
+                send(new ArpPacket(ArpPacket.REQUEST, mac, address, ArpPacket.UNSPECIFIED, address), neighbour);
             }
         }
     }
 
-    /** Has the kernel find out where a host is: any packet does. */
-    private static void acquaint(Inet4Address host) {
-        try (DatagramSocket any = new DatagramSocket()) {
-            any.send(new DatagramPacket(new byte[0], 0, host, DISCARD_PORT));
+    /** Sends an empty datagram to the host, which makes the kernel resolve its MAC address. */
+    private static void triggerArpResolution(Inet4Address host) {
+        try (DatagramSocket udpSocket = new DatagramSocket()) {
+            udpSocket.send(new DatagramPacket(new byte[0], 0, host, DISCARD_PORT));
         } catch (IOException _) {
-            // It cannot be reached now, and is asked again with the next announcement. The others should hear this one.
+            // The host is unreachable. The next announcement retries it; continue with the other hosts.
         }
     }
 
-    /** Asks who has the address, without naming a sender (RFC 5227, 2.1.1). Empty: nobody answered in time. */
-    public Optional<MacAddress> probe(Inet4Address address, Duration time) throws IOException {
-        Inet4Address unnamed = (Inet4Address) InetAddress.getByAddress(new byte[4]);
-        send(new ArpPacket(ArpPacket.REQUEST, mac, unnamed, ArpPacket.NOBODY, address));
-        return nextClaim(address, time).map(ArpClaim::owner);
+    /**
+     * Sends an ARP probe, a request without a sender IP address (RFC 5227, 2.1.1). Returns the MAC address of the
+     * owner; empty if no host replied before the timeout.
+     */
+    public Optional<MacAddress> probe(Inet4Address address, Duration timeout) throws IOException {
+        Inet4Address unspecified = (Inet4Address) InetAddress.getByAddress(new byte[4]);
+        send(new ArpPacket(ArpPacket.REQUEST, mac, unspecified, ArpPacket.UNSPECIFIED, address));
+        return nextClaim(address, timeout).map(ArpClaim::owner);
     }
 
-    /** Waits for a packet of another machine that names the address as its own. */
-    public Optional<ArpClaim> nextClaim(Inet4Address address, Duration time) throws IOException {
-        long deadline = System.nanoTime() + time.toNanos();
-        for (long left = time.toNanos(); left >= 0; left = deadline - System.nanoTime()) {
-            Optional<ArpPacket> packet = socket.receive(Duration.ofNanos(left)).flatMap(ArpPacket::parse);
+    /** Waits for an ARP packet in which another machine claims the address; empty if the timeout expires. */
+    public Optional<ArpClaim> nextClaim(Inet4Address address, Duration timeout) throws IOException {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        for (long remaining = timeout.toNanos(); remaining >= 0; remaining = deadline - System.nanoTime()) {
+            Optional<ArpPacket> packet =
+                    socket.receive(Duration.ofNanos(remaining)).flatMap(ArpPacket::parse);
             if (packet.isPresent()
                     && packet.get().senderIp().equals(address)
                     && !packet.get().sender().equals(mac)) {
@@ -117,7 +122,7 @@ public final class ArpSocket implements AutoCloseable {
         socket.send(packet.frame(destination), link);
     }
 
-    /** struct sockaddr_ll, packet(7). */
+    /** Builds a struct sockaddr_ll (packet(7)). */
     private static byte[] linkAddress(int index) {
         return ByteBuffer.allocate(20)
                 .order(ByteOrder.nativeOrder())

@@ -13,101 +13,108 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Packets between the shared address and the MooseFS ports that are kept back, in an nftables table of
- * its own that is named after the address: a host may have several. A mount on this host is a client like any other, but
- * needs no {@link Rule#QUIET_DEATH}.
- * Needs CAP_NET_ADMIN. One thread at a time.
+ * Manages the nftables rules that drop or delay packets of the MooseFS ports at the virtual IP. The rules are in a
+ * dedicated table that is named after the virtual IP, because a host may have several. A mount on this host is treated
+ * like any other client, except that it does not need {@link Rule#SUPPRESS_CLOSE}. Requires CAP_NET_ADMIN. Not
+ * thread-safe.
  */
 public final class Firewall implements AutoCloseable {
-    /** What can be kept back; any set of these is one state. */
+    /** The optional filter rules. They can be combined freely. */
     public enum Rule {
         /**
-         * The kernel's good-byes of a dying mfsmaster (FIN, or RST with ACK) do not leave: clients must not
-         * learn of the death before a new leader resets them. A plain RST, the answer to a tickled ACK, does,
-         * except to the peers named by {@link #keepQuietTo}: they are connected here, and if their master dies a
-         * plain RST would be the kernel's answer to whatever they were just sending.
+         * Drops the segments that the kernel sends when mfsmaster dies (FIN, or RST with ACK). Clients must not notice
+         * the failure before a new leader resets their connections. A plain RST, which is how a tickle resets a stale
+         * connection, is allowed, except to the peers passed to {@link #suppressResetsTo}. Those peers are connected to this
+         * host, and if its mfsmaster dies, the kernel would respond to their next segment with a plain RST.
          */
-        QUIET_DEATH,
+        SUPPRESS_CLOSE,
         /**
-         * Nothing arrives at the ports of clients and chunkservers, at whatever address, and connections to the shared
-         * one end without a word. Metaloggers make no changes and are let in. Ends by itself {@link #LONGEST_HOLD} after
-         * the last {@link #apply}: whoever holds clients back may die, and must not take the service with him.
+         * Drops all packets to the client and chunkserver ports, on any local address, and drops outgoing FIN and RST
+         * segments from these ports at the virtual IP. Metaloggers are not blocked, because they do not modify
+         * metadata. The rule expires {@link #BLOCK_TIMEOUT} after the last {@link #apply}, so that the service stays
+         * available if the agent dies.
          */
-        HOLD_ALL_INCOMING
+        BLOCK_INCOMING
     }
 
-    /** After so long {@link Rule#HOLD_ALL_INCOMING} means nothing any more. */
-    public static final Duration LONGEST_HOLD = Duration.ofSeconds(5);
+    /** The time after which {@link Rule#BLOCK_INCOMING} expires. */
+    public static final Duration BLOCK_TIMEOUT = Duration.ofSeconds(5);
 
     /**
-     * Orders that make a chunk, with their lengths in bytes: MATOCS_CREATE, MATOCS_DUPLICATE and MATOCS_DUPTRUNC
-     * (MFSCommunication.h, 3.0.117 to 4.59.2).
+     * The message types that make a chunkserver create a chunk, mapped to their lengths in bytes: MATOCS_CREATE,
+     * MATOCS_DUPLICATE and MATOCS_DUPTRUNC (MFSCommunication.h, 3.0.117 to 4.59.2).
      */
-    private static final Map<Integer, Integer> MAKE_A_CHUNK = Map.of(110, 20, 130, 32, 170, 36);
+    private static final Map<Integer, Integer> CHUNK_CREATION_COMMANDS = Map.of(110, 20, 130, 32, 170, 36);
 
-    /** mfsmaster writes at once what it has for a chunkserver. */
-    private static final int ORDERS_AT_ONCE = 4;
+    /**
+     * A segment may contain several commands, because mfsmaster sends all pending commands for a chunkserver in one
+     * write.
+     */
+    private static final int MAX_COMMANDS_PER_SEGMENT = 4;
 
-    /** Of IP, and of TCP without and with time stamps. */
-    private static final List<Integer> HEADS_BYTES = List.of(40, 52);
+    /** The combined length of the IP and TCP headers in bytes, without and with TCP timestamps. */
+    private static final List<Integer> HEADER_LENGTHS = List.of(40, 52);
 
     private static final String FAMILY = "inet ";
-    private static final String WAITING = "waiting";
+    private static final String QUEUE_CHAIN = "waiting";
 
-    private final String shared;
-    /** The table with its family. */
+    private final String virtualIp;
+    /** The table name, prefixed with its family. */
     private final String name;
 
     private final Ports ports;
     private String connected = "";
     private String hosted = "";
     private boolean mayHaveHostedRules;
-    private OptionalInt answers = OptionalInt.empty();
-    private boolean dropsUnqueuedAnswers;
-    private boolean kernelKnowsOfThat = true;
+    private OptionalInt replyQueueNumber = OptionalInt.empty();
+    private boolean dropsUnqueuedReplies;
+    private boolean dropSettingApplied = true;
 
-    /** Where the master at the shared address listens. */
+    /** The ports on which mfsmaster listens at the virtual IP. */
     public record Ports(int metaloggers, int chunkservers, int clients) {}
 
-    private Firewall(Inet4Address shared, Ports ports) {
-        this.shared = shared.getHostAddress();
-        this.name = FAMILY + "mfsha-" + this.shared;
+    private Firewall(Inet4Address virtualIp, Ports ports) {
+        this.virtualIp = virtualIp.getHostAddress();
+        this.name = FAMILY + "mfsha-" + this.virtualIp;
         this.ports = ports;
     }
 
-    /** Makes an empty table for the shared address; one that a dead agent left is replaced. */
-    public static Firewall open(Inet4Address shared, Ports ports) throws IOException {
-        Firewall firewall = new Firewall(shared, ports);
-        // Once there was one name for all: what an agent of that time left behind would hold clients back for ever.
-        Nft.apply(deletion("inet mfsha") + deletion(firewall.name) + firewall.table(EnumSet.noneOf(Rule.class)));
+    /** Creates an empty table for the virtual IP, replacing any table left behind by a previous agent process. */
+    public static Firewall open(Inet4Address virtualIp, Ports ports) throws IOException {
+        Firewall firewall = new Firewall(virtualIp, ports);
+        Nft.apply(deleteTableScript(firewall.name) + firewall.tableScript(EnumSet.noneOf(Rule.class)));
         return firewall;
     }
 
     /**
-     * Why nftables on this host rejects the table; empty if it accepts it. Changes nothing. The rules for synchronous replication
-     * match the payload of packets ({@code @ih}, Linux 5.16).
+     * Checks whether nftables on this host accepts the table, without changing anything. Returns the error message;
+     * empty on success. The rules for synchronous replication match on the packet payload ({@code @ih}, Linux 5.16).
      */
-    public static Optional<String> obstacle() {
-        var nowhere = new Firewall(Inet4Address.ofLiteral("0.0.0.0"), new Ports(1, 2, 3));
-        nowhere.dropsUnqueuedAnswers = true;
+    public static Optional<String> blocker() {
+        var dummy = new Firewall(Inet4Address.ofLiteral("0.0.0.0"), new Ports(1, 2, 3));
+        dummy.dropsUnqueuedReplies = true;
         try {
-            Nft.check(nowhere.table(EnumSet.allOf(Rule.class)));
+            Nft.check(dummy.tableScript(EnumSet.allOf(Rule.class)));
             return Optional.empty();
         } catch (IOException e) {
             return Optional.of(
-                    String.valueOf(e.getMessage()).lines().findFirst().orElse("")); // One fault causes many.
+                    String.valueOf(e.getMessage()).lines().findFirst().orElse("")); // Later lines are follow-up errors.
         }
     }
 
-    /** Names the peers that are connected to this host's master now. Takes effect with the next state. */
-    public void keepQuietTo(Set<InetSocketAddress> peers) {
+    /**
+     * Sets the peers that are currently connected to the local mfsmaster; see {@link Rule#SUPPRESS_CLOSE}. Takes effect
+     * with the next {@link #apply}.
+     */
+    public void suppressResetsTo(Set<InetSocketAddress> peers) {
         connected = elements(peers);
     }
 
     /**
-     * Names the connected peers in {@link HostedNetworks}. Once the virtual IP has left this host, their packets to it are answered with
-     * a TCP reset. The next leader cannot do that: it cannot reach their addresses. Takes effect with the next state. Without such
-     * peers no rule is added; with them, CONFIG_NFT_REJECT_INET and CONFIG_NFT_FIB_INET are needed.
+     * Sets the connected peers that are in {@link HostedNetworks}. Once the virtual IP has left this host, their
+     * packets to it are answered with a TCP reset. The next leader cannot reset these connections, because it cannot
+     * reach the peers' addresses. Takes effect with the next {@link #apply}. If there are no such peers, no rule is
+     * added; otherwise CONFIG_NFT_REJECT_INET and CONFIG_NFT_FIB_INET are required.
      */
     public void resetAfterRelease(Set<InetSocketAddress> peers) {
         hosted = elements(peers);
@@ -120,78 +127,90 @@ public final class Firewall implements AutoCloseable {
     }
 
     /**
-     * Has what mfsmaster says to clients and chunkservers wait in a queue, or not any more. Takes effect with the next state. Segments
-     * without content pass, and so do up to four orders to make a chunk, if all are of one kind. A chunk that no file has does no harm.
-     * But if the standby knows of one that no chunkserver was told to make, its writer hangs after a takeover; and if that was to be a
-     * copy, its file has lost what the old one holds.
+     * Diverts the packets that mfsmaster sends to clients and chunkservers into the given queue, or stops diverting
+     * them if the argument is empty. Takes effect with the next {@link #apply}.
      *
-     * @throws IOException when this kernel cannot do that; then it is as with nothing in the queue's place
+     * <p>Segments without payload bypass the queue, as do segments that consist of up to four chunk creation commands
+     * of the same type. A chunk that belongs to no file is harmless. But if the standby knows of a chunk that no
+     * chunkserver was asked to create, the client that writes to it hangs after a takeover; and if the chunk was to be
+     * a duplicate, its file loses the data of the original chunk.
+     *
+     * @throws IOException if the kernel does not support packet queues; the effect is then the same as with an empty
+     *     argument
      */
-    public void queueAnswers(Optional<HeldAnswers> held) throws IOException {
-        answers = OptionalInt.empty();
-        if (held.isPresent()) {
-            int queue = held.get().queue().number();
-            makeQueue(queue);
-            answers = OptionalInt.of(queue);
+    public void queueReplies(Optional<ReplyQueue> replyQueue) throws IOException {
+        replyQueueNumber = OptionalInt.empty();
+        if (replyQueue.isPresent()) {
+            int queue = replyQueue.get().queue().number();
+            createQueueChain(queue);
+            replyQueueNumber = OptionalInt.of(queue);
         }
     }
 
     /**
-     * Whether what mfsmaster says goes nowhere where it cannot wait in a queue; else it passes. Takes effect with the next state.
+     * Sets whether mfsmaster's replies are dropped, instead of delivered, while no queue is configured. Takes effect
+     * with the next {@link #apply}.
      *
-     * @return whether a state must be applied for it
+     * @return whether {@link #apply} must be called for the setting to take effect
      */
-    public boolean dropUnqueuedAnswers(boolean drop) {
-        kernelKnowsOfThat &= drop == dropsUnqueuedAnswers;
-        dropsUnqueuedAnswers = drop;
-        return !kernelKnowsOfThat;
+    public boolean dropUnqueuedReplies(boolean drop) {
+        dropSettingApplied &= drop == dropsUnqueuedReplies;
+        dropsUnqueuedReplies = drop;
+        return !dropSettingApplied;
     }
 
-    /** A chain without a rule would let everything pass, so this one is never there without it, and made nowhere else. */
-    private void makeQueue(int number) throws IOException {
-        String chain = "chain " + name + " " + WAITING + "\n";
+    /**
+     * Creates the chain that sends packets to the queue. An empty chain would accept all packets, so the chain is
+     * created only here, and is deleted if its rule cannot be added.
+     */
+    private void createQueueChain(int number) throws IOException {
+        String chain = "chain " + name + " " + QUEUE_CHAIN + "\n";
         Nft.apply("add table " + name + "\nadd " + chain + "flush " + chain);
         try {
-            Nft.queue(table(), WAITING, number);
+            Nft.queue(tableName(), QUEUE_CHAIN, number);
         } catch (IOException e) {
             Nft.apply("delete " + chain);
             throw e;
         }
     }
 
-    private String table() {
+    private String tableName() {
         return name.substring(FAMILY.length());
     }
 
-    /** Whether all of it is there. Somebody may flush the packet filter; the next state makes it again. */
-    public boolean isThere() throws IOException {
-        return Nft.hasChain(table(), "answers") && (answers.isEmpty() || Nft.hasChain(table(), WAITING));
+    /**
+     * Returns whether the table's chains still exist. Another program may flush the ruleset; the next {@link #apply}
+     * recreates them.
+     */
+    public boolean isInstalled() throws IOException {
+        return Nft.hasChain(tableName(), "answers")
+                && (replyQueueNumber.isEmpty() || Nft.hasChain(tableName(), QUEUE_CHAIN));
     }
 
-    /** Replaces the state by exactly these rules, atomically. */
+    /** Atomically installs exactly these optional rules, together with any pending settings. */
     public void apply(Set<Rule> rules) throws IOException {
-        if (answers.isPresent() && !isThere()) {
-            makeQueue(answers.getAsInt());
+        if (replyQueueNumber.isPresent() && !isInstalled()) {
+            createQueueChain(replyQueueNumber.getAsInt());
         }
         mayHaveHostedRules |= !hosted.isEmpty();
-        Nft.apply(table(
-                rules)); // Refused as a whole if the table is flushed just now: what should wait has no chain then.
-        kernelKnowsOfThat = true;
+        Nft.apply(tableScript(
+                rules)); // Fails atomically after a concurrent flush, because the queue chain is then missing.
+        dropSettingApplied = true;
         mayHaveHostedRules = !hosted.isEmpty();
     }
 
     /** Deletes the table. */
     @Override
     public void close() throws IOException {
-        Nft.apply(deletion(name));
+        Nft.apply(deleteTableScript(name));
     }
 
-    /** Also of a table that is not there. */
-    static String deletion(String name) {
+    /** Returns an nft script that deletes a table, and also succeeds if the table does not exist. */
+    static String deleteTableScript(String name) {
         return "add table " + name + "\ndelete table " + name + "\n";
     }
 
-    private String table(Set<Rule> rules) {
+    private String tableScript(Set<Rule> rules) {
         StringBuilder text = new StringBuilder("""
                 add table %1$s
                 add set %1$s connected { type ipv4_addr . inet_service; size 65535; }
@@ -212,39 +231,41 @@ public final class Firewall implements AutoCloseable {
             text.append("add element " + name + " connected { " + connected + " }\n");
         }
         appendHostedRules(text);
-        if (rules.contains(Rule.HOLD_ALL_INCOMING)) {
-            String limit = " timeout " + LONGEST_HOLD.toSeconds() + "s";
-            text.append("add element " + name + " shut { " + ports.chunkservers + limit + ", " + ports.clients + limit
-                    + " }\n");
+        if (rules.contains(Rule.BLOCK_INCOMING)) {
+            String timeout = " timeout " + BLOCK_TIMEOUT.toSeconds() + "s";
+            text.append("add element " + name + " shut { " + ports.chunkservers + timeout + ", " + ports.clients
+                    + timeout + " }\n");
         }
         text.append("add rule " + name + " out ip saddr ")
-                .append(shared)
+                .append(virtualIp)
                 .append(" tcp flags & (fin | rst) != 0x0 tcp sport @shut drop\n");
-        if (answers.isPresent()
-                || dropsUnqueuedAnswers) { // After the other chain, for what is let go comes back to none.
+        if (replyQueueNumber.isPresent()
+                || dropsUnqueuedReplies) { // Runs after chain "out", because a released packet does not resume its
+            // chain.
             text.append("add rule " + name + " answers ip saddr ")
-                    .append(shared)
+                    .append(virtualIp)
                     .append(" tcp sport " + ports.chunkservers + " jump orders\n");
-            MAKE_A_CHUNK.forEach((type, length) -> letOrdersPass(text, type, length));
+            CHUNK_CREATION_COMMANDS.forEach((type, length) -> appendCommandExemption(text, type, length));
             text.append("add rule " + name + " answers ip saddr ")
-                    .append(shared)
+                    .append(virtualIp)
                     .append(" tcp sport { " + ports.chunkservers + ", " + ports.clients + " } @ih,0,8 >= 0 "
-                            + (answers.isPresent() ? "jump " + WAITING : "drop") + "\n");
+                            + (replyQueueNumber.isPresent() ? "jump " + QUEUE_CHAIN : "drop") + "\n");
         }
         text.append("add rule " + name + " out oifname lo accept\n");
-        if (rules.contains(Rule.QUIET_DEATH)) {
-            text.append("add rule " + name + " out tcp flags & (fin | rst) == 0x0 accept\n"); // Nearly all there is.
+        if (rules.contains(Rule.SUPPRESS_CLOSE)) {
+            text.append("add rule " + name + " out tcp flags & (fin | rst) == 0x0 accept\n"); // The common case.
             text.append("add rule " + name + " out meta mark " + TransparentProxy.VISIBLE_CLOSE_MARK + " accept\n");
-            out(text, "fin == fin");
-            out(text, "(rst | ack) == (rst | ack)");
-            out(text, "rst == rst ip daddr . tcp dport @connected");
+            appendDropRule(text, "fin == fin");
+            appendDropRule(text, "(rst | ack) == (rst | ack)");
+            appendDropRule(text, "rst == rst ip daddr . tcp dport @connected");
         }
         return text.toString();
     }
 
     /**
-     * The forward hook would not work: the kernel drops a packet before that hook as long as a socket of the old master matches it
-     * (net/ipv4/ip_forward.c). Resets that the kernel sends while the address is still local remain subject to the other rules.
+     * Appends the rules for {@link #resetAfterRelease}. They use the prerouting hook, because the kernel drops a packet
+     * before the forward hook as long as a socket of the old mfsmaster matches it (net/ipv4/ip_forward.c). Resets that
+     * the kernel sends while the virtual IP is still local remain subject to the other rules.
      */
     private void appendHostedRules(StringBuilder text) {
         if (!mayHaveHostedRules) {
@@ -269,24 +290,24 @@ public final class Firewall implements AutoCloseable {
                 add rule %1$s released ip daddr %3$s tcp dport %4$s ip saddr . tcp sport @hosted \
                 fib daddr type != local reject with tcp reset
                 add rule %1$s out ip saddr %3$s tcp flags & rst == rst ip daddr . tcp dport @hosted fib saddr type != local accept
-                """.formatted(name, hosted, shared, master));
+                """.formatted(name, hosted, virtualIp, master));
     }
 
-    private void letOrdersPass(StringBuilder text, int type, int length) {
+    private void appendCommandExemption(StringBuilder text, int type, int length) {
         String types = "";
-        for (int count = 1; count <= ORDERS_AT_ONCE; count++) {
+        for (int count = 1; count <= MAX_COMMANDS_PER_SEGMENT; count++) {
             int content = count * length;
             types += "@ih," + (content - length) * Byte.SIZE + ",32 " + type + " ";
-            String lengths = HEADS_BYTES.stream()
-                    .map(heads -> Integer.toString(heads + content))
+            String lengths = HEADER_LENGTHS.stream()
+                    .map(headerLength -> Integer.toString(headerLength + content))
                     .collect(Collectors.joining(", "));
             text.append("add rule " + name + " orders ip length { " + lengths + " } " + types + "accept\n");
         }
     }
 
-    private void out(StringBuilder text, String flags) {
+    private void appendDropRule(StringBuilder text, String flags) {
         text.append("add rule " + name + " out ip saddr ")
-                .append(shared)
+                .append(virtualIp)
                 .append(" tcp sport { " + ports.metaloggers + ", " + ports.chunkservers + ", " + ports.clients + " }");
         text.append(" tcp flags & ").append(flags).append(" drop\n");
     }

@@ -19,14 +19,14 @@ import java.util.stream.Collectors;
 public record HostedNetworks(List<Subnet> subnets) {
     private static final int RTF_GATEWAY = 0x2;
 
-    /** Keeps its own copy of the list. */
+    /** Copies the list. */
     public HostedNetworks {
         subnets = List.copyOf(subnets);
     }
 
     /** An IPv4 network; both numbers have the first octet in their highest bits. {@link #toString} returns CIDR notation. */
     public record Subnet(int address, int mask) {
-        /** Whether an IPv4 address is in this network. */
+        /** Returns whether an IPv4 address is in this network. */
         public boolean contains(InetAddress host) {
             return (ByteBuffer.wrap(host.getAddress()).getInt() & mask) == address;
         }
@@ -75,7 +75,7 @@ public record HostedNetworks(List<Subnet> subnets) {
         return ByteOrder.nativeOrder() == ByteOrder.BIG_ENDIAN ? value : Integer.reverseBytes(value);
     }
 
-    /** The hosted network that contains an IPv4 address; empty for any other address. */
+    /** Returns the hosted network that contains an IPv4 address; empty for any other address. */
     public Optional<Subnet> of(InetAddress host) {
         return subnets.stream().filter(subnet -> subnet.contains(host)).findFirst();
     }

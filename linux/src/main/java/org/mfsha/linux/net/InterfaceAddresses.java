@@ -11,26 +11,28 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** What this host's interfaces are and have, at the moment of the call. */
+/** Queries the current addresses and link state of this host's network interfaces. */
 public final class InterfaceAddresses {
     private static final int ETHERNET_ADDRESS_BYTES = 6;
 
     private InterfaceAddresses() {}
 
-    /** Whether the interface exists and has the address. */
+    /** Returns whether the interface exists and has the address. */
     public static boolean has(String interfaceName, Inet4Address address) throws IOException {
         return find(interfaceName)
                 .map(found -> found.inetAddresses().anyMatch(address::equals))
                 .orElse(false);
     }
 
-    /** Whether the interface exists, is up and has a link. */
+    /** Returns whether the interface exists, is up and has a link. */
     public static boolean hasLink(String interfaceName) throws IOException {
         Optional<NetworkInterface> found = find(interfaceName);
         return found.isPresent() && found.get().isUp();
     }
 
-    /** Whether the interface has both a link and the address, so that packets for it can arrive. */
+    /**
+     * Returns whether the interface has both a link and the address, so that it can receive packets for that address.
+     */
     public static boolean hasWithLink(String interfaceName, Inet4Address address) throws IOException {
         Optional<NetworkInterface> found = find(interfaceName);
         return found.isPresent()
@@ -38,7 +40,7 @@ public final class InterfaceAddresses {
                 && found.get().isUp();
     }
 
-    /** The interface's Ethernet address, if it exists and has one. */
+    /** Returns the MAC address of the interface; empty if the interface does not exist or has no MAC address. */
     public static Optional<MacAddress> mac(String interfaceName) throws IOException {
         Optional<NetworkInterface> found = find(interfaceName);
         return found.isPresent()
@@ -47,8 +49,8 @@ public final class InterfaceAddresses {
     }
 
     /**
-     * The Ethernet addresses of the interfaces that are up, first those with an IPv4 address. By default Linux answers an ARP
-     * request for any local address on any of them (ip-sysctl.rst, arp_ignore).
+     * Returns the MAC addresses of all interfaces that are up, starting with the interfaces that have an IPv4 address.
+     * By default, Linux answers an ARP request for any local address on any interface (ip-sysctl.rst, arp_ignore).
      */
     public static List<MacAddress> macs() throws IOException {
         List<MacAddress> withAddress = new ArrayList<>();
@@ -68,8 +70,8 @@ public final class InterfaceAddresses {
     }
 
     /**
-     * Whether programs may listen on an address that this host does not have
-     * (net.ipv4.ip_nonlocal_bind). It must be off: a standby that lost its gate must fail to bind.
+     * Returns whether programs may bind to an address that this host does not have (net.ipv4.ip_nonlocal_bind). The
+     * setting must be off, so that a standby's mfsmaster cannot bind to the virtual IP if the gate fails.
      */
     public static boolean nonlocalBindAllowed() throws IOException {
         return !Files.readString(Path.of("/proc/sys/net/ipv4/ip_nonlocal_bind"))

@@ -15,27 +15,33 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Who has the ports of this host, IPv6 included. Only root sees the processes of others. */
+/**
+ * Finds the processes that listen on ports of this host, over IPv4 or IPv6. Only root can identify the processes of
+ * other users.
+ */
 public final class Listeners {
     private static final String TCP_LISTENING = "0A";
     private static final String UDP_BOUND = "07";
 
     /**
-     * One port that is taken.
+     * A port that is in use, and the process that uses it.
      *
-     * @param pid 0 when the process cannot be seen
-     * @param program its name; empty when it cannot be seen
+     * @param pid the process ID; 0 if the process cannot be identified
+     * @param program the process name; empty if the process cannot be identified
      */
     public record Listener(int port, long pid, String program) {
         @Override
         public String toString() {
-            return pid == 0 ? "a process that cannot be seen" : program + " " + pid;
+            return pid == 0 ? "an unidentified process" : program + " " + pid;
         }
     }
 
     private Listeners() {}
 
-    /** Which of some ports are taken, TCP and UDP, and by whom; by port (proc_net(5), proc_pid_fd(5)). */
+    /**
+     * Returns those of the given TCP and UDP ports that are in use, with their processes, sorted by port (proc_net(5),
+     * proc_pid_fd(5)).
+     */
     public static List<Listener> on(Set<Integer> ports) throws IOException {
         Map<String, Integer> sockets = new HashMap<>();
         for (String table : List.of("tcp", "tcp6", "udp", "udp6")) {
@@ -46,7 +52,7 @@ public final class Listeners {
         if (!sockets.isEmpty()) {
             try (DirectoryStream<Path> processes = Files.newDirectoryStream(Path.of("/proc"), "[0-9]*")) {
                 for (Path process : processes) {
-                    for (Integer port : held(process, sockets)) {
+                    for (Integer port : portsHeldBy(process, sockets)) {
                         found.put(port, listener(process, port));
                     }
                 }
@@ -56,9 +62,10 @@ public final class Listeners {
     }
 
     /**
-     * Whether a process may be the one that listens on a TCP port over IPv4.
+     * Returns whether the given process may be listening on a TCP port over IPv4.
      *
-     * @return also true if the caller is not permitted to read the process's descriptors; false if the process has exited
+     * @return also true if the caller is not permitted to read the process's descriptors; false if the process has
+     *     exited
      */
     public static boolean mayListen(long pid, int port) throws IOException {
         Set<String> sockets =
@@ -70,7 +77,7 @@ public final class Listeners {
                         return true;
                     }
                 } catch (NoSuchFileException _) {
-                    // The descriptor has been closed since.
+                    // The descriptor was closed in the meantime.
                 }
             }
             return false;
@@ -83,13 +90,16 @@ public final class Listeners {
         }
     }
 
-    /** The inodes of the sockets that have the ports, as a descriptor's link names them. */
+    /**
+     * Maps each socket that is bound to one of the ports to its port. The keys have the form of link targets in
+     * /proc/PID/fd: "socket:[INODE]".
+     */
     private static Map<String, Integer> sockets(Path table, Set<Integer> ports) throws IOException {
         Map<String, Integer> sockets = new HashMap<>();
-        String taken = table.getFileName().toString().startsWith("tcp") ? TCP_LISTENING : UDP_BOUND;
+        String listeningState = table.getFileName().toString().startsWith("tcp") ? TCP_LISTENING : UDP_BOUND;
         for (String line : Files.exists(table) ? Files.readAllLines(table) : List.<String>of()) {
             String[] fields = line.strip().split("\\s+", 11);
-            if (fields.length == 11 && fields[3].equals(taken)) {
+            if (fields.length == 11 && fields[3].equals(listeningState)) {
                 int port = Integer.parseInt(fields[1].substring(fields[1].indexOf(':') + 1), 16);
                 if (ports.contains(port)) {
                     sockets.put("socket:[" + fields[9] + "]", port);
@@ -99,7 +109,7 @@ public final class Listeners {
         return sockets;
     }
 
-    private static List<Integer> held(Path process, Map<String, Integer> sockets) {
+    private static List<Integer> portsHeldBy(Path process, Map<String, Integer> sockets) {
         List<Integer> ports = new ArrayList<>();
         try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(process.resolve("fd"))) {
             for (Path descriptor : descriptors) {
@@ -109,7 +119,7 @@ public final class Listeners {
                 }
             }
         } catch (IOException | DirectoryIteratorException _) {
-            return List.copyOf(ports); // It has ended since, or belongs to somebody else.
+            return List.copyOf(ports); // The process has exited, or belongs to another user.
         }
         return List.copyOf(ports);
     }
@@ -118,7 +128,7 @@ public final class Listeners {
         try {
             return Files.readSymbolicLink(descriptor).toString();
         } catch (IOException _) {
-            return ""; // Closed since.
+            return ""; // The descriptor was closed in the meantime.
         }
     }
 
@@ -128,7 +138,7 @@ public final class Listeners {
             String name = Files.readString(process.resolve("comm"), StandardCharsets.ISO_8859_1);
             return new Listener(port, pid, name.strip());
         } catch (IOException _) {
-            return new Listener(port, pid, "process"); // It has ended since.
+            return new Listener(port, pid, "process"); // The process has exited in the meantime.
         }
     }
 }

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 import org.mfsha.linux.LinuxException;
 import org.mfsha.linux.NativeSocket;
 
-/** Questions to the kernel's network stack (netlink(7)). */
+/** Sends requests to the kernel's network stack over a netlink socket (netlink(7)). */
 final class Netlink implements AutoCloseable {
     static final int ROUTE = 0;
     static final int SOCK_DIAG = 4;
@@ -23,7 +23,7 @@ final class Netlink implements AutoCloseable {
     static final short REQUEST = 1;
 
     /** NLM_F_REQUEST and NLM_F_DUMP. */
-    static final short REQUEST_ALL = 0x301;
+    static final short REQUEST_DUMP = 0x301;
 
     private static final int AF_NETLINK = 16;
     private static final int SOCK_RAW = 3;
@@ -32,7 +32,7 @@ final class Netlink implements AutoCloseable {
     private static final int ALIGNMENT = 4;
     private static final int ATTRIBUTE_HEADER_BYTES = 4;
     private static final int TYPE_OFFSET = 4;
-    private static final Duration DEADLINE = Duration.ofMillis(500);
+    private static final Duration REPLY_TIMEOUT = Duration.ofMillis(500);
 
     private final NativeSocket socket;
 
@@ -44,7 +44,7 @@ final class Netlink implements AutoCloseable {
         return new Netlink(NativeSocket.open(AF_NETLINK, SOCK_RAW, protocol));
     }
 
-    /** Space for a request of a total length, with its struct nlmsghdr written. */
+    /** Allocates a request of the given total length and writes its struct nlmsghdr. */
     static ByteBuffer request(int bytes, short type, short flags) {
         return ByteBuffer.allocate(bytes)
                 .order(ByteOrder.nativeOrder())
@@ -54,7 +54,7 @@ final class Netlink implements AutoCloseable {
                 .putLong(0);
     }
 
-    /** A message of its parts, with its struct nlmsghdr. */
+    /** Builds a message from a struct nlmsghdr followed by the given parts. */
     static byte[] message(short type, short flags, byte[]... parts) {
         int bytes =
                 HEADER_BYTES + Stream.of(parts).mapToInt(part -> part.length).sum();
@@ -65,12 +65,12 @@ final class Netlink implements AutoCloseable {
         return all;
     }
 
-    /** A struct nfgenmsg, which begins each message to and from netfilter. */
-    static byte[] family(int family, int resource) {
-        return new byte[] {(byte) family, 0, (byte) (resource >> Byte.SIZE), (byte) resource};
+    /** Builds a struct nfgenmsg, the header of every netfilter message. */
+    static byte[] netfilterHeader(int addressFamily, int resource) {
+        return new byte[] {(byte) addressFamily, 0, (byte) (resource >> Byte.SIZE), (byte) resource};
     }
 
-    /** A struct nlattr with its content, filled up to a multiple of four bytes. */
+    /** Builds a struct nlattr with its payload, padded to a multiple of four bytes. */
     static byte[] attribute(int type, byte[]... content) {
         int bytes = ATTRIBUTE_HEADER_BYTES
                 + Stream.of(content).mapToInt(part -> part.length).sum();
@@ -82,7 +82,7 @@ final class Netlink implements AutoCloseable {
         return attribute.array();
     }
 
-    /** An attribute that is a text. */
+    /** Builds a NUL-terminated string attribute. */
     static byte[] attribute(int type, String text) {
         return attribute(type, (text + '\0').getBytes(StandardCharsets.US_ASCII));
     }
@@ -91,50 +91,53 @@ final class Netlink implements AutoCloseable {
         return ByteBuffer.allocate(Integer.BYTES).putInt(value).array();
     }
 
-    /** The answer to a question that has one, with its header. */
-    ByteBuffer ask(ByteBuffer request) throws IOException {
+    /** Sends a request that has a single reply, and returns the reply including its header. */
+    ByteBuffer query(ByteBuffer request) throws IOException {
         send(request);
         return receive();
     }
 
-    /** Every answer to a question of {@link #REQUEST_ALL}, each with its header. */
-    List<ByteBuffer> askForAll(ByteBuffer request) throws IOException {
+    /** Sends a request that has the {@link #REQUEST_DUMP} flags, and returns all replies including their headers. */
+    List<ByteBuffer> dump(ByteBuffer request) throws IOException {
         send(request);
-        List<ByteBuffer> answers = new ArrayList<>();
+        List<ByteBuffer> replies = new ArrayList<>();
         while (true) {
-            ByteBuffer several = receive();
-            for (int at = 0, length; at < several.limit(); at += (length + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT) {
-                length = several.getInt(at);
-                ByteBuffer answer = several.slice(at, length).order(ByteOrder.nativeOrder());
-                if (answer.getShort(TYPE_OFFSET) == DONE) {
-                    return answers;
+            ByteBuffer datagram = receive();
+            for (int offset = 0, length;
+                    offset < datagram.limit();
+                    offset += (length + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT) {
+                length = datagram.getInt(offset);
+                ByteBuffer reply = datagram.slice(offset, length).order(ByteOrder.nativeOrder());
+                if (reply.getShort(TYPE_OFFSET) == DONE) {
+                    return replies;
                 }
-                if (errno(answer) != 0) {
-                    throw LinuxException.of("netlink", errno(answer));
+                if (errno(reply) != 0) {
+                    throw LinuxException.of("netlink", errno(reply));
                 }
-                answers.add(answer);
+                replies.add(reply);
             }
         }
     }
 
     private void send(ByteBuffer request) throws IOException {
-        byte[] kernel = ByteBuffer.allocate(12)
+        byte[] kernelAddress = ByteBuffer.allocate(12)
                 .order(ByteOrder.nativeOrder())
                 .putShort((short) AF_NETLINK)
                 .array();
-        byte[] question = new byte[request.capacity()];
-        request.rewind().get(question);
-        socket.send(question, kernel);
+        byte[] requestBytes = new byte[request.capacity()];
+        request.rewind().get(requestBytes);
+        socket.send(requestBytes, kernelAddress);
     }
 
     private ByteBuffer receive() throws IOException {
-        byte[] answer = socket.receive(DEADLINE).orElseThrow(() -> new IOException("netlink: no answer"));
-        return ByteBuffer.wrap(answer).order(ByteOrder.nativeOrder());
+        byte[] reply = socket.receive(REPLY_TIMEOUT)
+                .orElseThrow(() -> new IOException("netlink: timed out waiting for the kernel's reply"));
+        return ByteBuffer.wrap(reply).order(ByteOrder.nativeOrder());
     }
 
-    /** What the kernel says went wrong, as in errno(3); 0 when nothing did. */
-    static int errno(ByteBuffer answer) {
-        return answer.getShort(TYPE_OFFSET) == ERROR ? -answer.getInt(HEADER_BYTES) : 0;
+    /** Returns the errno(3) value in a reply; 0 if the reply does not report an error. */
+    static int errno(ByteBuffer reply) {
+        return reply.getShort(TYPE_OFFSET) == ERROR ? -reply.getInt(HEADER_BYTES) : 0;
     }
 
     @Override

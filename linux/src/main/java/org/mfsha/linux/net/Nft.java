@@ -11,9 +11,9 @@ import java.util.concurrent.TimeUnit;
 import org.mfsha.linux.Errno;
 import org.mfsha.linux.LinuxException;
 
-/** The packet filter, by the nft program (nft(8)); one call is one transaction of the kernel. */
+/** Configures nftables through the nft(8) program or netlink. Each call is one kernel transaction. */
 final class Nft {
-    private static final Duration DEADLINE = Duration.ofSeconds(2);
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     private static final short NFT_MSG_GETCHAIN = 10 << 8 | 4;
     private static final short NFTA_CHAIN_TABLE = 1;
@@ -31,24 +31,25 @@ final class Nft {
         var ignored = run(rules, "-f", "-");
     }
 
-    /** Lets the program and the kernel judge rules, and changes nothing. */
+    /** Validates rules with the nft program and the kernel, without applying them. */
     static void check(String rules) throws IOException {
         var ignored = run(rules, "--check", "-f", "-");
     }
 
     /**
-     * Whether there is such a chain in a table of the family {@code inet}. Asks the kernel (linux/netfilter/nf_tables.h,
-     * NFT_MSG_GETCHAIN): this is looked at all the time, and a program costs a thousand times as much.
+     * Returns whether a table of family {@code inet} contains the chain. Uses netlink (linux/netfilter/nf_tables.h,
+     * NFT_MSG_GETCHAIN), because this check runs frequently and starting the nft program is a thousand times as
+     * expensive.
      */
     static boolean hasChain(String table, String name) throws IOException {
         byte[] request = Netlink.message(
                 NFT_MSG_GETCHAIN,
                 Netlink.REQUEST,
-                Netlink.family(NFPROTO_INET, 0),
+                Netlink.netfilterHeader(NFPROTO_INET, 0),
                 Netlink.attribute(NFTA_CHAIN_TABLE, table),
                 Netlink.attribute(NFTA_CHAIN_NAME, name));
         try (Netlink kernel = Netlink.open(Netlink.NETFILTER)) {
-            int errno = Netlink.errno(kernel.ask(ByteBuffer.wrap(request)));
+            int errno = Netlink.errno(kernel.query(ByteBuffer.wrap(request)));
             return switch (errno) {
                 case 0 -> true;
                 case Errno.ENOENT -> false;
@@ -58,11 +59,12 @@ final class Nft {
     }
 
     /**
-     * Makes a rule that sends packets to a queue; those that come while nobody has the queue pass. Not with the nft program: some
-     * kernels lack its word for that (CONFIG_NFT_QUEUE) and have only the one of iptables.
+     * Adds a rule that sends packets to a queue. Packets are accepted while no process is bound to the queue. Uses
+     * netlink instead of the nft program, because some kernels lack the nftables queue expression (CONFIG_NFT_QUEUE)
+     * and only have the iptables NFQUEUE target.
      *
-     * @param table of the family {@code inet}
-     * @param chain which is empty
+     * @param table a table of family {@code inet}
+     * @param chain an empty chain in that table
      */
     static void queue(String table, String chain, int queue) throws IOException {
         byte high = (byte) (queue >> Byte.SIZE);
@@ -76,8 +78,7 @@ final class Nft {
                 Netlink.attribute(2, new byte[] {0, 1}),
                 Netlink.attribute(3, new byte[] {0, 1}));
         if (errno == Errno.ENOENT) {
-            // NFTA_TARGET_NAME, _REV and _INFO; xt_NFQUEUE.h, struct xt_NFQ_info_v3, whose numbers are in this
-            // machine's order
+            // NFTA_TARGET_NAME, _REV and _INFO. The info is a struct xt_NFQ_info_v3 (xt_NFQUEUE.h) in host byte order.
             ByteBuffer info = ByteBuffer.allocate(8).order(ByteOrder.nativeOrder());
             info.putShort((short) queue).putShort((short) 1).putShort((short) 1);
             errno = addRule(
@@ -89,28 +90,28 @@ final class Nft {
                     Netlink.attribute(3, info.array()));
         }
         if (errno != 0) {
-            throw LinuxException.of("a queue for packets (nft_queue or xt_NFQUEUE)", errno);
+            throw LinuxException.of("could not add a packet queue rule (requires nft_queue or xt_NFQUEUE)", errno);
         }
     }
 
-    /** Returns what went wrong, as in errno(3); 0 when nothing did. */
+    /** Returns the errno(3) value; 0 on success. */
     private static int addRule(String table, String chain, String expression, byte[]... data) throws IOException {
         byte[] rule = Netlink.message(
                 NFT_MSG_NEWRULE,
                 CREATE_ACK,
-                Netlink.family(NFPROTO_INET, 0),
+                Netlink.netfilterHeader(NFPROTO_INET, 0),
                 Netlink.attribute(1, table), // NFTA_RULE_TABLE, _CHAIN and _EXPRESSIONS
                 Netlink.attribute(2, chain),
                 Netlink.attribute(
                         4, Netlink.attribute(1, Netlink.attribute(1, expression), Netlink.attribute(2, data))));
-        byte[] begin = Netlink.message(BATCH_BEGIN, Netlink.REQUEST, Netlink.family(0, 10));
-        byte[] end = Netlink.message(BATCH_END, Netlink.REQUEST, Netlink.family(0, 10));
+        byte[] begin = Netlink.message(BATCH_BEGIN, Netlink.REQUEST, Netlink.netfilterHeader(0, 10));
+        byte[] end = Netlink.message(BATCH_END, Netlink.REQUEST, Netlink.netfilterHeader(0, 10));
         ByteBuffer batch = ByteBuffer.allocate(begin.length + rule.length + end.length)
                 .put(begin)
                 .put(rule)
                 .put(end);
         try (Netlink kernel = Netlink.open(Netlink.NETFILTER)) {
-            return Netlink.errno(kernel.ask(batch));
+            return Netlink.errno(kernel.query(batch));
         }
     }
 
@@ -118,8 +119,8 @@ final class Nft {
         List<String> command = new ArrayList<>(List.of("nft"));
         command.addAll(List.of(arguments));
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        // Its end closes the output, which ends our reading: so the deadline holds for both.
-        var killer = Thread.ofVirtual().start(() -> killAtDeadline(process));
+        // Killing the process closes its output, so the timeout also applies to the read below.
+        var killer = Thread.ofVirtual().start(() -> killOnTimeout(process));
         try (var stdout = process.getInputStream()) {
             try (var stdin = process.getOutputStream()) {
                 stdin.write(input.getBytes(StandardCharsets.UTF_8));
@@ -127,7 +128,7 @@ final class Nft {
             String output = new String(stdout.readAllBytes(), StandardCharsets.UTF_8);
             int code = process.onExit().join().exitValue();
             if (code != 0) {
-                throw new IOException("nft ended with " + code + ": " + output.strip());
+                throw new IOException("nft exited with status " + code + ": " + output.strip());
             }
             return output;
         } finally {
@@ -135,9 +136,9 @@ final class Nft {
         }
     }
 
-    private static void killAtDeadline(Process process) {
+    private static void killOnTimeout(Process process) {
         try {
-            if (!process.waitFor(DEADLINE.toMillis(), TimeUnit.MILLISECONDS)) {
+            if (!process.waitFor(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
                 process.destroyForcibly();
             }
         } catch (InterruptedException e) {

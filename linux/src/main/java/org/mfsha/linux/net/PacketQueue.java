@@ -15,8 +15,9 @@ import org.mfsha.linux.LinuxException;
 import org.mfsha.linux.NativeFunction;
 
 /**
- * Packets that the kernel keeps until they are let go (linux/netfilter/nfnetlink_queue.h). When the queue is closed, or its process
- * ends, the kernel drops what it keeps. Needs CAP_NET_ADMIN.
+ * A netfilter queue, in which the kernel holds packets until this process releases them
+ * (linux/netfilter/nfnetlink_queue.h). The kernel drops the held packets when the queue is closed or the process exits.
+ * Requires CAP_NET_ADMIN.
  */
 final class PacketQueue implements AutoCloseable {
     private static final NativeFunction SOCKET = NativeFunction.bind("socket", INT, INT, INT, INT);
@@ -37,13 +38,13 @@ final class PacketQueue implements AutoCloseable {
     private static final byte COPY_META = 1;
     private static final int GSO = 1 << 2;
 
-    /** Any number will do that no other program on this host uses. */
-    private static final int FIRST_NUMBER = 9421;
+    /** The first queue number to try. Any number that no other program on this host uses would work. */
+    private static final int FIRST_QUEUE_NUMBER = 9421;
 
-    private static final int NUMBERS = 100;
-    private static final int MOST_PACKETS = 65_536;
+    private static final int QUEUE_NUMBER_COUNT = 100;
+    private static final int MAX_PACKETS = 65_536;
     private static final int BUFFER_BYTES = 16 << 20;
-    private static final int WAIT_MICROS = 50_000;
+    private static final int RECEIVE_TIMEOUT_MICROS = 50_000;
 
     private final Arena arena = Arena.ofShared();
     private final FileDescriptor socket;
@@ -52,10 +53,10 @@ final class PacketQueue implements AutoCloseable {
     private PacketQueue() throws IOException {
         this.socket = FileDescriptor.owning(SOCKET.call(AF_NETLINK, SOCK_RAW_CLOEXEC, Netlink.NETFILTER));
         try {
-            option(SOL_SOCKET, SO_RCVTIMEO, arena.allocateFrom(ValueLayout.JAVA_LONG, 0, WAIT_MICROS));
-            option(SOL_SOCKET, SO_RCVBUFFORCE, arena.allocateFrom(ValueLayout.JAVA_INT, BUFFER_BYTES));
+            setOption(SOL_SOCKET, SO_RCVTIMEO, arena.allocateFrom(ValueLayout.JAVA_LONG, 0, RECEIVE_TIMEOUT_MICROS));
+            setOption(SOL_SOCKET, SO_RCVBUFFORCE, arena.allocateFrom(ValueLayout.JAVA_INT, BUFFER_BYTES));
             this.number = bind();
-            option(SOL_NETLINK, NETLINK_NO_ENOBUFS, arena.allocateFrom(ValueLayout.JAVA_INT, 1));
+            setOption(SOL_NETLINK, NETLINK_NO_ENOBUFS, arena.allocateFrom(ValueLayout.JAVA_INT, 1));
         } catch (IOException e) {
             close();
             throw e;
@@ -63,57 +64,61 @@ final class PacketQueue implements AutoCloseable {
     }
 
     /**
-     * Makes an empty queue.
+     * Creates an empty queue.
      *
-     * @throws LinuxException when the kernel refuses, or has none (CONFIG_NETFILTER_NETLINK_QUEUE)
+     * @throws LinuxException if the kernel refuses, or lacks CONFIG_NETFILTER_NETLINK_QUEUE
      */
     static PacketQueue open() throws IOException {
         return new PacketQueue();
     }
 
-    /** What the packet filter calls it. */
+    /** Returns the queue number, for use in firewall rules. */
     int number() {
         return number;
     }
 
-    /** Where its packets are told of. */
+    /** Returns the descriptor of the netlink socket on which the kernel reports queued packets. */
     int socket() {
         return socket.number();
     }
 
-    private void option(int level, int name, MemorySegment value) throws LinuxException {
+    private void setOption(int level, int name, MemorySegment value) throws LinuxException {
         SET_OPTION.call(socket.number(), level, name, value, (int) value.byteSize());
     }
 
     private int bind() throws IOException {
-        for (int candidate = FIRST_NUMBER; candidate < FIRST_NUMBER + NUMBERS; candidate++) {
-            int errno = configure(candidate);
+        for (int queueNumber = FIRST_QUEUE_NUMBER;
+                queueNumber < FIRST_QUEUE_NUMBER + QUEUE_NUMBER_COUNT;
+                queueNumber++) {
+            int errno = configure(queueNumber);
             if (errno == 0) {
-                return candidate;
+                return queueNumber;
             }
             if (errno != Errno.EPERM && errno != Errno.EBUSY) {
                 throw LinuxException.of("nfnetlink_queue", errno);
             }
         }
-        throw new IOException("no queue for packets: the numbers " + FIRST_NUMBER + " to "
-                + (FIRST_NUMBER + NUMBERS - 1) + " are used by other programs, or this one may not have any");
+        throw new IOException("could not create a packet queue: queue numbers " + FIRST_QUEUE_NUMBER + " to "
+                + (FIRST_QUEUE_NUMBER + QUEUE_NUMBER_COUNT - 1)
+                + " are in use by other programs, or this process lacks CAP_NET_ADMIN");
     }
 
-    /** Returns what went wrong, as in errno(3); 0 when nothing did. */
-    private int configure(int candidate) throws IOException {
+    /** Binds and configures the queue with the given number. Returns the errno(3) value; 0 on success. */
+    private int configure(int queueNumber) throws IOException {
         byte[] request = Netlink.message(
                 CONFIG,
                 REQUEST_ACK,
-                Netlink.family(0, candidate),
+                Netlink.netfilterHeader(0, queueNumber),
                 Netlink.attribute(1, new byte[] {BIND, 0, 0, 0}),
                 Netlink.attribute(2, new byte[] {0, 0, 0, 0, COPY_META}),
-                Netlink.attribute(3, Netlink.bigEndian(MOST_PACKETS)),
+                Netlink.attribute(3, Netlink.bigEndian(MAX_PACKETS)),
                 Netlink.attribute(4, Netlink.bigEndian(GSO)),
                 Netlink.attribute(5, Netlink.bigEndian(GSO)));
         socket.write(arena.allocateFrom(ValueLayout.JAVA_BYTE, request));
-        MemorySegment answer = arena.allocate(1024);
-        int length = socket.read(answer).orElseThrow(() -> new IOException("nfnetlink_queue: no answer"));
-        return Netlink.errno(ByteBuffer.wrap(answer.asSlice(0, length).toArray(ValueLayout.JAVA_BYTE))
+        MemorySegment reply = arena.allocate(1024);
+        int length = socket.read(reply)
+                .orElseThrow(() -> new IOException("nfnetlink_queue: timed out waiting for the kernel's reply"));
+        return Netlink.errno(ByteBuffer.wrap(reply.asSlice(0, length).toArray(ValueLayout.JAVA_BYTE))
                 .order(ByteOrder.nativeOrder()));
     }
 

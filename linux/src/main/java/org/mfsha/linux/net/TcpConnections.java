@@ -19,11 +19,11 @@ import java.util.regex.Pattern;
 import org.mfsha.linux.Errno;
 import org.mfsha.linux.LinuxException;
 
-/** The TCP connections of this host's IPv4 addresses. Thread-safe. */
+/** Lists and terminates the TCP connections of this host's IPv4 addresses. Thread-safe. */
 public final class TcpConnections {
     private static final String ESTABLISHED = "01";
     private static final Pattern SPACES = Pattern.compile("\\s+");
-    /** Places in the line of /proc/net/snmp that begins with "Tcp:". */
+    /** Column indexes in the "Tcp:" line of /proc/net/snmp. */
     private static final int ACTIVE_OPENS = 5;
 
     private static final int PASSIVE_OPENS = 6;
@@ -38,7 +38,10 @@ public final class TcpConnections {
     private static final short NLM_F_REQUEST_ACK = 5;
     private static final byte TCP_LISTEN = 10;
     private static final long NO_COOKIE = -1;
-    /** Of idiag_state, id.idiag_sport, id.idiag_src and id.idiag_cookie in a struct inet_diag_msg after its struct nlmsghdr. */
+    /**
+     * Offsets of idiag_state, id.idiag_sport, id.idiag_src and id.idiag_cookie in a struct inet_diag_msg that follows
+     * its struct nlmsghdr.
+     */
     private static final int STATE_OFFSET = 17;
 
     private static final int PORT_OFFSET = 20;
@@ -47,12 +50,12 @@ public final class TcpConnections {
     private static final int COOKIE_OFFSET = 60;
     private static final int REQUEST_BYTES = 16 + 56;
 
-    /** One connection, seen from this host. */
+    /** The two endpoints of a connection, as seen from this host. */
     public record Connection(InetSocketAddress local, InetSocketAddress remote) {}
 
     private TcpConnections() {}
 
-    /** The established connections of a local address and some of its ports (proc_net(5), tcp). */
+    /** Returns the established connections to a local address on any of the given ports (proc_net(5), tcp). */
     public static List<Connection> established(Inet4Address local, Set<Integer> ports) throws IOException {
         return established(
                 Path.of("/proc/thread-self"),
@@ -61,9 +64,9 @@ public final class TcpConnections {
     }
 
     /**
-     * The established connections in the network namespace of a process that match a filter.
+     * Returns the established connections that match a filter, in the network namespace of a process.
      *
-     * @param process its directory in /proc
+     * @param process the process's directory in /proc
      */
     public static List<Connection> established(Path process, Predicate<Connection> filter) throws IOException {
         List<Connection> found = new ArrayList<>();
@@ -80,40 +83,45 @@ public final class TcpConnections {
     }
 
     /**
-     * Something that is the same as long as no connection of this host has begun or ended (proc_net(5), snmp). To ask for this is
-     * cheap; to find the connections the kernel looks at every place of a large table.
+     * Returns a value that changes whenever a connection on this host is opened or closed (proc_net(5), snmp). This is
+     * much cheaper than listing the connections, for which the kernel scans a large hash table.
      */
-    public static String changes() throws IOException {
+    public static String changeToken() throws IOException {
         return Files.readAllLines(Path.of("/proc/thread-self/net/snmp")).stream()
                 .filter(line -> line.startsWith("Tcp:"))
                 .map(line -> SPACES.split(line))
                 .map(fields -> fields[ACTIVE_OPENS] + " " + fields[PASSIVE_OPENS] + " " + fields[CURRENTLY_ESTABLISHED])
-                .reduce("", (_, counters) -> counters); // The first line has their names.
+                .reduce("", (_, counters) -> counters); // The first "Tcp:" line has the column names.
     }
 
-    /** Which of some ports somebody listens on, at any address of this host, IPv6 included. */
+    /** Returns those of the given ports that have a listening socket on any IPv4 or IPv6 address of this host. */
     public static Set<Integer> listening(Set<Integer> ports) throws IOException {
         return listening(ports, _ -> true);
     }
 
     /**
-     * Which of some ports nobody else can listen on at an address of this host, because somebody does already, at this address or
-     * at all of them. Of an IPv6 socket that has them all it is not told whether it leaves out those of IPv4: it counts.
+     * Returns those of the given ports that cannot be bound at a local address, because a socket already listens on
+     * that address or on the wildcard address. An IPv6 wildcard socket always counts, because it is not known whether
+     * it is IPv6-only.
      */
-    public static Set<Integer> listening(Set<Integer> ports, Inet4Address at) throws IOException {
-        return listening(ports, address -> address.isAnyLocalAddress() || address.equals(at));
+    public static Set<Integer> listening(Set<Integer> ports, Inet4Address localAddress) throws IOException {
+        return listening(ports, address -> address.isAnyLocalAddress() || address.equals(localAddress));
     }
 
-    private static Set<Integer> listening(Set<Integer> ports, Predicate<InetAddress> counts) throws IOException {
+    private static Set<Integer> listening(Set<Integer> ports, Predicate<InetAddress> addressFilter) throws IOException {
         Set<Integer> found = new TreeSet<>();
         try (Netlink kernel = Netlink.open(Netlink.SOCK_DIAG)) {
             for (byte family : new byte[] {AF_INET, AF_INET6}) {
-                ByteBuffer all = Netlink.request(REQUEST_BYTES, SOCK_DIAG_BY_FAMILY, Netlink.REQUEST_ALL);
-                all.put(family).put((byte) IPPROTO_TCP).putShort((short) 0).putInt(1 << TCP_LISTEN);
-                for (ByteBuffer socket : kernel.askForAll(all)) {
+                ByteBuffer dumpRequest = Netlink.request(REQUEST_BYTES, SOCK_DIAG_BY_FAMILY, Netlink.REQUEST_DUMP);
+                dumpRequest
+                        .put(family)
+                        .put((byte) IPPROTO_TCP)
+                        .putShort((short) 0)
+                        .putInt(1 << TCP_LISTEN);
+                for (ByteBuffer socket : kernel.dump(dumpRequest)) {
                     byte[] address = new byte[family == AF_INET ? IPV4_BYTES : IPV6_BYTES];
                     socket.get(ADDRESS_OFFSET, address);
-                    if (counts.test(InetAddress.getByAddress(address))) {
+                    if (addressFilter.test(InetAddress.getByAddress(address))) {
                         found.add(Short.toUnsignedInt(
                                 socket.order(ByteOrder.BIG_ENDIAN).getShort(PORT_OFFSET)));
                     }
@@ -125,61 +133,62 @@ public final class TcpConnections {
     }
 
     /**
-     * Ends a connection of this host; the peer gets a reset (sock_diag(7), SOCK_DESTROY). Needs
+     * Aborts a connection of this host and sends a reset to the peer (sock_diag(7), SOCK_DESTROY). Requires
      * CAP_NET_ADMIN.
      *
-     * @return false when there was no such connection
-     * @throws LinuxException when the kernel refuses; EOPNOTSUPP: it lacks CONFIG_INET_DIAG_DESTROY
+     * @return false if there was no such connection
+     * @throws LinuxException if the kernel refuses; with EOPNOTSUPP if it lacks CONFIG_INET_DIAG_DESTROY
      */
     public static boolean destroy(InetSocketAddress local, InetSocketAddress remote) throws IOException {
         Connection connection = new Connection(local, remote);
         try (Netlink kernel = Netlink.open(Netlink.SOCK_DIAG)) {
-            // The kernel falls back to the listening socket of the port, and would destroy that one: so
-            // the exact socket first, and then only the one with its cookie.
-            ByteBuffer found = kernel.ask(request(SOCK_DIAG_BY_FAMILY, Netlink.REQUEST, connection, NO_COOKIE));
-            if (!isAnswer(found) || found.get(STATE_OFFSET) == TCP_LISTEN) {
+            // If no connection matches, the kernel falls back to the port's listening socket and would destroy it. So
+            // look up the socket first, and then destroy it by its cookie.
+            ByteBuffer found = kernel.query(request(SOCK_DIAG_BY_FAMILY, Netlink.REQUEST, connection, NO_COOKIE));
+            if (!isSuccess(found) || found.get(STATE_OFFSET) == TCP_LISTEN) {
                 return false;
             }
-            ByteBuffer answer =
-                    kernel.ask(request(SOCK_DESTROY, NLM_F_REQUEST_ACK, connection, found.getLong(COOKIE_OFFSET)));
-            return isAnswer(answer);
+            ByteBuffer reply =
+                    kernel.query(request(SOCK_DESTROY, NLM_F_REQUEST_ACK, connection, found.getLong(COOKIE_OFFSET)));
+            return isSuccess(reply);
         }
     }
 
     /**
-     * Closes the socket that listens at an address of this host, whatever its process does: another one can listen there at
-     * once if both sockets have SO_REUSEADDR. Needs CAP_NET_ADMIN.
+     * Closes the listening socket at a local address, regardless of the state of its process. Another socket can then
+     * listen there immediately if both have SO_REUSEADDR. Requires CAP_NET_ADMIN.
      *
-     * @return false when nobody listened there
+     * @return false if no socket was listening at the address
      */
     public static boolean stopListening(InetSocketAddress local) throws IOException {
-        Connection none = new Connection(local, new InetSocketAddress("0.0.0.0", 0));
+        Connection listener = new Connection(local, new InetSocketAddress("0.0.0.0", 0));
         try (Netlink kernel = Netlink.open(Netlink.SOCK_DIAG)) {
-            ByteBuffer found = kernel.ask(request(SOCK_DIAG_BY_FAMILY, Netlink.REQUEST, none, NO_COOKIE));
-            return isAnswer(found)
+            ByteBuffer found = kernel.query(request(SOCK_DIAG_BY_FAMILY, Netlink.REQUEST, listener, NO_COOKIE));
+            return isSuccess(found)
                     && found.get(STATE_OFFSET) == TCP_LISTEN
-                    && isAnswer(
-                            kernel.ask(request(SOCK_DESTROY, NLM_F_REQUEST_ACK, none, found.getLong(COOKIE_OFFSET))));
+                    && isSuccess(kernel.query(
+                            request(SOCK_DESTROY, NLM_F_REQUEST_ACK, listener, found.getLong(COOKIE_OFFSET))));
         }
     }
 
     /**
-     * Why connections cannot be ended here; empty when they can. Ends none: a kernel that cannot do it says so before it looks for the
-     * socket (net/ipv4/inet_diag.c, inet_diag_cmd_exact), and no socket has the port 0.
+     * Returns the reason why connections cannot be aborted on this host; empty if they can. The check affects no
+     * connection: it uses port 0, which no socket has, and a kernel without support fails before it looks up the socket
+     * (net/ipv4/inet_diag.c, inet_diag_cmd_exact).
      */
-    public static Optional<String> obstacleToDestroy() {
-        var nowhere = new InetSocketAddress("0.0.0.0", 0);
+    public static Optional<String> destroyBlocker() {
+        var unspecified = new InetSocketAddress("0.0.0.0", 0);
         try (Netlink kernel = Netlink.open(Netlink.SOCK_DIAG)) {
-            boolean _ = isAnswer(
-                    kernel.ask(request(SOCK_DESTROY, NLM_F_REQUEST_ACK, new Connection(nowhere, nowhere), NO_COOKIE)));
+            boolean _ = isSuccess(kernel.query(
+                    request(SOCK_DESTROY, NLM_F_REQUEST_ACK, new Connection(unspecified, unspecified), NO_COOKIE)));
             return Optional.empty();
         } catch (IOException e) {
             return Optional.of(String.valueOf(e.getMessage()));
         }
     }
 
-    /** False when the kernel says that there is no such socket. */
-    private static boolean isAnswer(ByteBuffer message) throws LinuxException {
+    /** Returns true on success, and false if the kernel reports that the socket does not exist. */
+    private static boolean isSuccess(ByteBuffer message) throws LinuxException {
         int errno = Netlink.errno(message);
         return switch (errno) {
             case 0 -> true;
@@ -190,7 +199,7 @@ public final class TcpConnections {
         };
     }
 
-    /** struct nlmsghdr and struct inet_diag_req_v2. */
+    /** Builds a struct nlmsghdr followed by a struct inet_diag_req_v2. */
     private static ByteBuffer request(short type, short flags, Connection connection, long cookie) {
         InetSocketAddress local = connection.local();
         InetSocketAddress remote = connection.remote();
@@ -202,7 +211,7 @@ public final class TcpConnections {
         return request.order(ByteOrder.nativeOrder()).putInt(0).putLong(cookie);
     }
 
-    /** "6400000A:24CD": the address in this machine's byte order, the port as a number. */
+    /** Parses an endpoint such as "6400000A:24CD": the address in host byte order and the port, both hexadecimal. */
     private static InetSocketAddress parse(String text) throws UnknownHostException {
         byte[] ip = ByteBuffer.allocate(4)
                 .order(ByteOrder.nativeOrder())

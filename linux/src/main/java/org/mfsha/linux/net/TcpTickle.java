@@ -6,11 +6,13 @@ import java.nio.ByteBuffer;
 import org.mfsha.linux.NativeSocket;
 
 /**
- * One bogus ACK, as CTDB sends them. A peer with that connection answers it with its true sequence
- * numbers (RFC 5961, 5), and the kernel of this host, which has no such connection, resets the peer's.
+ * Sends a TCP "tickle", as CTDB does, to make a peer drop a stale connection. A tickle is an ACK with invalid sequence
+ * numbers. The peer responds with an ACK that has the correct numbers (RFC 5961, 5), and this host's kernel, which does
+ * not know the connection, answers with a reset.
  *
- * <p>A firewall that tracks connections drops most such ACKs as outside the window. So a SYN-ACK follows, which the peer answers in the same
- * way (RFC 5961, 4): Linux lets it pass as a late repetition, whatever its numbers (nf_conntrack_proto_tcp.c, tcp_conntracks).
+ * <p>A stateful firewall drops most such ACKs as outside the window. A SYN-ACK is therefore sent as well, to which the
+ * peer responds in the same way (RFC 5961, 4). Linux connection tracking accepts it as a late retransmission,
+ * regardless of its sequence numbers (nf_conntrack_proto_tcp.c, tcp_conntracks).
  */
 public final class TcpTickle {
     private static final int AF_INET = 2;
@@ -23,7 +25,10 @@ public final class TcpTickle {
 
     private TcpTickle() {}
 
-    /** Sends one to a peer, from an IPv4 address that this host need not have. Needs CAP_NET_RAW. Thread-safe. */
+    /**
+     * Sends a tickle to a peer. The IPv4 source address need not be assigned to this host. Requires CAP_NET_RAW.
+     * Thread-safe.
+     */
     public static void send(InetSocketAddress from, InetSocketAddress to) throws IOException {
         byte[] peer = ByteBuffer.allocate(16)
                 .put(nativeFamily())
@@ -74,7 +79,7 @@ public final class TcpTickle {
                 .array();
     }
 
-    /** The Internet checksum (RFC 1071). */
+    /** Computes the Internet checksum (RFC 1071). */
     private static short checksum(ByteBuffer words) {
         int sum = 0;
         while (words.hasRemaining()) {

@@ -36,7 +36,7 @@ import org.mfsha.linux.NativeFunction;
  * {@code --add-exports=java.base/sun.nio.ch=ALL-UNNAMED}. Not thread-safe.
  */
 public final class TransparentProxy implements AutoCloseable {
-    /** Exempts a socket from {@link Firewall.Rule#QUIET_DEATH}. It avoids the bits that Kubernetes and Calico use. */
+    /** Exempts a socket from {@link Firewall.Rule#SUPPRESS_CLOSE}. It avoids the bits that Kubernetes and Calico use. */
     static final int VISIBLE_CLOSE_MARK = 0x24cd;
 
     private static final int FIRST_PORT = 512;
@@ -82,8 +82,10 @@ public final class TransparentProxy implements AutoCloseable {
             proxy.listener.setOption(StandardSocketOptions.SO_REUSEADDR, true);
             proxy.listener.bind(new InetSocketAddress(Inet4Address.ofLiteral("127.0.0.1"), 0), BACKLOG);
             proxy.listener.configureBlocking(false);
-            changeRouting("add the proxy's route", route(RTM_NEWROUTE, CREATE_EXCLUSIVE_ACK, server));
-            changeRouting("add the proxy's routing rule", rule(RTM_NEWRULE, CREATE_EXCLUSIVE_ACK, server));
+            changeRouting(
+                    "could not add the recovery proxy's route", route(RTM_NEWROUTE, CREATE_EXCLUSIVE_ACK, server));
+            changeRouting(
+                    "could not add the recovery proxy's routing rule", rule(RTM_NEWRULE, CREATE_EXCLUSIVE_ACK, server));
             Nft.apply(table(server, proxy.listener.socket().getLocalPort()));
             return proxy;
         } catch (IOException e) {
@@ -96,8 +98,11 @@ public final class TransparentProxy implements AutoCloseable {
         }
     }
 
-    /** Why this host cannot intercept connections; empty if the socket option and nftables work. Changes nothing. */
-    public static Optional<String> obstacle() {
+    /**
+     * Returns the reason why this host cannot intercept connections; empty if the socket option and nftables work.
+     * Changes nothing.
+     */
+    public static Optional<String> blocker() {
         try {
             warmUp();
             Nft.check(table(new InetSocketAddress(Inet4Address.ofLiteral("0.0.0.0"), 1), 1));
@@ -114,12 +119,12 @@ public final class TransparentProxy implements AutoCloseable {
         }
     }
 
-    /** Whether a connection from this source port is an upstream connection of the proxy. */
+    /** Returns whether a connection from this source port is an upstream connection of the proxy. */
     public static boolean isUpstreamPort(int port) {
         return port >= FIRST_PORT && port <= LAST_PORT;
     }
 
-    /** The non-blocking listener, for registration with a selector. Closing it ends the interception. */
+    /** Returns the non-blocking listener, for registration with a selector. Closing it stops the interception. */
     public ServerSocketChannel listener() {
         return listener;
     }
@@ -184,12 +189,12 @@ public final class TransparentProxy implements AutoCloseable {
 
     /** Removes the nftables table, the routing rule and the route for this server, if they exist. */
     public static void removeRules(InetSocketAddress server) throws IOException {
-        // The routing rule goes first. Unlike the table, it affects traffic after the listener has closed.
+        // Delete the routing rule first. Unlike the table, it affects traffic after the listener has closed.
         try {
-            changeRouting("delete the proxy's routing rule", rule(RTM_DELRULE, REQUEST_ACK, server));
-            changeRouting("delete the proxy's route", route(RTM_DELROUTE, REQUEST_ACK, server));
+            changeRouting("could not delete the recovery proxy's routing rule", rule(RTM_DELRULE, REQUEST_ACK, server));
+            changeRouting("could not delete the recovery proxy's route", route(RTM_DELROUTE, REQUEST_ACK, server));
         } finally {
-            Nft.apply(Firewall.deletion(tableName(server)));
+            Nft.apply(Firewall.deleteTableScript(tableName(server)));
         }
     }
 
@@ -197,7 +202,10 @@ public final class TransparentProxy implements AutoCloseable {
         return "ip mfsha-proxy-" + server.getAddress().getHostAddress();
     }
 
-    /** The second rule keeps upstream packets, which bear foreign addresses, on this host when the server's address moves away. */
+    /**
+     * Returns the nft script for the proxy's table. The second rule keeps upstream packets, which carry client source
+     * addresses, on this host when the server's address moves away.
+     */
     private static String table(InetSocketAddress server, int listenerPort) {
         return """
                 add table %1$s
@@ -212,7 +220,10 @@ public final class TransparentProxy implements AutoCloseable {
                         Integer.toString(listenerPort));
     }
 
-    /** {@code local default dev lo table T} (linux/rtnetlink.h: struct rtmsg, RTA_TABLE, RTA_OIF). */
+    /**
+     * Builds the netlink request for the route {@code local default dev lo table T} (linux/rtnetlink.h: struct rtmsg,
+     * RTA_TABLE, RTA_OIF).
+     */
     private static byte[] route(short type, short flags, InetSocketAddress server) {
         byte[] header = {2, 0, 0, 0, 0, 4, (byte) 254, 2, 0, 0, 0, 0
         }; // AF_INET, RTPROT_STATIC, RT_SCOPE_HOST, RTN_LOCAL
@@ -220,7 +231,10 @@ public final class TransparentProxy implements AutoCloseable {
                 type, flags, header, Netlink.attribute(15, routingTable(server)), Netlink.attribute(4, nativeInt(1)));
     }
 
-    /** {@code from SERVER ipproto tcp sport PORT dport 512-1023 lookup T priority 1} (linux/fib_rules.h). */
+    /**
+     * Builds the netlink request for the routing rule {@code from SERVER ipproto tcp sport PORT dport 512-1023 lookup T
+     * priority 1} (linux/fib_rules.h).
+     */
     private static byte[] rule(short type, short flags, InetSocketAddress server) {
         byte[] header = {2, 0, 32, 0, 0, 0, 0, 1, 0, 0, 0, 0}; // AF_INET, source prefix length, FR_ACT_TO_TBL
         return Netlink.message(
@@ -255,12 +269,12 @@ public final class TransparentProxy implements AutoCloseable {
                 .array();
     }
 
-    /** Succeeds also if the change was already in effect. */
-    private static void changeRouting(String what, byte[] request) throws IOException {
+    /** Sends a routing request. Also succeeds if the change is already in effect. */
+    private static void changeRouting(String action, byte[] request) throws IOException {
         try (Netlink kernel = Netlink.open(Netlink.ROUTE)) {
-            int errno = Netlink.errno(kernel.ask(ByteBuffer.wrap(request)));
+            int errno = Netlink.errno(kernel.query(ByteBuffer.wrap(request)));
             if (errno != 0 && errno != Errno.EEXIST && errno != Errno.ENOENT && errno != Errno.ESRCH) {
-                throw LinuxException.of(what, errno);
+                throw LinuxException.of(action, errno);
             }
         }
     }

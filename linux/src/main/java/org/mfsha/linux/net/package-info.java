@@ -1,12 +1,13 @@
 /**
- * The network around the shared address: who has it ({@link org.mfsha.linux.net.ArpSocket}), who is
- * connected to it ({@link org.mfsha.linux.net.TcpConnections}), how a peer learns at once that its
- * connection is gone ({@link org.mfsha.linux.net.TcpTickle}), and which packets are kept back for a
- * moment ({@link org.mfsha.linux.net.Firewall}). Everything works in the network namespace of the
- * calling thread.
+ * Networking primitives for managing the virtual IP. {@link org.mfsha.linux.net.ArpSocket} announces the address and
+ * detects other owners. {@link org.mfsha.linux.net.TcpConnections} lists the connections to it.
+ * {@link org.mfsha.linux.net.TcpTickle} makes a peer notice immediately that its connection is gone.
+ * {@link org.mfsha.linux.net.Firewall} temporarily drops or delays packets. All classes operate in the network
+ * namespace of the calling thread.
  *
- * <p>Changes of a leader's mfsmaster come through {@link org.mfsha.linux.net.ReceivedChanges}, and {@link
- * org.mfsha.linux.net.Confirmer} tells the leader of them. There {@link org.mfsha.linux.net.HeldAnswers} keeps what clients are
- * told until then. All three are in C ({@code guard/synchronous}).
+ * <p>The package also contains the data path of synchronous replication. On a standby,
+ * {@link org.mfsha.linux.net.ChangelogReceiver} receives changelog entries from the leader's mfsmaster, and
+ * {@link org.mfsha.linux.net.AckSender} acknowledges them. On the leader, {@link org.mfsha.linux.net.ReplyQueue} holds
+ * replies to clients until the acknowledgements arrive. All three wrap C code in {@code guard/synchronous}.
  */
 package org.mfsha.linux.net;

@@ -6,11 +6,11 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 
 /**
- * Memory that libzstd reads or fills, and how far it got: ZSTD_inBuffer and ZSTD_outBuffer have the
- * same three members, an address, a size and a position.
+ * A native input or output buffer for libzstd. ZSTD_inBuffer and ZSTD_outBuffer have the same three members: an
+ * address, a size and a position.
  */
 final class Buffer {
-    /** What libzstd recommends for both sides (ZSTD_CStreamInSize, ZSTD_DStreamOutSize). */
+    /** The buffer size that libzstd recommends for both directions (ZSTD_CStreamInSize, ZSTD_DStreamOutSize). */
     static final int BYTES = 128 * 1024;
 
     private static final long SIZE_OFFSET = 8;
@@ -27,39 +27,39 @@ final class Buffer {
         struct.set(ValueLayout.ADDRESS, 0, content);
     }
 
-    /** For a call of the library. */
+    /** Returns the struct to pass to libzstd. */
     MemorySegment struct() {
         return struct;
     }
 
-    /** How many bytes it holds, or may take. */
+    /** Returns the number of bytes in an input buffer, or the capacity of an output buffer. */
     int size() {
         return (int) struct.get(ValueLayout.JAVA_LONG, SIZE_OFFSET);
     }
 
-    /** How many of them were read or filled. */
+    /** Returns the number of bytes that libzstd has consumed or produced. */
     int position() {
         return (int) struct.get(ValueLayout.JAVA_LONG, POSITION_OFFSET);
     }
 
-    boolean isUsedUp() {
+    boolean isExhausted() {
         return position() == size();
     }
 
-    /** Takes bytes to be read; as many as it can. */
-    int take(byte[] bytes, int offset, int length) {
-        int taken = Math.min(length, BYTES);
-        MemorySegment.copy(bytes, offset, content, ValueLayout.JAVA_BYTE, 0, taken);
-        set(taken, 0);
-        return taken;
+    /** Replaces the content with as many of the given input bytes as fit, and returns their number. */
+    int fill(byte[] bytes, int offset, int length) {
+        int count = Math.min(length, BYTES);
+        MemorySegment.copy(bytes, offset, content, ValueLayout.JAVA_BYTE, 0, count);
+        set(count, 0);
+        return count;
     }
 
-    /** Is to be filled from the start. */
-    void empty() {
+    /** Resets the buffer to receive new output. */
+    void clear() {
         set(BYTES, 0);
     }
 
-    /** Copies bytes out of it. */
+    /** Copies bytes from the buffer into an array. */
     void copy(int from, byte[] target, int offset, int length) {
         MemorySegment.copy(content, ValueLayout.JAVA_BYTE, from, target, offset, length);
     }

@@ -11,8 +11,8 @@ import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 
 /**
- * The functions of libzstd that are needed (zstd.h, stable since 1.4.0). Immutable and thread-safe;
- * a context is for one thread at a time.
+ * Bindings to the libzstd functions that mfsha uses (zstd.h, stable since 1.4.0). Immutable and thread-safe, but each
+ * context may be used by only one thread at a time.
  */
 final class Library {
     private static final String NAME = "libzstd.so.1";
@@ -44,19 +44,19 @@ final class Library {
         errorName = bind(symbols, "ZSTD_getErrorName", FunctionDescriptor.of(POINTER, SIZE));
     }
 
-    /** Loaded when it is first needed: who archives nothing needs no such library. */
-    private static final class Loaded {
+    /** Loads the library on first use, so that nodes without an archive do not need it. */
+    private static final class Holder {
         static final Library LIBRARY = new Library(SymbolLookup.libraryLookup(NAME, Arena.global()));
     }
 
     /**
-     * The library.
+     * Returns the library, loading it if necessary.
      *
-     * @throws IOException when this host has none
+     * @throws IOException if libzstd is not installed or is too old
      */
     static Library get() throws IOException {
         try {
-            return Loaded.LIBRARY;
+            return Holder.LIBRARY;
         } catch (LinkageError e) {
             throw new IOException(NAME + " is missing or too old: install the package libzstd1 (libzstd)", e);
         }
@@ -64,7 +64,7 @@ final class Library {
 
     private static MethodHandle bind(SymbolLookup symbols, String name, FunctionDescriptor descriptor) {
         MemorySegment symbol = symbols.find(name)
-                .orElseThrow(() -> new IllegalArgumentException(NAME + " has no " + name + ": it is too old"));
+                .orElseThrow(() -> new IllegalArgumentException(NAME + " is too old: it lacks the function " + name));
         return Linker.nativeLinker().downcallHandle(symbol, descriptor);
     }
 
@@ -76,7 +76,7 @@ final class Library {
         check((long) call(setCompressor, context, parameter, value));
     }
 
-    /** What is still to be flushed, 0 when a frame is complete. */
+    /** Compresses input. Returns the number of bytes that remain to be flushed; 0 when a frame is complete. */
     long compress(MemorySegment context, MemorySegment out, MemorySegment in, int directive) throws IOException {
         return check((long) call(compress, context, out, in, directive));
     }
@@ -93,7 +93,7 @@ final class Library {
         check((long) call(setDecompressor, context, parameter, value));
     }
 
-    /** 0 at the end of a frame that is complete, and whose checksum is right. */
+    /** Decompresses input. Returns 0 when a frame is complete and its checksum is valid. */
     long decompress(MemorySegment context, MemorySegment out, MemorySegment in) throws IOException {
         return check((long) call(decompress, context, out, in));
     }
@@ -112,7 +112,7 @@ final class Library {
 
     private static MemorySegment notNull(MemorySegment context) throws IOException {
         if (context.equals(MemorySegment.NULL)) {
-            throw new IOException("zstd: no memory for a context");
+            throw new IOException("zstd: could not allocate a context: out of memory");
         }
         return context;
     }
@@ -121,8 +121,9 @@ final class Library {
         try {
             return handle.invokeWithArguments(arguments);
         } catch (Throwable e) {
-            // The handle itself throws only when it is called with arguments it was not bound for.
-            throw new IllegalArgumentException("libzstd cannot be called so", e);
+            // The method handle throws only if the arguments do not match the bound signature.
+            throw new IllegalArgumentException(
+                    "a libzstd function was called with arguments that do not match its signature", e);
         }
     }
 }

@@ -7,34 +7,36 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
 /**
- * Decompresses a stream of frames. An end in the middle of a frame and a checksum that does not fit
- * are errors, so whoever reads to the end has what was written. For one thread.
+ * Decompresses a stream of Zstandard frames. A truncated frame or a checksum mismatch causes an exception, so data that
+ * was read to the end is intact. Not thread-safe.
  */
 public final class ZstdInput extends InputStream {
-    /** Ours is 19; a file packed again by hand may have more, within reason (8 MiB). */
+    /**
+     * Limits the window to 8 MiB. mfsha writes with a window log of 19, but a manually recompressed file may use more.
+     */
     private static final int MAX_WINDOW_LOG = 23;
 
     private static final int PARAMETER_MAX_WINDOW_LOG = 100;
 
-    private final InputStream under;
+    private final InputStream source;
     private final Library library = Library.get();
     private final Arena arena = Arena.ofConfined();
     private final Buffer in = new Buffer(arena);
     private final Buffer out = new Buffer(arena);
     private final byte[] block = new byte[Buffer.BYTES];
     private final MemorySegment context;
-    private int given;
+    private int consumed;
     private boolean inFrame;
     private boolean closed;
 
     /**
-     * Begins to read.
+     * Creates a decompressing stream.
      *
-     * @param under has the compressed bytes; closed together with this stream
-     * @throws IOException when this host has no libzstd
+     * @param source the stream of compressed bytes; closed together with this stream
+     * @throws IOException if libzstd is not installed
      */
-    public ZstdInput(InputStream under) throws IOException {
-        this.under = under;
+    public ZstdInput(InputStream source) throws IOException {
+        this.source = source;
         this.context = library.newDecompressor();
         library.setDecompressor(context, PARAMETER_MAX_WINDOW_LOG, MAX_WINDOW_LOG);
     }
@@ -47,32 +49,32 @@ public final class ZstdInput extends InputStream {
 
     @Override
     public int read(byte[] bytes, int offset, int length) throws IOException {
-        while (given == out.position()) {
+        while (consumed == out.position()) {
             if (!decode()) {
                 return -1;
             }
         }
-        int count = Math.min(length, out.position() - given);
-        out.copy(given, bytes, offset, count);
-        given += count;
+        int count = Math.min(length, out.position() - consumed);
+        out.copy(consumed, bytes, offset, count);
+        consumed += count;
         return count;
     }
 
-    /** Whether there may be more. */
+    /** Decompresses the next block of input. Returns false at the end of the stream. */
     private boolean decode() throws IOException {
         boolean wasFull = out.position() == Buffer.BYTES;
-        if (in.isUsedUp() && !(inFrame && wasFull)) {
-            int read = under.read(block, 0, block.length);
+        if (in.isExhausted() && !(inFrame && wasFull)) {
+            int read = source.read(block, 0, block.length);
             if (read < 0) {
                 if (inFrame) {
-                    throw new EOFException("zstd: the file ends in the middle");
+                    throw new EOFException("zstd: the compressed data is truncated");
                 }
                 return false;
             }
-            in.take(block, 0, read);
+            in.fill(block, 0, read);
         }
-        out.empty();
-        given = 0;
+        out.clear();
+        consumed = 0;
         inFrame = library.decompress(context, out.struct(), in.struct()) != 0;
         return true;
     }
@@ -81,7 +83,7 @@ public final class ZstdInput extends InputStream {
     public void close() throws IOException {
         if (!closed) {
             closed = true;
-            try (under;
+            try (source;
                     arena) {
                 library.freeDecompressor(context);
             }

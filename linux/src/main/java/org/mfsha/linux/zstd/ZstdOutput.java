@@ -6,12 +6,14 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
 /**
- * Compresses what is written to it into one frame with a checksum. Takes about 2 MiB of native
- * memory (measured with the window of 2^{@value #WINDOW_LOG} bytes and level {@value #LEVEL}). For
- * one thread.
+ * Compresses a stream into a single Zstandard frame with a checksum. Uses about 2 MiB of native memory (measured with a
+ * window of 2^{@value #WINDOW_LOG} bytes and level {@value #LEVEL}). Not thread-safe.
  */
 public final class ZstdOutput extends OutputStream {
-    /** Changelogs repeat themselves nearby; a larger window gains little and costs memory on both sides. */
+    /**
+     * Repetitions in changelogs are close together. A larger window gains little and costs memory in both compression
+     * and decompression.
+     */
     private static final int WINDOW_LOG = 19;
 
     private static final int LEVEL = 3;
@@ -22,7 +24,7 @@ public final class ZstdOutput extends OutputStream {
     private static final int CONTINUE = 0;
     private static final int END = 2;
 
-    private final OutputStream under;
+    private final OutputStream target;
     private final Library library = Library.get();
     private final Arena arena = Arena.ofConfined();
     private final Buffer in = new Buffer(arena);
@@ -32,13 +34,13 @@ public final class ZstdOutput extends OutputStream {
     private boolean closed;
 
     /**
-     * Begins a frame.
+     * Creates a compressing stream and starts a frame.
      *
-     * @param under gets the compressed bytes; closed together with this stream
-     * @throws IOException when this host has no libzstd
+     * @param target the stream that receives the compressed bytes; closed together with this stream
+     * @throws IOException if libzstd is not installed
      */
-    public ZstdOutput(OutputStream under) throws IOException {
-        this.under = under;
+    public ZstdOutput(OutputStream target) throws IOException {
+        this.target = target;
         this.context = library.newCompressor();
         library.setCompressor(context, PARAMETER_LEVEL, LEVEL);
         library.setCompressor(context, PARAMETER_WINDOW_LOG, WINDOW_LOG);
@@ -46,36 +48,36 @@ public final class ZstdOutput extends OutputStream {
     }
 
     @Override
-    public void write(int one) throws IOException {
-        write(new byte[] {(byte) one}, 0, 1);
+    public void write(int value) throws IOException {
+        write(new byte[] {(byte) value}, 0, 1);
     }
 
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
         if (closed) {
-            throw new IOException("the frame is complete");
+            throw new IOException("zstd: the stream is closed");
         }
         for (int done = 0; done < length; ) {
-            done += in.take(bytes, offset + done, length - done);
-            while (!in.isUsedUp()) {
-                pass(CONTINUE);
+            done += in.fill(bytes, offset + done, length - done);
+            while (!in.isExhausted()) {
+                compressAndWrite(CONTINUE);
             }
         }
     }
 
-    /** Ends the frame and closes the stream below. */
+    /** Finishes the frame and closes the underlying stream. */
     @Override
     public void close() throws IOException {
         if (closed) {
             return;
         }
         closed = true;
-        try (under;
+        try (target;
                 arena) {
             try {
-                in.take(block, 0, 0);
-                while (pass(END) != 0) {
-                    // More of the end is to come.
+                in.fill(block, 0, 0);
+                while (compressAndWrite(END) != 0) {
+                    // Repeat until the frame is completely flushed.
                 }
             } finally {
                 library.freeCompressor(context);
@@ -83,11 +85,11 @@ public final class ZstdOutput extends OutputStream {
         }
     }
 
-    private long pass(int directive) throws IOException {
-        out.empty();
-        long rest = library.compress(context, out.struct(), in.struct(), directive);
+    private long compressAndWrite(int directive) throws IOException {
+        out.clear();
+        long remaining = library.compress(context, out.struct(), in.struct(), directive);
         out.copy(0, block, 0, out.position());
-        under.write(block, 0, out.position());
-        return rest;
+        target.write(block, 0, out.position());
+        return remaining;
     }
 }

@@ -8,8 +8,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 class GateProbeTest {
     @Test
-    void whereGatesWorkThereIsNoObstacleAndNothingIsLeft(@TempDir Path directory) throws Exception {
-        assertThat(GateProbe.obstacle(directory)).isEmpty();
+    void reportsNoBlockerAndLeavesNoFilesWhenGateIsSupported(@TempDir Path directory) throws Exception {
+        assertThat(GateProbe.blocker(directory)).isEmpty();
         assertThat(directory).isEmptyDirectory();
     }
 }

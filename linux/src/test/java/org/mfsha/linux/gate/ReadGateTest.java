@@ -14,30 +14,30 @@ import org.junit.jupiter.api.Test;
 import org.mfsha.linux.Await;
 import org.mfsha.linux.RealMaster;
 
-/** Against the real mfsmaster. */
+/** Tests {@link ReadGate} against a real mfsmaster. */
 @Tag("moosefs")
 class ReadGateTest {
-    private static final Duration DEADLINE = Duration.ofSeconds(15);
-    private static final Duration MOMENT = Duration.ofMillis(300);
+    private static final Duration TIMEOUT = Duration.ofSeconds(15);
+    private static final Duration SHORT_WAIT = Duration.ofMillis(300);
 
     private RealMaster master;
 
     @BeforeEach
-    void makeMaster() throws Exception {
-        master = RealMaster.withBase();
+    void prepareMaster() throws Exception {
+        master = RealMaster.withCheckpoint();
     }
 
     @AfterEach
-    void endMaster() throws Exception {
+    void stopMaster() throws Exception {
         master.close();
     }
 
     @Test
-    void aMasterIsHeldAtTheEndOfItsChangelogAndListensOnlyAfterTheRelease() throws Exception {
+    void holdsMasterAtEndOfChangelogAndMasterListensOnlyAfterRelease() throws Exception {
         append(line(2));
         try (ReadGate gate = ReadGate.open(master.changelog())) {
             gate.hold(master.startStandby().pid());
-            assertThat(gate.awaitHeld(DEADLINE)).isTrue();
+            assertThat(gate.awaitHeld(TIMEOUT)).isTrue();
             assertThat(gate.heldPosition()).hasValue(Files.size(master.changelog()));
             assertThat(master.isListening()).isFalse();
             gate.release();
@@ -46,15 +46,15 @@ class ReadGateTest {
     }
 
     @Test
-    void theHeldPositionFollowsTheAppendedLines() throws Exception {
+    void heldPositionAdvancesWithAppendedEntries() throws Exception {
         append(line(2));
         try (ReadGate gate = ReadGate.open(master.changelog())) {
             gate.hold(master.startStandby().pid());
-            assertThat(gate.awaitHeld(DEADLINE)).isTrue();
+            assertThat(gate.awaitHeld(TIMEOUT)).isTrue();
             for (int version = 3; version < 300; version++) {
                 append(line(version));
-                gate.grown();
-                assertThat(gate.awaitHeld(DEADLINE)).isTrue();
+                gate.notifyAppended();
+                assertThat(gate.awaitHeld(TIMEOUT)).isTrue();
                 assertThat(gate.heldPosition()).hasValue(Files.size(master.changelog()));
             }
             gate.release();
@@ -63,17 +63,17 @@ class ReadGateTest {
     }
 
     @Test
-    void aMasterWithoutOneLineIsHeldAtTheProbeAndReplaysWhatComesLater() throws Exception {
+    void masterWithEmptyChangelogIsHeldAtOffsetZeroAndReplaysLaterEntries() throws Exception {
         try (ReadGate gate = ReadGate.open(master.changelog())) {
             gate.hold(master.startStandby().pid());
-            assertThat(gate.awaitHeld(DEADLINE)).isTrue();
+            assertThat(gate.awaitHeld(TIMEOUT)).isTrue();
             assertThat(gate.heldPosition()).hasValue(0);
             append(line(2));
-            gate.grown();
-            assertThat(gate.awaitHeld(DEADLINE)).isTrue();
+            gate.notifyAppended();
+            assertThat(gate.awaitHeld(TIMEOUT)).isTrue();
             append(line(3) + line(4));
-            gate.grown();
-            assertThat(gate.awaitHeld(DEADLINE)).isTrue();
+            gate.notifyAppended();
+            assertThat(gate.awaitHeld(TIMEOUT)).isTrue();
             assertThat(gate.heldPosition()).hasValue(Files.size(master.changelog()));
             assertThat(master.isListening()).isFalse();
             gate.release();
@@ -82,48 +82,48 @@ class ReadGateTest {
     }
 
     @Test
-    void aMasterWithoutOneLineCanBePromoted() throws Exception {
+    void masterWithEmptyChangelogCanBePromoted() throws Exception {
         try (ReadGate gate = ReadGate.open(master.changelog())) {
             gate.hold(master.startStandby().pid());
-            assertThat(gate.awaitHeld(DEADLINE)).isTrue();
+            assertThat(gate.awaitHeld(TIMEOUT)).isTrue();
             gate.release();
             master.awaitListening();
         }
     }
 
     @Test
-    void aLineThatLeavesAGapEndsTheMaster() throws Exception {
+    void masterExitsWhenAppendedEntryLeavesVersionGap() throws Exception {
         append(line(2));
         try (ReadGate gate = ReadGate.open(master.changelog())) {
             Process process = master.startStandby();
             gate.hold(process.pid());
-            assertThat(gate.awaitHeld(DEADLINE)).isTrue();
+            assertThat(gate.awaitHeld(TIMEOUT)).isTrue();
             append(line(9));
-            gate.grown();
+            gate.notifyAppended();
             assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
             assertThat(process.exitValue()).isNotZero();
         }
     }
 
     @Test
-    void aReaderThatComesBeforeItsPidIsKnownWaits() throws Exception {
+    void readerWaitsUntilPidToHoldIsKnown() throws Exception {
         append(line(2));
         try (ReadGate gate = ReadGate.open(master.changelog())) {
             Process process = master.startStandby();
-            assertThat(gate.awaitHeld(MOMENT)).isFalse();
+            assertThat(gate.awaitHeld(SHORT_WAIT)).isFalse();
             assertThat(process.isAlive()).isTrue();
             gate.hold(process.pid());
-            assertThat(gate.awaitHeld(DEADLINE)).isTrue();
+            assertThat(gate.awaitHeld(TIMEOUT)).isTrue();
         }
     }
 
     @Test
-    void strangersAndOurselvesReadFreely() throws Exception {
+    void doesNotBlockReadsByOwnProcessOrUnrelatedProcesses() throws Exception {
         append(line(2));
         try (ReadGate gate = ReadGate.open(master.changelog())) {
             assertThat(Files.readString(master.changelog())).isEqualTo(line(2));
             gate.hold(master.startStandby().pid());
-            assertThat(gate.awaitHeld(DEADLINE)).isTrue();
+            assertThat(gate.awaitHeld(TIMEOUT)).isTrue();
             Process cat = new ProcessBuilder("cat", master.changelog().toString()).start();
             assertThat(cat.waitFor(60, TimeUnit.SECONDS)).isTrue();
             assertThat(gate.heldPosition()).isPresent();
@@ -131,28 +131,30 @@ class ReadGateTest {
     }
 
     @Test
-    void aHeldReaderCanBeKilled() throws Exception {
+    void heldReaderCanBeKilled() throws Exception {
         append(line(2));
         try (ReadGate gate = ReadGate.open(master.changelog())) {
             Process process = master.startStandby();
             gate.hold(process.pid());
-            assertThat(gate.awaitHeld(DEADLINE)).isTrue();
+            assertThat(gate.awaitHeld(TIMEOUT)).isTrue();
             process.destroyForcibly();
             assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
-            Await.until("the gate forgets it", () -> gate.heldPosition().isEmpty());
+            Await.until(
+                    "the gate no longer reports a held position",
+                    () -> gate.heldPosition().isEmpty());
         }
     }
 
     @Test
-    void aWakeUpWithoutNewLinesKeepsTheReaderHeld() throws Exception {
+    void wakeupWithoutNewEntriesKeepsReaderHeld() throws Exception {
         append(line(2));
         try (ReadGate gate = ReadGate.open(master.changelog())) {
             gate.hold(master.startStandby().pid());
-            assertThat(gate.awaitHeld(DEADLINE)).isTrue();
+            assertThat(gate.awaitHeld(TIMEOUT)).isTrue();
             for (int i = 0; i < 100; i++) {
-                gate.grown();
+                gate.notifyAppended();
             }
-            Thread.sleep(MOMENT);
+            Thread.sleep(SHORT_WAIT);
             assertThat(gate.heldPosition()).hasValue(Files.size(master.changelog()));
             assertThat(master.isListening()).isFalse();
         }

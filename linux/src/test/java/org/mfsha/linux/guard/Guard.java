@@ -16,7 +16,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.mfsha.linux.Network;
 
-/** The real mfsha-guard in a network namespace, with its two pipes. */
+/** Runs the real mfsha-guard in a network namespace, sends commands to it and reads its events. */
 final class Guard implements AutoCloseable {
     private final Process process;
     private final OutputStream commands;
@@ -28,7 +28,7 @@ final class Guard implements AutoCloseable {
         this.commands = process.getOutputStream();
         BufferedReader reader = process.inputReader(StandardCharsets.UTF_8);
         Thread.ofVirtual().start(() -> read(reader));
-        String started = next();
+        String started = nextEvent();
         assertThat(started).startsWith("started ");
         childPid = Long.parseLong(started.substring("started ".length()));
     }
@@ -37,44 +37,45 @@ final class Guard implements AutoCloseable {
         return start(network, List.of(), command);
     }
 
-    /** Starts one that serves only while the host has an address of its own. */
-    static Guard startOn(Network network, String ownAddress, List<String> command) throws Exception {
-        return startWith(List.of("--own-address", ownAddress), network, command);
+    /** Starts a guard that serves only while the host has the given node address. */
+    static Guard startWithNodeAddress(Network network, String nodeAddress, List<String> command) throws Exception {
+        return startWith(List.of("--node-address", nodeAddress), network, command);
     }
 
-    /** Starts one that must not touch the address. */
-    static Guard startBesideAnElector(Network network, List<String> command) throws Exception {
-        return startWith(List.of("--foreign-address", "--own-address", "10.0.0.1"), network, command);
+    /** Starts a guard that leaves the virtual IP to an external failover manager. */
+    static Guard startWithFailoverManager(Network network, List<String> command) throws Exception {
+        return startWith(List.of("--external-address", "--node-address", "10.0.0.1"), network, command);
     }
 
-    /** Starts one that must not touch the address before it serves. */
-    static Guard startBesideAPredecessor(Network network, List<String> command) throws Exception {
+    /** Starts a guard that does not modify an existing virtual IP until it starts serving. */
+    static Guard startWithInheritedVirtualIp(Network network, List<String> command) throws Exception {
         return startWith(List.of("--inherit-address"), network, command);
     }
 
     private static Guard startWith(List<String> options, Network network, List<String> command) throws Exception {
         List<String> all = new ArrayList<>(List.of(binary().toString()));
         all.addAll(options);
-        all.addAll(List.of("--interface", "e0", "--address", Network.SHARED + "/24", "--"));
+        all.addAll(List.of("--interface", "e0", "--address", Network.VIRTUAL_IP + "/24", "--"));
         all.addAll(command);
         return new Guard(network.start(
                 new ProcessBuilder(Network.in(network.server(), all)).redirectError(ProcessBuilder.Redirect.DISCARD)));
     }
 
     /**
-     * Starts one whose loop waits for the kernel in the middle of a change of the address, as it does for a lock that
-     * another process holds.
+     * Starts a guard whose main loop blocks in the kernel during one address operation, as it does when another process
+     * holds a kernel lock.
      *
-     * @param change which one: 1 is the removal at the start
+     * @param requestNumber the number of the netlink request to delay; 1 is the removal of the virtual IP at startup
      */
-    static Guard startWithSlowKernel(Network network, int change, long millis, List<String> command) throws Exception {
-        String delay = "inject=sendto:delay_enter=" + millis * 1000 + ":when=" + change;
+    static Guard startWithSlowKernel(Network network, int requestNumber, long millis, List<String> command)
+            throws Exception {
+        String delay = "inject=sendto:delay_enter=" + millis * 1000 + ":when=" + requestNumber;
         return start(network, List.of("strace", "-o", "/dev/null", "-e", "trace=sendto", "-e", delay, "--"), command);
     }
 
-    private static Guard start(Network network, List<String> around, List<String> command) throws Exception {
-        List<String> all = new ArrayList<>(around);
-        all.addAll(List.of(binary().toString(), "--interface", "e0", "--address", Network.SHARED + "/24", "--"));
+    private static Guard start(Network network, List<String> wrapper, List<String> command) throws Exception {
+        List<String> all = new ArrayList<>(wrapper);
+        all.addAll(List.of(binary().toString(), "--interface", "e0", "--address", Network.VIRTUAL_IP + "/24", "--"));
         all.addAll(command);
         return new Guard(network.start(
                 new ProcessBuilder(Network.in(network.server(), all)).redirectError(ProcessBuilder.Redirect.DISCARD)));
@@ -93,20 +94,20 @@ final class Guard implements AutoCloseable {
         commands.flush();
     }
 
-    /** Sends a command that carries the end of a lease, so many milliseconds from now. */
-    void sendLease(String verb, long millis) throws IOException {
-        send(verb + " " + (org.mfsha.linux.BootClock.nanos() + millis * 1_000_000));
+    /** Sends a command whose argument is a lease expiry time {@code millis} milliseconds from now. */
+    void sendLease(String command, long millis) throws IOException {
+        send(command + " " + (org.mfsha.linux.BootClock.nanos() + millis * 1_000_000));
     }
 
     void serve(long leaseMillis) throws Exception {
         sendLease("serve", leaseMillis);
-        assertThat(next()).isEqualTo("serving");
+        assertThat(nextEvent()).isEqualTo("serving");
     }
 
-    /** The next event. */
-    String next() throws InterruptedException {
+    /** Waits for the guard's next event and returns it, or "(end)" at the end of its output. */
+    String nextEvent() throws InterruptedException {
         Optional<String> event = events.poll(60, TimeUnit.SECONDS);
-        assertThat(event).as("an event within a minute").isNotNull();
+        assertThat(event).as("guard event within one minute").isNotNull();
         return event.orElse("(end)");
     }
 
@@ -114,7 +115,7 @@ final class Guard implements AutoCloseable {
         return events.poll(millis, TimeUnit.MILLISECONDS) == null;
     }
 
-    void endInput() throws IOException {
+    void closeInput() throws IOException {
         commands.close();
     }
 
@@ -132,12 +133,15 @@ final class Guard implements AutoCloseable {
                 .startsWith("T");
     }
 
-    /** The signal is sent before the event; the kernel acts on it when the child is next scheduled. */
+    /**
+     * Waits until the child is stopped. The guard sends the signal before it reports the event, but the kernel delivers
+     * it only when the child is next scheduled.
+     */
     void awaitChildStopped() throws Exception {
         org.mfsha.linux.Await.until("the child is stopped", this::childIsStopped);
     }
 
-    boolean childIsGone() {
+    boolean childHasExited() {
         return ProcessHandle.of(childPid).map(p -> !p.isAlive()).orElse(true);
     }
 

@@ -1,2 +1,5 @@
-/** The dead-man's switch of {@code guard/}, driven as the agent drives it, in network namespaces. */
+/**
+ * Tests of the guard, the C program in {@code guard/} that stops mfsmaster when the lease expires. The tests run it in
+ * network namespaces and send it the same commands as the agent.
+ */
 package org.mfsha.linux.guard;

@@ -12,16 +12,16 @@ class ListenersTest {
     private static final long SELF = ProcessHandle.current().pid();
 
     @Test
-    void whoeverListensOrTakesDatagramsIsNamed() throws Exception {
-        int free;
+    void identifiesProcessThatOwnsTcpListenerOrUdpSocket() throws Exception {
+        int releasedPort;
         try (ServerSocket stream = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 DatagramSocket datagrams = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
-            free = stream.getLocalPort();
+            releasedPort = stream.getLocalPort();
             assertThat(Listeners.on(Set.of(stream.getLocalPort(), datagrams.getLocalPort())))
                     .hasSize(2)
                     .allSatisfy(listener -> assertThat(listener.pid()).isEqualTo(SELF))
                     .allSatisfy(listener -> assertThat(listener).hasToString("java " + SELF));
         }
-        assertThat(Listeners.on(Set.of(free))).isEmpty();
+        assertThat(Listeners.on(Set.of(releasedPort))).isEmpty();
     }
 }

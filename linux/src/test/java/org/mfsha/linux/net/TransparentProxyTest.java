@@ -28,10 +28,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.linux.Namespace;
 import org.mfsha.linux.Network;
 
-/** Between two network namespaces. */
+/** Tests {@link TransparentProxy} between two network namespaces. */
 final class TransparentProxyTest {
-    private static final Inet4Address VIP = Inet4Address.ofLiteral(Network.SHARED);
-    private static final InetSocketAddress SERVER = new InetSocketAddress(VIP, 9421);
+    private static final Inet4Address VIRTUAL_IP = Inet4Address.ofLiteral(Network.VIRTUAL_IP);
+    private static final InetSocketAddress SERVER = new InetSocketAddress(VIRTUAL_IP, 9421);
     private static final int TIMEOUT_MILLIS = 10_000;
 
     private final List<AutoCloseable> resources = new ArrayList<>();
@@ -41,11 +41,11 @@ final class TransparentProxyTest {
 
     @BeforeEach
     void intercept() throws Exception {
-        network = keep(new Network());
+        network = closeAfterTest(new Network());
         proxy = onServer(() -> TransparentProxy.open(SERVER));
-        keep(proxy.listener());
-        network.ip(network.server(), "addr", "add", Network.SHARED + "/24", "dev", "e0");
-        server = keep(onServer(() -> ServerSocketChannel.open(StandardProtocolFamily.INET)
+        closeAfterTest(proxy.listener());
+        network.ip(network.server(), "addr", "add", Network.VIRTUAL_IP + "/24", "dev", "e0");
+        server = closeAfterTest(onServer(() -> ServerSocketChannel.open(StandardProtocolFamily.INET)
                 .bind(SERVER)
                 .socket()));
         server.setSoTimeout(TIMEOUT_MILLIS);
@@ -68,8 +68,8 @@ final class TransparentProxyTest {
         SocketChannel downstream = accept();
         assertThat(downstream.getRemoteAddress()).isEqualTo(client.getLocalSocketAddress());
 
-        SocketChannel upstream = keep(onServer(() -> proxy.connectAs(client.getLocalAddress())));
-        Socket accepted = keep(server.accept());
+        SocketChannel upstream = closeAfterTest(onServer(() -> proxy.connectAs(client.getLocalAddress())));
+        Socket accepted = closeAfterTest(server.accept());
 
         assertThat(accepted.getInetAddress()).isEqualTo(client.getLocalAddress());
         assertThat(TransparentProxy.isUpstreamPort(accepted.getPort())).isTrue();
@@ -86,13 +86,14 @@ final class TransparentProxyTest {
 
         Socket client = connect(network.client());
 
-        assertThat(keep(server.accept()).getRemoteSocketAddress()).isEqualTo(client.getLocalSocketAddress());
+        assertThat(closeAfterTest(server.accept()).getRemoteSocketAddress()).isEqualTo(client.getLocalSocketAddress());
     }
 
     @Test
     void clientSeesOnlyTheCloseThatIsMadeVisible() throws Exception {
         onServer(() -> {
-            Firewall.open(VIP, new Firewall.Ports(9419, 9420, 9421)).apply(EnumSet.of(Firewall.Rule.QUIET_DEATH));
+            Firewall.open(VIRTUAL_IP, new Firewall.Ports(9419, 9420, 9421))
+                    .apply(EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE));
             return true;
         });
         Socket hidden = connect(network.client());
@@ -112,10 +113,10 @@ final class TransparentProxyTest {
     }
 
     @Test
-    void sendsNothingToClientsOnceTheAddressIsRemoved() throws Exception {
+    void sendsNothingToClientsOnceVirtualIpIsRemoved() throws Exception {
         Socket client = connect(network.client());
         SocketChannel downstream = accept();
-        network.ip(network.server(), "addr", "del", Network.SHARED + "/24", "dev", "e0");
+        network.ip(network.server(), "addr", "del", Network.VIRTUAL_IP + "/24", "dev", "e0");
 
         downstream.write(ByteBuffer.allocate(1));
 
@@ -146,7 +147,7 @@ final class TransparentProxyTest {
     }
 
     private Socket connect(String host) throws Exception {
-        return keep(Namespace.call(host, () -> {
+        return closeAfterTest(Namespace.call(host, () -> {
             var socket = new Socket();
             socket.connect(SERVER, TIMEOUT_MILLIS);
             socket.setSoTimeout(TIMEOUT_MILLIS);
@@ -159,7 +160,7 @@ final class TransparentProxyTest {
             proxy.listener().register(selector, SelectionKey.OP_ACCEPT);
             selector.select(TIMEOUT_MILLIS);
         }
-        return keep(proxy.accept().orElseThrow());
+        return closeAfterTest(proxy.accept().orElseThrow());
     }
 
     private String nft(String commands) throws IOException {
@@ -171,7 +172,7 @@ final class TransparentProxyTest {
         return Namespace.call(network.server(), work);
     }
 
-    private <T extends AutoCloseable> T keep(T resource) {
+    private <T extends AutoCloseable> T closeAfterTest(T resource) {
         resources.add(resource);
         return resource;
     }

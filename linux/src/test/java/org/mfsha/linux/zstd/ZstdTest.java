@@ -24,14 +24,14 @@ class ZstdTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 1000, 128 * 1024, 128 * 1024 + 1, 3_000_000})
-    void whatWasCompressedComesBack(int bytes) throws IOException {
-        byte[] plain = changes(bytes);
+    void roundTripsDataOfVariousSizes(int bytes) throws IOException {
+        byte[] plain = sampleChangelog(bytes);
 
         assertThat(decompressed(compressed(plain))).isEqualTo(plain);
     }
 
     @Test
-    void bytesThatCannotBeCompressedComeBackToo() throws IOException {
+    void roundTripsIncompressibleData() throws IOException {
         byte[] noise = new byte[1_000_000];
         new SplittableRandom(1).nextBytes(noise);
 
@@ -39,44 +39,48 @@ class ZstdTest {
     }
 
     @Test
-    void changesBecomeMuchSmaller() throws IOException {
-        assertThat(compressed(changes(1_000_000)).length).isLessThan(300_000);
+    void compressesChangelogToLessThanThirtyPercent() throws IOException {
+        assertThat(compressed(sampleChangelog(1_000_000)).length).isLessThan(300_000);
     }
 
     @Test
-    void aFileThatEndsInTheMiddleIsAnError() throws IOException {
-        byte[] compressed = compressed(changes(500_000));
+    void rejectsTruncatedInput() throws IOException {
+        byte[] compressed = compressed(sampleChangelog(500_000));
 
         for (int cut : new int[] {1, 4, 5, compressed.length / 2, compressed.length - 5}) {
-            byte[] half = Arrays.copyOf(compressed, compressed.length - cut);
-            assertThatThrownBy(() -> decompressed(half)).as("%d bytes cut", cut).isInstanceOf(EOFException.class);
+            byte[] truncated = Arrays.copyOf(compressed, compressed.length - cut);
+            assertThatThrownBy(() -> decompressed(truncated))
+                    .as("%d bytes cut", cut)
+                    .isInstanceOf(EOFException.class);
         }
     }
 
     @Test
-    void aFlippedBitIsAnError() throws IOException {
-        byte[] compressed = compressed(changes(100_000));
+    void detectsFlippedBit() throws IOException {
+        byte[] compressed = compressed(sampleChangelog(100_000));
 
-        for (int at = 0; at < compressed.length; at += compressed.length / 50) {
+        for (int offset = 0; offset < compressed.length; offset += compressed.length / 50) {
             byte[] damaged = compressed.clone();
-            damaged[at] ^= 0x10;
-            assertThatThrownBy(() -> decompressed(damaged)).as("byte %d", at).isInstanceOf(IOException.class);
+            damaged[offset] ^= 0x10;
+            assertThatThrownBy(() -> decompressed(damaged))
+                    .as("byte %d", offset)
+                    .isInstanceOf(IOException.class);
         }
     }
 
     @Test
-    void framesOneAfterTheOtherAreReadAsOneFile() throws IOException {
+    void readsConcatenatedFramesAsOneStream() throws IOException {
         var both = new ByteArrayOutputStream();
-        both.write(compressed(changes(200_000)));
+        both.write(compressed(sampleChangelog(200_000)));
         both.write(compressed(new byte[] {1, 2, 3}));
 
         assertThat(decompressed(both.toByteArray())).hasSize(200_003).endsWith(1, 2, 3);
     }
 
     @Test
-    void theProgramZstdReadsWhatWeWrite() throws Exception {
+    void zstdCommandDecompressesOutput() throws Exception {
         assumeTrue(Files.isExecutable(Path.of("/usr/bin/zstd")), "zstd is not installed");
-        byte[] plain = changes(3_000_000);
+        byte[] plain = sampleChangelog(3_000_000);
         Path file = Files.write(directory.resolve("file.zst"), compressed(plain));
 
         Process zstd = new ProcessBuilder("zstd", "-q", "-d", file.toString())
@@ -87,7 +91,7 @@ class ZstdTest {
         assertThat(Files.readAllBytes(directory.resolve("file"))).isEqualTo(plain);
     }
 
-    private static byte[] changes(int bytes) {
+    private static byte[] sampleChangelog(int bytes) {
         var random = new SplittableRandom(7);
         var text = new StringBuilder();
         for (int version = 1; text.length() < bytes; version++) {
@@ -108,9 +112,11 @@ class ZstdTest {
     private static byte[] compressed(byte[] plain) throws IOException {
         var bytes = new ByteArrayOutputStream();
         try (var out = new ZstdOutput(bytes)) {
-            // In pieces of different sizes, as they come.
-            for (int from = 0, piece = 1; from < plain.length; from += piece, piece = piece * 3 % 200_000 + 1) {
-                out.write(plain, from, Math.min(piece, plain.length - from));
+            // Write in blocks of varying size, as real callers do.
+            for (int from = 0, blockBytes = 1;
+                    from < plain.length;
+                    from += blockBytes, blockBytes = blockBytes * 3 % 200_000 + 1) {
+                out.write(plain, from, Math.min(blockBytes, plain.length - from));
             }
         }
         return bytes.toByteArray();

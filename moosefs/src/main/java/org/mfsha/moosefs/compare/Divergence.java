@@ -3,23 +3,23 @@ package org.mfsha.moosefs.compare;
 import java.util.List;
 
 /**
- * A section in which two files differ.
+ * Describes a section in which two metadata files differ.
  *
- * @param section its name, four capitals
- * @param records how many records differ, or are on one side only; at least 1
- * @param more whether there are more that were not counted
- * @param examples the first of them in words, by inode, chunk or whatever the section tells of
+ * @param section the section name, four upper-case letters
+ * @param records the number of records that differ or exist in only one file; at least 1
+ * @param truncated whether there are further differences that were not counted
+ * @param examples descriptions of the first differing records, identified by their key (inode, chunk and so on)
  */
-public record Divergence(String section, int records, boolean more, List<String> examples) {
-    /** Keeps its own copy of the list. */
+public record Divergence(String section, int records, boolean truncated, List<String> examples) {
+    /** Copies the list. */
     public Divergence {
         examples = List.copyOf(examples);
     }
 
-    /** The whole in one sentence. */
-    public String inWords() {
-        return "section " + section + ": " + (more ? "at least " : "") + records
-                + (records == 1 && !more ? " record differs: " : " records differ, first: ")
+    /** Formats the divergence as one line of text. */
+    public String format() {
+        return "section " + section + ": " + (truncated ? "at least " : "") + records
+                + (records == 1 && !truncated ? " record differs: " : " records differ, for example: ")
                 + String.join("; ", examples);
     }
 }

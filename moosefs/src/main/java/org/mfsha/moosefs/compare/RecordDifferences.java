@@ -16,28 +16,34 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import org.mfsha.moosefs.files.BaseFile;
+import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.layout.Fields;
 import org.mfsha.moosefs.layout.Layout;
-import org.mfsha.moosefs.layout.SectionWalk;
+import org.mfsha.moosefs.layout.SectionReader;
 
-/** What differs in one section, in words: keeps the records of the buckets that differ, as far as memory allows. */
+/**
+ * Finds and describes the records that differ in one section. Buffers the records of the differing hash buckets, up to
+ * a memory limit.
+ */
 final class RecordDifferences {
-    private static final long MAX_KEPT_BYTES = 8 << 20;
-    /** In words a record takes some kilobytes. */
-    private static final int MAX_TOLD = 3_000;
+    private static final long MAX_BUFFERED_BYTES = 8 << 20;
+    /** Limits memory use: the text form of a record takes several kilobytes. */
+    private static final int MAX_DESCRIBED_RECORDS = 3_000;
 
     private static final int MAX_EXAMPLES = 3;
     private static final int MAX_FIELDS_SHOWN = 6;
 
     private final Layout layout;
     private final int format;
-    private final Map<Kept, Integer> balance = new HashMap<>();
+    private final Map<BufferedRecord, Integer> balance = new HashMap<>();
 
-    /** A record, compared by its content. */
-    private record Kept(boolean head, long keyHash, long remembered, ByteBuffer bytes) {}
+    /** A copy of a record. Equality is by content. */
+    private record BufferedRecord(boolean isHeader, long keyHash, long headerValue, ByteBuffer bytes) {}
 
-    /** Two tellings of one thing; lists because a file may have several names in one directory. */
+    /**
+     * The records with one key in each of the two files. These are lists because an inode may have several names in one
+     * directory.
+     */
     private record Pair(List<List<Fields.Field>> leader, List<List<Fields.Field>> rebuilt) {
         Pair() {
             this(new ArrayList<>(), new ArrayList<>());
@@ -53,40 +59,43 @@ final class RecordDifferences {
         this.format = format;
     }
 
-    /** One side of a comparison. */
-    record Side(BaseFile base, BaseFile.Section section, SectionDigest digest, Predicate<Fields> ignored) {}
+    /** The section in one of the two files. */
+    record Side(MetadataFile file, MetadataFile.Section section, SectionDigest digest, Predicate<Fields> ignored) {}
 
-    /** Reads the differing parts of both sides again; empty when what differs may differ. */
+    /**
+     * Reads the section of both files again to examine the differing buckets. Returns empty if all differences are
+     * permitted.
+     */
     static Optional<Divergence> between(Side leader, Side rebuilt, Layout layout) throws IOException {
         BitSet differing = leader.digest().differingFrom(rebuilt.digest());
-        BitSet kept = new BitSet();
+        BitSet selected = new BitSet();
         long bytes = 0;
         for (int bucket = differing.nextSetBit(0); bucket >= 0; bucket = differing.nextSetBit(bucket + 1)) {
-            bytes += leader.digest().memory(bucket) + rebuilt.digest().memory(bucket);
-            if (!kept.isEmpty() && bytes > MAX_KEPT_BYTES) {
+            bytes += leader.digest().estimatedBytes(bucket) + rebuilt.digest().estimatedBytes(bucket);
+            if (!selected.isEmpty() && bytes > MAX_BUFFERED_BYTES) {
                 break;
             }
-            kept.set(bucket);
+            selected.set(bucket);
         }
         var differences = new RecordDifferences(layout, leader.section().format());
-        differences.keep(leader, kept, 1);
-        differences.keep(rebuilt, kept, -1);
-        return differences.told(!kept.equals(differing));
+        differences.collect(leader, selected, 1);
+        differences.collect(rebuilt, selected, -1);
+        return differences.toDivergence(!selected.equals(differing));
     }
 
-    private void keep(Side side, BitSet buckets, int weight) throws IOException {
-        SectionWalk.over(side.base(), side.section(), layout, (record, head) -> {
+    private void collect(Side side, BitSet buckets, int weight) throws IOException {
+        SectionReader.read(side.file(), side.section(), layout, (record, isHeader) -> {
             if (buckets.get(SectionDigest.bucket(record))
-                    && (head || !side.ignored().test(record))) {
+                    && (isHeader || !side.ignored().test(record))) {
                 ByteBuffer bytes = ByteBuffer.wrap(record.copy());
-                count(new Kept(head, record.keyHash(), record.remembered(), bytes), weight);
+                count(new BufferedRecord(isHeader, record.keyHash(), record.headerValue(), bytes), weight);
             }
             return true;
         });
     }
 
-    /** What both sides have is not kept. */
-    private void count(Kept record, int weight) {
+    /** Adds the weight to the record's balance. A record that occurs in both files cancels out and is dropped. */
+    private void count(BufferedRecord record, int weight) {
         int sum = balance.getOrDefault(record, 0) + weight;
         if (sum == 0) {
             balance.remove(record);
@@ -95,36 +104,36 @@ final class RecordDifferences {
         }
     }
 
-    private Optional<Divergence> told(boolean unread) throws IOException {
-        boolean more = unread || balance.size() > MAX_TOLD;
-        Map<String, Pair> pairs = new TreeMap<>(RecordDifferences::byNumber);
-        // Sorted, so that two tellings of one thing are taken or left together.
-        List<Map.Entry<Kept, Integer>> chosen = balance.entrySet().stream()
+    private Optional<Divergence> toDivergence(boolean bucketsSkipped) throws IOException {
+        boolean truncated = bucketsSkipped || balance.size() > MAX_DESCRIBED_RECORDS;
+        Map<String, Pair> pairs = new TreeMap<>(RecordDifferences::compareNumerically);
+        // Sort by key hash, so that the limit includes or excludes both versions of a record together.
+        List<Map.Entry<BufferedRecord, Integer>> chosen = balance.entrySet().stream()
                 .sorted(Comparator.comparingLong(entry -> entry.getKey().keyHash()))
-                .limit(MAX_TOLD)
+                .limit(MAX_DESCRIBED_RECORDS)
                 .toList();
-        for (Map.Entry<Kept, Integer> entry : chosen) {
-            Kept record = entry.getKey();
+        for (Map.Entry<BufferedRecord, Integer> entry : chosen) {
+            BufferedRecord record = entry.getKey();
             List<Fields.Field> fields =
-                    layout.inWords(record.bytes().array(), record.head(), format, record.remembered());
-            String key = record.head() ? "its head" : keyOf(fields);
+                    layout.describe(record.bytes().array(), record.isHeader(), format, record.headerValue());
+            String key = record.isHeader() ? "section header" : keyOf(fields);
             for (int i = 0; i < Math.abs(entry.getValue()); i++) {
                 Pair pair = pairs.computeIfAbsent(key, _ -> new Pair());
                 (entry.getValue() > 0 ? pair.leader() : pair.rebuilt()).add(fields);
             }
         }
-        if (layout.mayHaveMore()) {
+        if (layout.allowsExtraRecords()) {
             pairs.values().removeIf(pair -> pair.leader().isEmpty());
         }
-        if (pairs.isEmpty() && !more) {
+        if (pairs.isEmpty() && !truncated) {
             return Optional.empty();
         }
         List<String> examples = pairs.entrySet().stream()
                 .limit(MAX_EXAMPLES)
-                .map(pair -> sentence(pair.getKey(), pair.getValue()))
+                .map(pair -> describe(pair.getKey(), pair.getValue()))
                 .toList();
         int records = pairs.values().stream().mapToInt(Pair::size).sum();
-        return Optional.of(new Divergence(layout.section(), Math.max(1, records), more, examples));
+        return Optional.of(new Divergence(layout.section(), Math.max(1, records), truncated, examples));
     }
 
     private static String keyOf(List<Fields.Field> fields) {
@@ -134,26 +143,28 @@ final class RecordDifferences {
                 .collect(Collectors.joining(", "));
     }
 
-    private static String sentence(String key, Pair pair) {
+    private static String describe(String key, Pair pair) {
         if (pair.leader().isEmpty()) {
-            return key + " is only here (" + shown(pair.rebuilt().getFirst()) + ")";
+            return key + " exists only on this node ("
+                    + formatFields(pair.rebuilt().getFirst()) + ")";
         }
         if (pair.rebuilt().isEmpty()) {
-            return key + " is only on the leader (" + shown(pair.leader().getFirst()) + ")";
+            return key + " exists only on the leader ("
+                    + formatFields(pair.leader().getFirst()) + ")";
         }
         Map<String, String> leader = values(pair.leader().getFirst());
-        Map<String, String> here = values(pair.rebuilt().getFirst());
+        Map<String, String> local = values(pair.rebuilt().getFirst());
         Set<String> names = new LinkedHashSet<>(leader.keySet());
-        names.addAll(here.keySet());
+        names.addAll(local.keySet());
         return names.stream()
-                .filter(name -> !Objects.equals(leader.get(name), here.get(name)))
+                .filter(name -> !Objects.equals(leader.get(name), local.get(name)))
                 .limit(MAX_FIELDS_SHOWN)
-                .map(name -> name + " is " + here.getOrDefault(name, "missing") + " here, "
+                .map(name -> name + " is " + local.getOrDefault(name, "missing") + " on this node but "
                         + leader.getOrDefault(name, "missing") + " on the leader")
                 .collect(Collectors.joining(", ", key + ": ", ""));
     }
 
-    private static String shown(List<Fields.Field> fields) {
+    private static String formatFields(List<Fields.Field> fields) {
         return fields.stream()
                 .filter(field -> !field.key())
                 .limit(MAX_FIELDS_SHOWN)
@@ -167,8 +178,8 @@ final class RecordDifferences {
                         Fields.Field::name, Fields.Field::value, (first, _) -> first, LinkedHashMap::new));
     }
 
-    /** Inode 9 before inode 10. */
-    private static int byNumber(String one, String other) {
+    /** Orders by length first, so that "inode 9" precedes "inode 10". */
+    private static int compareNumerically(String one, String other) {
         int byLength = Integer.compare(one.length(), other.length());
         return byLength != 0 ? byLength : one.compareTo(other);
     }

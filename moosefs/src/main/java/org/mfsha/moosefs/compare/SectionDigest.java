@@ -3,20 +3,19 @@ package org.mfsha.moosefs.compare;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.function.Predicate;
-import org.mfsha.moosefs.files.BaseFile;
+import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.layout.Fields;
 import org.mfsha.moosefs.layout.Layout;
-import org.mfsha.moosefs.layout.SectionWalk;
+import org.mfsha.moosefs.layout.SectionReader;
 
 /**
- * A section's records as sums of hashes, one sum a bucket. Which bucket a record belongs to depends on
- * what it tells of, so that two tellings of one thing meet in one bucket. Takes 100 KiB, however
- * long the section is.
+ * An order-independent digest of a section: one sum of record hashes per bucket. The bucket depends on the record's
+ * key, so the two files' versions of a record fall into the same bucket. Uses 100 KiB regardless of the section's size.
  */
 final class SectionDigest {
     private static final int BUCKET_BITS = 12;
-    /** A record in a map: entry, key, buffer, array. */
-    private static final int KEPT_RECORD_BYTES = 200;
+    /** Memory overhead of a record buffered in a map: map entry, key, buffer and array. */
+    private static final int RECORD_OVERHEAD_BYTES = 200;
 
     private final long[] sums = new long[1 << BUCKET_BITS];
     private final long[] sizes = new long[1 << BUCKET_BITS];
@@ -24,11 +23,11 @@ final class SectionDigest {
 
     private SectionDigest() {}
 
-    static SectionDigest of(BaseFile base, BaseFile.Section section, Layout layout, Predicate<Fields> ignored)
+    static SectionDigest of(MetadataFile file, MetadataFile.Section section, Layout layout, Predicate<Fields> ignored)
             throws IOException {
         SectionDigest digest = new SectionDigest();
-        SectionWalk.over(
-                base, section, layout, (record, head) -> (!head && ignored.test(record)) || digest.add(record));
+        SectionReader.read(
+                file, section, layout, (record, isHeader) -> (!isHeader && ignored.test(record)) || digest.add(record));
         return digest;
     }
 
@@ -44,7 +43,7 @@ final class SectionDigest {
         return (int) (record.keyHash() >>> (Long.SIZE - BUCKET_BITS));
     }
 
-    /** The buckets whose records are not the same. */
+    /** Returns the buckets whose records differ between the two digests. */
     BitSet differingFrom(SectionDigest other) {
         BitSet differing = new BitSet();
         for (int i = 0; i < sums.length; i++) {
@@ -53,8 +52,8 @@ final class SectionDigest {
         return differing;
     }
 
-    /** About how many bytes of memory a bucket's records take when they are kept. */
-    long memory(int bucket) {
-        return sizes[bucket] + counts[bucket] * KEPT_RECORD_BYTES;
+    /** Estimates the memory needed to buffer the records of a bucket. */
+    long estimatedBytes(int bucket) {
+        return sizes[bucket] + counts[bucket] * RECORD_OVERHEAD_BYTES;
     }
 }

@@ -4,20 +4,31 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** How mfsmaster writes its changelog: {@code CHANGELOG_SAVE_MODE} (changelog.c, changelog_mr and changelog_reload). */
+/**
+ * The values of mfsmaster's {@code CHANGELOG_SAVE_MODE} setting, which controls how it writes the changelog
+ * (changelog.c, changelog_mr and changelog_reload).
+ */
 public enum ChangelogSaveMode {
-    /** 0, MooseFS's default: another process writes it some time later. What that one has not got dies with mfsmaster. */
+    /**
+     * Mode 0, the MooseFS default: a separate process writes the entries asynchronously. Entries that this process has
+     * not yet received are lost if mfsmaster dies.
+     */
     BACKGROUND,
 
-    /** 1: each change is in the kernel's hands before mfsmaster goes on, and so before any client is answered. */
+    /**
+     * Mode 1: mfsmaster passes each entry to the kernel before it continues, and therefore before it replies to any
+     * client.
+     */
     FOREGROUND,
 
-    /** 2: as 1, and each change is on the disk before mfsmaster goes on. Slow. */
+    /** Mode 2: like mode 1, but mfsmaster also syncs each entry to disk before it continues. Slow. */
     SYNCED;
 
     private static final Pattern LEADING_NUMBER = Pattern.compile("\\s*\\+?0*([0-9]+).*");
 
-    /** The mode in force with a configuration; without or with another value it is mfsmaster's own choice, 0. */
+    /**
+     * Returns the mode that a configuration selects. Like mfsmaster, uses mode 0 if the setting is missing or invalid.
+     */
     public static ChangelogSaveMode of(MasterConfigFile file) {
         Matcher number = LEADING_NUMBER.matcher(
                 file.value(MasterConfigFile.CHANGELOG_SAVE_MODE).orElse("0"));
@@ -29,10 +40,10 @@ public enum ChangelogSaveMode {
     }
 
     /**
-     * A configuration with which the file holds every change that a client was told of, also when mfsmaster is killed: the
-     * same, with 1 instead of 0.
+     * Returns the configuration with mode 0 replaced by mode 1, so that the changelog contains every acknowledged entry
+     * even if mfsmaster is killed.
      */
-    public static MasterConfigFile inForeground(MasterConfigFile file) {
+    public static MasterConfigFile withForegroundWrites(MasterConfigFile file) {
         return of(file) == BACKGROUND ? file.with(Map.of(MasterConfigFile.CHANGELOG_SAVE_MODE, "1")) : file;
     }
 }

@@ -15,29 +15,31 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * An administrator's {@code mfsmaster.cfg}: {@code KEY = VALUE} lines, {@code #} comments at the start
- * of a line or after a tab (cfg.c, cfg_reload: the last definition of a key wins, an odd line is skipped). Immutable.
+ * The contents of an {@code mfsmaster.cfg} file. Immutable.
+ *
+ * <p>The file consists of {@code KEY = VALUE} lines. A {@code #} starts a comment at the beginning of a line or after a
+ * tab. The last definition of a key applies, and malformed lines are ignored (cfg.c, cfg_reload).
  */
 public final class MasterConfigFile {
-    /** Read again on SIGHUP (chunks.c, chunk_load_cfg_common): delays replication after the start. */
+    /** Delays chunk replication after mfsmaster starts. Reloaded on SIGHUP (chunks.c, chunk_load_cfg_common). */
     public static final String REPLICATIONS_DELAY_INIT = "REPLICATIONS_DELAY_INIT";
 
-    /** 1 writes every change to the file at once; read again on SIGHUP (changelog.c). */
+    /** With the value 1, every changelog entry is written to the file immediately. Reloaded on SIGHUP (changelog.c). */
     public static final String CHANGELOG_SAVE_MODE = "CHANGELOG_SAVE_MODE";
 
-    /** Where metadata and changelogs are; read at the start only (main.c). */
+    /** The directory for metadata files and changelogs. Read only at startup (main.c). */
     public static final String DATA_PATH = "DATA_PATH";
 
-    /** What the clients' socket is bound to; read again on SIGHUP (matoclserv.c). */
+    /** The listen address for clients. Reloaded on SIGHUP (matoclserv.c). */
     public static final String CLIENTS_HOST = "MATOCL_LISTEN_HOST";
 
-    /** What the chunkservers' socket is bound to; read again on SIGHUP (matocsserv.c). */
+    /** The listen address for chunkservers. Reloaded on SIGHUP (matocsserv.c). */
     public static final String CHUNKSERVERS_HOST = "MATOCS_LISTEN_HOST";
 
-    /** What the metaloggers' socket is bound to; read again on SIGHUP (matomlserv.c). */
+    /** The listen address for metaloggers. Reloaded on SIGHUP (matomlserv.c). */
     public static final String METALOGGERS_HOST = "MATOML_LISTEN_HOST";
 
-    /** mfsmaster reads a line into 1000 bytes and takes the rest for another line (cfg.c). */
+    /** mfsmaster reads each line into a 1000-byte buffer and treats any excess as a separate line (cfg.c). */
     private static final int MAX_LINE_BYTES = 990;
 
     private static final Pattern DEFINITION =
@@ -49,17 +51,17 @@ public final class MasterConfigFile {
         this.lines = List.copyOf(lines);
     }
 
-    /** Reads a file. */
+    /** Reads and parses a configuration file. */
     public static MasterConfigFile read(Path file) throws IOException {
         return parse(Files.readString(file, StandardCharsets.ISO_8859_1));
     }
 
-    /** Takes the text of a file; anything is accepted, as mfsmaster does. */
+    /** Parses the text of a configuration file. Like mfsmaster, accepts any input. */
     public static MasterConfigFile parse(String text) {
         return new MasterConfigFile(text.lines().toList());
     }
 
-    /** The value in force, if the key is defined. */
+    /** Returns the effective value of a key, or empty if the key is not defined. */
     public Optional<String> value(String key) {
         return lines.reversed().stream()
                 .map(MasterConfigFile::definition)
@@ -69,7 +71,7 @@ public final class MasterConfigFile {
                 .findFirst();
     }
 
-    /** Every key that is defined with the value in force, by name. */
+    /** Returns all defined keys with their effective values, sorted by key. */
     public SortedMap<String, String> values() {
         SortedMap<String, String> values = new TreeMap<>();
         lines.stream()
@@ -80,13 +82,13 @@ public final class MasterConfigFile {
     }
 
     /**
-     * The same configuration with some keys set. Other lines stay as they are; definitions of the
-     * keys are commented out, and the new ones follow at the end, in the order of their names.
+     * Returns a copy with the given keys set. Existing definitions of these keys are commented out, and the new ones
+     * are appended in alphabetical order. Other lines are unchanged.
      *
-     * @throws IllegalArgumentException when a key or value cannot be written in this dialect
+     * @throws IllegalArgumentException if a key or value cannot be represented in this file format
      */
     public MasterConfigFile with(Map<String, String> overrides) {
-        overrides.forEach(MasterConfigFile::check);
+        overrides.forEach(MasterConfigFile::validate);
         List<String> changed = new ArrayList<>();
         for (String line : lines) {
             boolean overridden = definition(line)
@@ -98,13 +100,13 @@ public final class MasterConfigFile {
         return new MasterConfigFile(changed);
     }
 
-    /** The same text without the lines that define the selected keys. */
+    /** Returns a copy without the lines that define the selected keys. */
     public MasterConfigFile without(Predicate<String> keys) {
         return new MasterConfigFile(
                 lines.stream().filter(line -> !defines(line, keys)).toList());
     }
 
-    /** This text followed by the lines of another file that define the selected keys. */
+    /** Returns a copy followed by the lines of another file that define the selected keys. */
     public MasterConfigFile plus(MasterConfigFile other, Predicate<String> keys) {
         List<String> all = new ArrayList<>(lines);
         other.lines.stream().filter(line -> defines(line, keys)).forEach(all::add);
@@ -116,8 +118,8 @@ public final class MasterConfigFile {
     }
 
     /**
-     * Lowers SYSLOG_MIN_LEVEL to NOTICE if it is higher. In MooseFS 4 it also filters standard error (mfslog.c), where mfsmaster
-     * reports that it is terminating or has rejected a changelog entry.
+     * Returns a copy with SYSLOG_MIN_LEVEL lowered to NOTICE if it is higher. In MooseFS 4 this setting also filters
+     * standard error (mfslog.c), where mfsmaster reports that it is terminating or has rejected a changelog entry.
      */
     public MasterConfigFile withWarningsLogged() {
         return value("SYSLOG_MIN_LEVEL")
@@ -127,7 +129,7 @@ public final class MasterConfigFile {
                 : this;
     }
 
-    /** The text to write to a file. */
+    /** Returns the text to write to a file. */
     public String text() {
         return String.join("\n", lines) + "\n";
     }
@@ -140,10 +142,10 @@ public final class MasterConfigFile {
         return matcher.matches() ? Optional.of(matcher) : Optional.empty();
     }
 
-    private static void check(String key, String value) {
+    private static void validate(String key, String value) {
         boolean printable = value.chars().allMatch(c -> c >= ' ' && c < 127);
         if (!key.matches("[A-Z][A-Z0-9_]*") || !printable || key.length() + value.length() > MAX_LINE_BYTES) {
-            throw new IllegalArgumentException("cannot be written in mfsmaster.cfg: " + key + " = " + value);
+            throw new IllegalArgumentException("setting cannot be written to mfsmaster.cfg: " + key + " = " + value);
         }
     }
 }

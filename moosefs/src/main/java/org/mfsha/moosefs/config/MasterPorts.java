@@ -3,49 +3,49 @@ package org.mfsha.moosefs.config;
 import java.util.Map;
 import java.util.Set;
 
-/** Where an mfsmaster listens (matomlserv.c, matocsserv.c, matoclserv.c, 3.0.117). */
+/** The three TCP ports on which an mfsmaster listens (matomlserv.c, matocsserv.c, matoclserv.c, 3.0.117). */
 public record MasterPorts(int metaloggers, int chunkservers, int clients) {
-    /** Unless it is configured otherwise. */
-    public static final MasterPorts USUAL = new MasterPorts(9419, 9420, 9421);
+    /** The MooseFS default ports. */
+    public static final MasterPorts DEFAULT = new MasterPorts(9419, 9420, 9421);
 
     private static final String METALOGGERS = "MATOML_LISTEN_PORT";
     private static final String CHUNKSERVERS = "MATOCS_LISTEN_PORT";
     private static final String CLIENTS = "MATOCL_LISTEN_PORT";
 
     /**
-     * What a configuration says.
+     * Returns the ports that a configuration specifies.
      *
-     * @throws IllegalArgumentException when it names what is no port number (mfsmaster would take a service's name, too), or one
-     *     port twice
+     * @throws IllegalArgumentException if a value is not a port number (mfsmaster itself also accepts service names),
+     *     or if two ports are equal
      */
     public static MasterPorts of(MasterConfigFile file) {
         var ports = new MasterPorts(
-                port(file, METALOGGERS, USUAL.metaloggers),
-                port(file, CHUNKSERVERS, USUAL.chunkservers),
-                port(file, CLIENTS, USUAL.clients));
+                port(file, METALOGGERS, DEFAULT.metaloggers),
+                port(file, CHUNKSERVERS, DEFAULT.chunkservers),
+                port(file, CLIENTS, DEFAULT.clients));
         if (ports.clients == ports.chunkservers
                 || ports.clients == ports.metaloggers
                 || ports.chunkservers == ports.metaloggers) {
-            throw new IllegalArgumentException("one port is used twice: " + ports);
+            throw new IllegalArgumentException("the same port is configured twice: " + ports);
         }
         return ports;
     }
 
-    private static int port(MasterConfigFile file, String key, int usual) {
-        String value = file.value(key).orElse(Integer.toString(usual));
+    private static int port(MasterConfigFile file, String key, int defaultPort) {
+        String value = file.value(key).orElse(Integer.toString(defaultPort));
         int port = value.matches("[0-9]{1,5}") ? Integer.parseInt(value) : 0;
         if (port < 1 || port > 65_535) {
-            throw new IllegalArgumentException(key + " = " + value + " is no number from 1 to 65535");
+            throw new IllegalArgumentException(key + " = " + value + " is not a port number between 1 and 65535");
         }
         return port;
     }
 
-    /** All of them. */
+    /** Returns all three ports. */
     public Set<Integer> all() {
         return Set.of(metaloggers, chunkservers, clients);
     }
 
-    /** As a configuration says it. */
+    /** Returns the ports as {@code mfsmaster.cfg} settings. */
     public Map<String, String> settings() {
         return Map.of(
                 METALOGGERS,

@@ -13,14 +13,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Reads an mfsmaster's changelog from some version on, and goes on with what is written later. When it is rotated, {@code
- * changelog.0.mfs} becomes {@code changelog.1.mfs} and so on, and the next change begins a new one (changelog.c,
- * changelog_rotate); this follows. Changes that mfsmaster could not write, or only their beginning, are missing.
+ * Tails an mfsmaster's changelog from a given version, across rotations.
  *
- * <p>For one thread.
+ * <p>A rotation renames {@code changelog.0.mfs} to {@code changelog.1.mfs} and so on, and the next entry starts a new
+ * file (changelog.c, changelog_rotate). Entries that mfsmaster failed to write, or wrote only partially, are missing
+ * from the result.
+ *
+ * <p>Not thread-safe.
  */
 public final class ChangelogFollower implements AutoCloseable {
-    /** Wherever a read of as many begins, there is a whole line in it. */
+    /** Large enough that a read at any offset contains a complete line. */
     private static final int READ_BYTES = 512 * 1024;
 
     private final Path directory;
@@ -29,7 +31,7 @@ public final class ChangelogFollower implements AutoCloseable {
     private Optional<Source> source;
     private long lastVersion;
 
-    /** A file, whatever it is called by now, and how far it was read. */
+    /** An open changelog file and its read offset. The file key identifies it across renames. */
     private static final class Source {
         private final FileChannel file;
         private final Object key;
@@ -48,15 +50,17 @@ public final class ChangelogFollower implements AutoCloseable {
     }
 
     /**
-     * Finds the place where a version is, or will be; only the end of the file before it is read for that.
+     * Creates a follower positioned at a version, which need not have been written yet. Searches backwards from the end
+     * of the changelog, so most older entries are not read.
      *
-     * @param directory where mfsmaster keeps its data
-     * @param version the first one of interest; when it is not there any more, older ones than are there
+     * @param directory mfsmaster's data directory
+     * @param version the first version to return; if it is no longer available, reading starts at the oldest available
+     *     entry
      */
     public static ChangelogFollower from(Path directory, long version) throws IOException {
         var follower = new ChangelogFollower(directory, version);
         try {
-            follower.findBeginning();
+            follower.seekToFirstVersion();
             return follower;
         } catch (IOException | RuntimeException e) {
             follower.close();
@@ -65,45 +69,50 @@ public final class ChangelogFollower implements AutoCloseable {
     }
 
     /**
-     * Some of the lines that were written since, in their order; empty when there are no more yet.
+     * Returns the next batch of entries in order, or an empty list if no new entries are available yet.
      *
-     * @throws MetadataException when there is something else than lines
+     * @throws MetadataException if the file contains a malformed line
      */
-    public List<LogLine> next() throws IOException {
-        List<LogLine> lines = read();
-        if (lines.isEmpty() && isRotated()) {
-            lines = read(); // What came between the reading and the rotation.
-            if (lines.isEmpty() && goOn()) {
-                lines = read();
+    public List<ChangelogEntry> next() throws IOException {
+        List<ChangelogEntry> entries = read();
+        if (entries.isEmpty() && isRotated()) {
+            entries = read(); // Entries written between the previous read and the rotation.
+            if (entries.isEmpty() && advanceToNextFile()) {
+                entries = read();
             }
         }
-        return lines;
+        return entries;
     }
 
-    /** The newest file that begins with this version or before; without any the oldest one. */
-    private void findBeginning() throws IOException {
+    /**
+     * Selects the newest file that starts at or before the first version, or the oldest file if there is no such file.
+     */
+    private void seekToFirstVersion() throws IOException {
         for (int number = 0; number == 0 || Files.exists(changelog(number)); number++) {
             Optional<Source> older = open(number);
             if (older.isPresent()) {
                 close();
                 source = older;
-                if (findIn(older.get())) {
+                if (seekIn(older.get())) {
                     return;
                 }
             }
         }
     }
 
-    /** Backwards from its end to a line that is not too late; false when there is none. */
-    private boolean findIn(Source file) throws IOException {
+    /**
+     * Searches backwards from the end of the file for an entry at or before the first version. Returns false if there
+     * is none.
+     */
+    private boolean seekIn(Source file) throws IOException {
         long from = file.file.size();
         while (from > 0) {
             from = Math.max(0, from - READ_BYTES / 2);
             file.offset = from;
             fill(file);
-            int start = from == 0 ? 0 : lineEnd(0) + 1; // In the middle of the file the first line is half a line.
+            int start = from == 0 ? 0 : lineEnd(0) + 1; // A read in the middle of the file starts with a partial line.
             int end = lineEnd(start);
-            if (end < buffer.position() && line(start, end).version() <= firstVersion) {
+            if (end < buffer.position() && parseEntry(start, end).version() <= firstVersion) {
                 file.offset = from + start;
                 return true;
             }
@@ -115,21 +124,24 @@ public final class ChangelogFollower implements AutoCloseable {
         return source.isEmpty() || !keyOf(changelog(0)).equals(Optional.of(source.get().key));
     }
 
-    /** To the next file, if there is one. Nobody will end half a line that this one ends with: it is missing. */
-    private boolean goOn() throws IOException {
-        Optional<Source> following = following();
-        if (following.isPresent()) {
+    /**
+     * Switches to the next file, if there is one. A partial line at the end of the current file will never be completed
+     * and is dropped.
+     */
+    private boolean advanceToNextFile() throws IOException {
+        Optional<Source> nextFile = nextFile();
+        if (nextFile.isPresent()) {
             close();
-            source = following;
+            source = nextFile;
         }
-        return following.isPresent();
+        return nextFile.isPresent();
     }
 
-    /** The file after this one; of those that are there the oldest, should this one have been deleted meanwhile. */
-    private Optional<Source> following() throws IOException {
+    /** Opens the successor of the current file, or the oldest existing file if the current one has been deleted. */
+    private Optional<Source> nextFile() throws IOException {
         int number = 0;
         Optional<Object> key = keyOf(changelog(0));
-        // Right after a rotation there is no newest file.
+        // Immediately after a rotation, changelog.0.mfs does not exist.
         while (key.isPresent() ? !isCurrent(key.get()) : number == 0) {
             number++;
             key = keyOf(changelog(number));
@@ -149,12 +161,12 @@ public final class ChangelogFollower implements AutoCloseable {
         Path path = changelog(number);
         Optional<Object> key = keyOf(path);
         while (key.isPresent()) {
-            FileChannel file = FileChannel.open(Fifos.refused(path));
+            FileChannel file = FileChannel.open(Fifos.requireNotFifo(path));
             Optional<Object> after = keyOf(path);
             if (after.equals(key)) {
                 return Optional.of(new Source(file, key.get()));
             }
-            file.close(); // Renamed in between: which one was it?
+            file.close(); // Rotated concurrently, so it is unknown which file was opened.
             key = after;
         }
         return Optional.empty();
@@ -169,18 +181,18 @@ public final class ChangelogFollower implements AutoCloseable {
         }
     }
 
-    /** The next lines of interest in this file. */
-    private List<LogLine> read() throws IOException {
-        List<LogLine> lines = new ArrayList<>();
-        while (lines.isEmpty() && source.isPresent()) {
+    /** Reads the next entries from the current file, skipping those before the first version. */
+    private List<ChangelogEntry> read() throws IOException {
+        List<ChangelogEntry> entries = new ArrayList<>();
+        while (entries.isEmpty() && source.isPresent()) {
             Source file = source.get();
             fill(file);
             int start = 0;
             for (int end = lineEnd(0); end < buffer.position(); end = lineEnd(start)) {
-                LogLine line = line(start, end);
-                lastVersion = line.version();
-                if (line.version() >= firstVersion) {
-                    lines.add(line);
+                ChangelogEntry entry = parseEntry(start, end);
+                lastVersion = entry.version();
+                if (entry.version() >= firstVersion) {
+                    entries.add(entry);
                 }
                 start = end + 1;
             }
@@ -189,7 +201,7 @@ public final class ChangelogFollower implements AutoCloseable {
             }
             file.offset += start;
         }
-        return lines;
+        return entries;
     }
 
     private void fill(Source file) throws IOException {
@@ -200,7 +212,10 @@ public final class ChangelogFollower implements AutoCloseable {
         }
     }
 
-    /** Where the line ends that begins at an index of the buffer; the end of the buffer's content when it does not end. */
+    /**
+     * Returns the index of the newline that ends the line at {@code start}, or the end of the buffered data if there is
+     * none.
+     */
     private int lineEnd(int start) {
         int at = start;
         while (at < buffer.position() && buffer.get(at) != '\n') {
@@ -209,12 +224,12 @@ public final class ChangelogFollower implements AutoCloseable {
         return at;
     }
 
-    private LogLine line(int start, int end) throws MetadataException {
-        return LogLine.splitLast(
+    private ChangelogEntry parseEntry(int start, int end) throws MetadataException {
+        return ChangelogEntry.splitLast(
                 new String(buffer.array(), start, end - start, StandardCharsets.ISO_8859_1), lastVersion);
     }
 
-    /** Lets go of the file. */
+    /** Closes the current file. */
     @Override
     public void close() throws IOException {
         if (source.isPresent()) {

@@ -9,110 +9,115 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Reads a changelog file line by line. Versions must rise by one; half a line at the very end (a
- * writer that died, or is still writing) is not returned but can be asked for. A change that was torn in
- * the middle of the file is missing like others that mfsmaster could not write. For one thread.
+ * Reads the entries of a changelog file sequentially. Not thread-safe.
+ *
+ * <p>Versions must be consecutive. A partial line at the end of the file, left by a writer that has died or is still
+ * writing, is not returned; {@link #hasPartialLine} reports it. A partially written entry in the middle of the file counts as
+ * missing, like any other entry that mfsmaster failed to write.
  */
 public final class ChangelogReader implements AutoCloseable {
     private static final int BUFFER_BYTES = 128 * 1024;
-    private static final int MAX_LINE_BYTES = LogLine.MAX_TEXT_CHARS + 40;
+    private static final int MAX_LINE_BYTES = ChangelogEntry.MAX_TEXT_CHARS + 40;
 
     private final Path file;
     private final InputStream input;
-    private final boolean whole;
-    private final ByteArrayOutputStream collected = new ByteArrayOutputStream(256);
+    private final boolean rejectGaps;
+    private final ByteArrayOutputStream lineBytes = new ByteArrayOutputStream(256);
     private final byte[] buffer = new byte[BUFFER_BYTES];
     private int position;
     private int limit;
-    private long wholeBytes;
+    private long nextOffset;
     private long lastVersion;
-    private boolean torn;
+    private boolean hasPartialLine;
 
-    private ChangelogReader(Path file, InputStream input, boolean whole) {
+    private ChangelogReader(Path file, InputStream input, boolean rejectGaps) {
         this.file = file;
         this.input = input;
-        this.whole = whole;
+        this.rejectGaps = rejectGaps;
     }
 
-    /** Opens the file at its start. */
+    /** Opens a file at its first entry. */
     public static ChangelogReader open(Path file) throws IOException {
-        return new ChangelogReader(file, Files.newInputStream(Fifos.refused(file)), true);
+        return new ChangelogReader(file, Files.newInputStream(Fifos.requireNotFifo(file)), true);
     }
 
     /**
-     * Opens the file at a change or some lines before it, without reading what comes earlier.
+     * Opens a file at or shortly before an entry, without reading the earlier part of the file.
      *
-     * @param version of the change
+     * @param version the version of that entry
      */
     public static ChangelogReader open(Path file, long version) throws IOException {
-        long start = ChangelogTail.offsetBefore(Fifos.refused(file), version);
+        long start = ChangelogSearch.offsetBefore(Fifos.requireNotFifo(file), version);
         InputStream input = Files.newInputStream(file);
         input.skipNBytes(start);
         var reader = new ChangelogReader(file, input, true);
-        reader.wholeBytes = start;
+        reader.nextOffset = start;
         return reader;
     }
 
-    /** The same for whoever can do without some changes, or has them from elsewhere: missing ones are passed over. */
+    /**
+     * Opens a file at its first entry and tolerates gaps. Intended for callers that do not need every entry, or that
+     * get the missing ones from another source.
+     */
     public static ChangelogReader openWithGaps(Path file) throws IOException {
-        return new ChangelogReader(file, Files.newInputStream(Fifos.refused(file)), false);
+        return new ChangelogReader(file, Files.newInputStream(Fifos.requireNotFifo(file)), false);
     }
 
     /**
-     * Reads a changelog that is no plain file.
+     * Creates a reader for a changelog that is supplied as a stream.
      *
-     * @param name what to call it in messages
-     * @param input its lines, closed together with this
+     * @param name the name to use in error messages
+     * @param input the changelog text; closed when this reader is closed
      */
     public static ChangelogReader of(Path name, InputStream input) {
         return new ChangelogReader(name, input, true);
     }
 
     /**
-     * The next whole line, or empty at the end.
+     * Returns the next complete entry, or empty at the end of the file.
      *
-     * @throws MetadataException when a whole line is malformed
-     * @throws GapException when a version does not follow the one before, and may not be missing
+     * @throws MetadataException if a complete line is malformed
+     * @throws GapException if versions are missing and gaps are not tolerated
      */
-    public Optional<LogLine> next() throws IOException {
-        collected.reset();
+    public Optional<ChangelogEntry> next() throws IOException {
+        lineBytes.reset();
         while (true) {
             int end = position;
             while (end < limit && buffer[end] != '\n') {
                 end++;
             }
-            collected.write(buffer, position, end - position);
+            lineBytes.write(buffer, position, end - position);
             boolean ended = end < limit;
             position = ended ? end + 1 : end;
-            if (collected.size() > MAX_LINE_BYTES) {
+            if (lineBytes.size() > MAX_LINE_BYTES) {
                 throw new MetadataException(
-                        file + ": line at offset " + wholeBytes + " is longer than " + MAX_LINE_BYTES + " bytes");
+                        file + ": line at offset " + nextOffset + " is longer than " + MAX_LINE_BYTES + " bytes");
             }
             if (ended) {
-                return Optional.of(check(collected.toString(StandardCharsets.ISO_8859_1)));
+                return Optional.of(parseAndValidate(lineBytes.toString(StandardCharsets.ISO_8859_1)));
             }
             position = 0;
             limit = Math.max(0, input.read(buffer));
             if (limit == 0) {
-                torn = collected.size() > 0;
+                hasPartialLine = lineBytes.size() > 0;
                 return Optional.empty();
             }
         }
     }
 
-    /** The file that is read. */
+    /** Returns the file being read. */
     public Path file() {
         return file;
     }
 
-    /** Where the next line starts, in bytes. */
-    public long wholeBytes() {
-        return wholeBytes;
+    /** Returns the byte offset of the next line. */
+    public long nextOffset() {
+        return nextOffset;
     }
 
-    /** After the end: whether half a line was left over. */
-    public boolean torn() {
-        return torn;
+    /** Returns whether the file ends with a partial line. Valid once the end has been reached. */
+    public boolean hasPartialLine() {
+        return hasPartialLine;
     }
 
     @Override
@@ -120,22 +125,22 @@ public final class ChangelogReader implements AutoCloseable {
         input.close();
     }
 
-    private LogLine check(String text) throws MetadataException {
-        LogLine line;
+    private ChangelogEntry parseAndValidate(String text) throws MetadataException {
+        ChangelogEntry entry;
         try {
-            line = LogLine.splitLast(text, lastVersion);
+            entry = ChangelogEntry.splitLast(text, lastVersion);
         } catch (MetadataException e) {
-            throw new MetadataException(file + ": malformed line at offset " + wholeBytes + ": " + e.getMessage());
+            throw new MetadataException(file + ": malformed line at offset " + nextOffset + ": " + e.getMessage());
         }
-        if (lastVersion > 0 && line.version() <= lastVersion) {
-            throw new MetadataException(file + ": version " + line.version() + " at offset " + wholeBytes
-                    + " comes after version " + lastVersion);
+        if (lastVersion > 0 && entry.version() <= lastVersion) {
+            throw new MetadataException(file + ": version " + entry.version() + " at offset " + nextOffset
+                    + " is not greater than the preceding version " + lastVersion);
         }
-        if (whole && lastVersion > 0 && line.version() > lastVersion + 1) {
-            throw new GapException(lastVersion + 1, line.version(), file + " offset " + wholeBytes);
+        if (rejectGaps && lastVersion > 0 && entry.version() > lastVersion + 1) {
+            throw new GapException(lastVersion + 1, entry.version(), file + " offset " + nextOffset);
         }
-        lastVersion = line.version();
-        wholeBytes += text.length() + 1;
-        return line;
+        lastVersion = entry.version();
+        nextOffset += text.length() + 1;
+        return entry;
     }
 }

@@ -1,6 +1,6 @@
 package org.mfsha.moosefs.files;
 
-/** Two histories hold different changes under the same version: they must never be merged. */
+/** Signals that two changelogs contain different entries for the same version. Such changelogs must never be merged. */
 public final class DivergedException extends MetadataException {
     private static final long serialVersionUID = 1L;
 
@@ -12,7 +12,7 @@ public final class DivergedException extends MetadataException {
         this.version = version;
     }
 
-    /** The first version whose change differs. */
+    /** Returns the first version whose entries differ. */
     public long version() {
         return version;
     }

@@ -1,10 +1,10 @@
 package org.mfsha.moosefs.files;
 
-/** Text that others chose, as an administrator's terminal may get it. */
+/** Sanitizes untrusted text for display on an operator's terminal. */
 public final class Printable {
     private Printable() {}
 
-    /** The text with a question mark for each control character: those of ASCII, and those from U+0080 on (C1). */
+    /** Replaces each control character, both ASCII and C1 (from U+0080), with a question mark. */
     public static String of(String text) {
         return text.replaceAll("\\p{Cc}", "?");
     }

@@ -8,17 +8,17 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/** The bytes of one section: ends where the section ends. Not buffered. */
+/** An unbuffered stream over the content of one section of a metadata file. */
 final class SectionStream extends FilterInputStream {
-    private long left;
+    private long remaining;
 
     private SectionStream(InputStream input, long length) {
         super(input);
-        this.left = length;
+        this.remaining = length;
     }
 
     static InputStream open(Path path, long offset, long length) throws IOException {
-        FileChannel channel = FileChannel.open(Fifos.refused(path), StandardOpenOption.READ);
+        FileChannel channel = FileChannel.open(Fifos.requireNotFifo(path), StandardOpenOption.READ);
         channel.position(offset);
         return new SectionStream(Channels.newInputStream(channel), length);
     }
@@ -31,18 +31,18 @@ final class SectionStream extends FilterInputStream {
 
     @Override
     public int read(byte[] bytes, int offset, int length) throws IOException {
-        if (left == 0) {
+        if (remaining == 0) {
             return -1;
         }
-        int got = super.read(bytes, offset, (int) Math.min(length, left));
-        left -= Math.max(got, 0);
-        return got;
+        int count = super.read(bytes, offset, (int) Math.min(length, remaining));
+        remaining -= Math.max(count, 0);
+        return count;
     }
 
     @Override
     public long skip(long bytes) throws IOException {
-        long skipped = super.skip(Math.min(bytes, left));
-        left -= skipped;
+        long skipped = super.skip(Math.min(bytes, remaining));
+        remaining -= skipped;
         return skipped;
     }
 }

@@ -14,80 +14,84 @@ import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.Printable;
 
 /**
- * One record after the other, field by field, in canonical form: what a replay of the changelog does not reproduce is
- * zero. Allocates nothing in the long run, except when it takes notes for people. Not thread-safe.
+ * Reads the records of a section field by field, and holds the current record in canonical form: fields that a
+ * changelog replay does not reproduce are set to zero. Does not allocate in the steady state, unless it is describing a
+ * record as text. Not thread-safe.
  */
 public final class Fields {
     private static final int BLOCK_BYTES = 64 * 1024;
-    private static final int FIRST_BYTES = 512;
-    /** A file of the greatest length has 2^21 chunks of 8 bytes (MFSCommunication.h, MAX_FILE_SIZE). */
+    private static final int INITIAL_RECORD_BYTES = 512;
+    /** A file of maximum length has 2^21 chunks, with 8 bytes for each (MFSCommunication.h, MAX_FILE_SIZE). */
     private static final long MAX_FIELD_BYTES = 32 << 20;
-    /** No layout has as many. */
+    /** Exceeds the number of fields in every layout. */
     private static final int MAX_FIELDS = 64;
 
     private static final int MAX_SHOWN_BYTES = 80;
 
     private final InputStream in;
     private final int format;
-    private final boolean noting;
-    private final List<Field> notes = new ArrayList<>();
+    private final boolean collectsDescriptions;
+    private final List<Field> descriptions = new ArrayList<>();
 
-    private final byte[] block; // what was read and not taken yet
-    private int blockAt;
+    private final byte[] block; // input buffer
+    private int blockPosition;
     private int blockEnd;
 
-    private byte[] bytes = new byte[FIRST_BYTES];
+    private byte[] bytes = new byte[INITIAL_RECORD_BYTES];
     private int length;
     private long keyHash;
-    private long remembered;
+    private long headerValue;
 
     private final String[] names = new String[MAX_FIELDS];
-    private final long[] values = new long[MAX_FIELDS]; // of numbers
+    private final long[] values = new long[MAX_FIELDS]; // valid for numeric fields only
     private final int[] ends = new int[MAX_FIELDS];
     private int count;
 
     /**
-     * A field in words.
+     * A field with its value formatted as text.
      *
-     * @param key whether it says which record this is
+     * @param key whether the field is part of the record's key
      */
     public record Field(String name, String value, boolean key) {}
 
-    private Fields(InputStream in, byte[] block, int format, boolean noting, long remembered) {
+    private Fields(InputStream in, byte[] block, int format, boolean collectsDescriptions, long headerValue) {
         this.in = in;
         this.block = block;
         this.format = format;
-        this.noting = noting;
-        this.remembered = remembered;
+        this.collectsDescriptions = collectsDescriptions;
+        this.headerValue = headerValue;
     }
 
-    /** Reads records of a section that has this version of its layout. */
+    /** Creates a reader for a section with the given layout version. */
     static Fields of(InputStream section, int format) {
         return new Fields(section, new byte[BLOCK_BYTES], format, false, 0);
     }
 
-    /** Reads a record again, to tell it in words; {@code remembered} as it was when it was read first. */
-    static Fields describing(byte[] record, int format, long remembered) {
-        Fields fields = new Fields(InputStream.nullInputStream(), record, format, true, remembered);
+    /**
+     * Creates a reader that parses a copied record again in order to describe it as text. The last argument is the
+     * value of {@link #headerValue()} at the first read.
+     */
+    static Fields forDescription(byte[] record, int format, long headerValue) {
+        Fields fields = new Fields(InputStream.nullInputStream(), record, format, true, headerValue);
         fields.blockEnd = record.length;
         return fields;
     }
 
-    /** The version of the section's layout. */
+    /** Returns the layout version of the section. */
     int format() {
         return format;
     }
 
     /**
-     * A number of this record.
+     * Returns the value of a numeric field of the current record.
      *
-     * @throws IllegalArgumentException when its layout has no such field
+     * @throws IllegalArgumentException if the record has no such field
      */
     public long value(String field) {
         return values[index(field)];
     }
 
-    /** The bytes of a field of this record, a name for example. */
+    /** Returns the bytes of a field of the current record, such as a name. */
     public byte[] content(String field) {
         int index = index(field);
         return Arrays.copyOfRange(bytes, index == 0 ? 0 : ends[index - 1], ends[index]);
@@ -99,139 +103,141 @@ public final class Fields {
                 return i;
             }
         }
-        throw new IllegalArgumentException("no field " + field + " in this record");
+        throw new IllegalArgumentException("the current record has no field \"" + field + "\"");
     }
 
-    /** Begins the next record. */
-    void begin() {
+    /** Discards the current record and starts the next. */
+    void startRecord() {
         length = 0;
         keyHash = 0;
         count = 0;
-        notes.clear();
+        descriptions.clear();
     }
 
-    /** A number of 1, 2, 4 or 8 bytes. */
+    /** Reads a number of 1, 2, 4 or 8 bytes. */
     long number(String name, int width) throws IOException {
-        long value = take(name, width);
-        note(name, value, false);
+        long value = readNumber(name, width);
+        describeNumber(name, value, false);
         return value;
     }
 
-    /** A number that tells which record this is. */
+    /** Reads a number that is part of the record's key. */
     long key(String name, int width) throws IOException {
-        long value = take(name, width);
+        long value = readNumber(name, width);
         keyHash = Hash.mix(keyHash ^ value);
-        note(name, value, true);
+        describeNumber(name, value, true);
         return value;
     }
 
-    /** Permissions. */
+    /** Reads two bytes of permission bits. */
     void octal(String name) throws IOException {
-        long value = take(name, 2);
-        if (noting) {
-            notes.add(new Field(name, String.format(Locale.ROOT, "0%o", value), false));
+        long value = readNumber(name, 2);
+        if (collectsDescriptions) {
+            descriptions.add(new Field(name, String.format(Locale.ROOT, "0%o", value), false));
         }
     }
 
-    /** Seconds since 1970. */
+    /** Reads a timestamp in seconds since 1970. */
     void time(String name) throws IOException {
-        long value = take(name, 4);
-        if (noting) {
-            notes.add(new Field(name, Instant.ofEpochSecond(value).toString(), false));
+        long value = readNumber(name, 4);
+        if (collectsDescriptions) {
+            descriptions.add(new Field(name, Instant.ofEpochSecond(value).toString(), false));
         }
     }
 
-    /** An IPv4 address. */
+    /** Reads an IPv4 address. */
     void address(String name, boolean key) throws IOException {
-        long value = take(name, 4);
+        long value = readNumber(name, 4);
         keyHash = key ? Hash.mix(keyHash ^ value) : keyHash;
-        if (noting) {
+        if (collectsDescriptions) {
             String text = (value >>> 24) + "." + ((value >>> 16) & 0xff) + "." + ((value >>> 8) & 0xff) + "."
                     + (value & 0xff);
-            notes.add(new Field(name, text, key));
+            descriptions.add(new Field(name, text, key));
         }
     }
 
-    /** A name that tells which record this is. */
+    /** Reads a name that is part of the record's key. */
     void keyText(String name, long width) throws IOException {
-        int start = takeBytes(name, width);
+        int start = readBytes(name, width);
         keyHash = Hash.mix(keyHash ^ Hash.of(bytes, start, length));
-        noteText(name, start, true);
+        describeText(name, start, true);
     }
 
-    /** Bytes that are a name or a text. */
+    /** Reads a name or other text. */
     void text(String name, long width) throws IOException {
-        noteText(name, takeBytes(name, width), false);
+        describeText(name, readBytes(name, width), false);
     }
 
-    /** Bytes of no obvious meaning. */
+    /** Reads bytes that are not interpreted. */
     void raw(String name, long width) throws IOException {
-        int start = takeBytes(name, width);
-        if (noting && length > start) {
+        int start = readBytes(name, width);
+        if (collectsDescriptions && length > start) {
             int end = Math.min(length, start + MAX_SHOWN_BYTES);
             String shown = HexFormat.of().formatHex(bytes, start, end) + (end < length ? "..." : "");
-            notes.add(new Field(name, length - start + " bytes " + shown, false));
+            descriptions.add(new Field(name, length - start + " bytes " + shown, false));
         }
     }
 
-    /** What a replay of the changelog does not reproduce: zeros instead; {@link #value} knows it. */
+    /**
+     * Reads a field that a changelog replay does not reproduce, and zeroes it in the canonical form. {@link #value}
+     * still returns the original value.
+     */
     void notReproduced(String name, long width) throws IOException {
         int start = length;
         if (width <= Long.BYTES) {
-            take(name, (int) width);
+            readNumber(name, (int) width);
         } else {
-            takeBytes(name, width);
+            readBytes(name, width);
         }
         Arrays.fill(bytes, start, length, (byte) 0);
     }
 
-    /** Keeps a number of the section's head for its records. */
-    void remember(long value) {
-        remembered = value;
+    /** Stores a value from the section header that is needed to parse the records. */
+    void setHeaderValue(long value) {
+        headerValue = value;
     }
 
-    /** What {@link #remember} got last. */
-    public long remembered() {
-        return remembered;
+    /** Returns the value last passed to {@link #setHeaderValue}. */
+    public long headerValue() {
+        return headerValue;
     }
 
-    /** The same for records that tell of the same thing, whatever they tell. */
+    /** Returns a hash of the record's key fields. It is equal for all records that describe the same object. */
     public long keyHash() {
         return keyHash;
     }
 
-    /** The record's canonical bytes, copied. */
+    /** Returns a copy of the record's canonical bytes. */
     public byte[] copy() {
         return Arrays.copyOf(bytes, length);
     }
 
-    /** A hash of the record's canonical bytes. */
+    /** Returns a hash of the record's canonical bytes. */
     public long hash() {
         return Hash.of(bytes, 0, length);
     }
 
-    /** How many bytes the record has. */
+    /** Returns the length of the record in bytes. */
     public int length() {
         return length;
     }
 
-    /** Whether the record is nothing but zeros. */
-    boolean isBlank() {
+    boolean isAllZeros() {
         return Arrays.equals(bytes, 0, length, new byte[length], 0, length);
     }
 
-    /** The fields in words, of a record that is read to be told. */
-    List<Field> notes() {
-        return List.copyOf(notes);
+    /** Returns the fields as text. Available only on a reader created by {@link #forDescription}. */
+    List<Field> descriptions() {
+        return List.copyOf(descriptions);
     }
 
-    /** Whether the section has more bytes. */
+    /** Returns whether the section has unread bytes. */
     boolean hasMore() throws IOException {
-        return blockAt < blockEnd || in.read() >= 0;
+        return blockPosition < blockEnd || in.read() >= 0;
     }
 
-    private long take(String name, int width) throws IOException {
-        int start = takeBytes(name, width);
+    private long readNumber(String name, int width) throws IOException {
+        int start = readBytes(name, width);
         long value = 0;
         for (int i = start; i < length; i++) {
             value = (value << 8) | (bytes[i] & 0xff);
@@ -240,9 +246,9 @@ public final class Fields {
         return value;
     }
 
-    private int takeBytes(String name, long width) throws IOException {
+    private int readBytes(String name, long width) throws IOException {
         if (width < 0 || width > MAX_FIELD_BYTES) {
-            throw new MetadataException("a field of " + width + " bytes");
+            throw new MetadataException("metadata record has an invalid field length of " + width + " bytes");
         }
         int start = length;
         int end = Math.addExact(start, (int) width);
@@ -250,12 +256,12 @@ public final class Fields {
             bytes = Arrays.copyOf(bytes, Math.max(end, bytes.length * 2));
         }
         while (length < end) {
-            if (blockAt == blockEnd) {
+            if (blockPosition == blockEnd) {
                 fill();
             }
-            int part = Math.min(end - length, blockEnd - blockAt);
-            System.arraycopy(block, blockAt, bytes, length, part);
-            blockAt += part;
+            int part = Math.min(end - length, blockEnd - blockPosition);
+            System.arraycopy(block, blockPosition, bytes, length, part);
+            blockPosition += part;
             length += part;
         }
         names[count] = name;
@@ -265,24 +271,24 @@ public final class Fields {
     }
 
     private void fill() throws IOException {
-        blockAt = 0;
+        blockPosition = 0;
         blockEnd = Math.max(0, in.read(block));
         if (blockEnd == 0) {
             throw new EOFException();
         }
     }
 
-    private void note(String name, long value, boolean key) {
-        if (noting) {
-            notes.add(new Field(name, Long.toUnsignedString(value), key));
+    private void describeNumber(String name, long value, boolean key) {
+        if (collectsDescriptions) {
+            descriptions.add(new Field(name, Long.toUnsignedString(value), key));
         }
     }
 
-    private void noteText(String name, int start, boolean key) {
-        if (noting) {
+    private void describeText(String name, int start, boolean key) {
+        if (collectsDescriptions) {
             int end = Math.min(length, start + MAX_SHOWN_BYTES);
             String text = Printable.of(new String(bytes, start, end - start, StandardCharsets.UTF_8));
-            notes.add(new Field(name, "'" + text + (end < length ? "..." : "") + "'", key));
+            descriptions.add(new Field(name, "'" + text + (end < length ? "..." : "") + "'", key));
         }
     }
 }

@@ -5,11 +5,11 @@ import java.util.List;
 import org.mfsha.moosefs.files.MetadataException;
 
 /**
- * The sections of files and directories. They are the same in 3.0.117, 4.57.5 and 4.59.2, but for PATT, which came with
- * MooseFS 4.
+ * Defines the layouts of the sections for files and directories. They are the same in 3.0.117, 4.57.5 and 4.59.2,
+ * except for PATT, which was added in MooseFS 4.
  */
 final class FileSystemLayouts {
-    /** Types of inodes (MFSCommunication.h, TYPE_FILE and the following). */
+    /** Inode types (MFSCommunication.h, TYPE_FILE and the following constants). */
     private static final int FILE = 1;
 
     private static final int DIRECTORY = 2;
@@ -21,28 +21,31 @@ final class FileSystemLayouts {
     private static final int TRASH = 8;
     private static final int SUSTAINED = 9;
 
-    /** Of a pattern: whoever creates the file (MFSCommunication.h, PATTERN_EUGID_ANY, 4.59.2). */
-    private static final long ANYBODY = 0xffff_ffffL;
+    /**
+     * The uid or gid of a pattern that applies to every creator of a file (MFSCommunication.h, PATTERN_EUGID_ANY,
+     * 4.59.2).
+     */
+    private static final long ANY_ID = 0xffff_ffffL;
 
     private FileSystemLayouts() {}
 
     static List<Layout> all() {
         return List.of(
                 // filesystem.c: fs_storenodes, fs_storeedges, fs_storefree, fs_storequota
-                Layout.of("NODE", 0x14, 0x14, FileSystemLayouts::nodeHead, FileSystemLayouts::node),
-                Layout.of("EDGE", 0x11, 0x11, FileSystemLayouts::edgeHead, FileSystemLayouts::edge),
+                Layout.of("NODE", 0x14, 0x14, FileSystemLayouts::nodeHeader, FileSystemLayouts::node),
+                Layout.of("EDGE", 0x11, 0x11, FileSystemLayouts::edgeHeader, FileSystemLayouts::edge),
                 Layout.of("FREE", 0x10, 0x10, in -> in.number("free inodes", 4), FileSystemLayouts::free),
                 Layout.of("QUOT", 0x11, 0x11, in -> in.number("quotas", 4), FileSystemLayouts::quota),
                 // xattr.c, xattr_store; posixacl.c, posix_acl_store; patterns.c, patterns_store
-                Layout.of("XATR", 0x10, 0x10, _ -> Layout.UNTIL_MARK, FileSystemLayouts::attribute),
-                Layout.of("PACL", 0x11, 0x11, _ -> Layout.UNTIL_MARK, FileSystemLayouts::accessList),
-                Layout.of("PATT", 0x11, 0x11, _ -> Layout.UNTIL_MARK, FileSystemLayouts::pattern));
+                Layout.of("XATR", 0x10, 0x10, _ -> Layout.UNTIL_END_MARKER, FileSystemLayouts::attribute),
+                Layout.of("PACL", 0x11, 0x11, _ -> Layout.UNTIL_END_MARKER, FileSystemLayouts::acl),
+                Layout.of("PATT", 0x11, 0x11, _ -> Layout.UNTIL_END_MARKER, FileSystemLayouts::pattern));
     }
 
-    private static long nodeHead(Fields in) throws IOException {
-        in.number("greatest inode", 4);
+    private static long nodeHeader(Fields in) throws IOException {
+        in.number("maximum inode", 4);
         in.number("inodes", 4);
-        return Layout.UNTIL_MARK;
+        return Layout.UNTIL_END_MARKER;
     }
 
     private static boolean node(Fields in) throws IOException {
@@ -69,22 +72,22 @@ final class FileSystemLayouts {
                 in.number("length", 8);
                 in.raw("chunks", 8 * in.number("number of chunks", 4));
             }
-            default -> throw new MetadataException("an inode of unknown type " + type);
+            default -> throw new MetadataException("metadata file contains an inode of unknown type " + type);
         }
         return true;
     }
 
-    private static long edgeHead(Fields in) throws IOException {
+    private static long edgeHeader(Fields in) throws IOException {
         in.number("next edge", 8);
-        return Layout.UNTIL_MARK;
+        return Layout.UNTIL_END_MARKER;
     }
 
-    /** A name in a directory; parent 0 is the trash and what is deleted but open. */
+    /** Reads a directory entry. Parent 0 denotes a file that is in the trash, or that is deleted but still open. */
     private static boolean edge(Fields in) throws IOException {
         in.key("in directory", 4);
         long inode = in.key("inode", 4);
         in.number("edge", 8);
-        in.text("name", in.number("name's length", 2));
+        in.text("name", in.number("name length", 2));
         return inode != 0;
     }
 
@@ -113,14 +116,14 @@ final class FileSystemLayouts {
 
     private static boolean attribute(Fields in) throws IOException {
         long inode = in.key("inode", 4);
-        long nameLength = in.number("name's length", 1);
-        long valueLength = in.number("value's length", 4);
+        long nameLength = in.number("name length", 1);
+        long valueLength = in.number("value length", 4);
         in.keyText("attribute", nameLength);
         in.raw("value", valueLength);
         return inode != 0;
     }
 
-    private static boolean accessList(Fields in) throws IOException {
+    private static boolean acl(Fields in) throws IOException {
         long inode = in.key("inode", 4);
         in.key("kind", 1);
         in.octal("owner");
@@ -132,19 +135,22 @@ final class FileSystemLayouts {
         return inode != 0;
     }
 
-    /** What new files of a name get by themselves; the mark at the end is a pattern for anybody, without a name. */
+    /**
+     * Reads a pattern, which assigns settings to new files with a matching name. The end marker is a pattern without a
+     * name that applies to any uid and gid.
+     */
     private static boolean pattern(Fields in) throws IOException {
-        long nameLength = in.number("name's length", 1);
+        long nameLength = in.number("name length", 1);
         long user = in.key("uid", 4);
         long group = in.key("gid", 4);
         if (nameLength == 0) {
-            if (user == ANYBODY && group == ANYBODY) {
-                in.begin();
+            if (user == ANY_ID && group == ANY_ID) {
+                in.startRecord();
             }
             return false;
         }
         in.number("priority", 1);
-        in.number("what it gives", 1);
+        in.number("operation mask", 1);
         in.number("storage class", 1);
         in.number("trash time", 2);
         in.number("attributes set", 1);

@@ -4,14 +4,14 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
-/** A fast hash of bytes: nobody wants to deceive it, it must only scatter well. */
+/** A fast, well-distributed, non-cryptographic hash function. It does not need to resist deliberate collisions. */
 final class Hash {
     private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
     private static final long FACTOR = 0x9E37_79B9_7F4A_7C15L; // 2^64 / golden ratio, as in SplitMix64
 
     private Hash() {}
 
-    /** Of bytes from {@code start} to before {@code end}. */
+    /** Hashes the bytes from {@code start} (inclusive) to {@code end} (exclusive). */
     static long of(byte[] bytes, int start, int end) {
         long hash = mix(end - start);
         int at = start;
@@ -25,7 +25,10 @@ final class Hash {
         return mix(hash ^ rest);
     }
 
-    /** The finalizer of SplitMix64 (Steele, Lea, Flood 2014): every bit of the value changes half of the bits. */
+    /**
+     * Applies the SplitMix64 finalizer (Steele, Lea, Flood 2014), in which each input bit affects about half of the
+     * output bits.
+     */
     static long mix(long value) {
         long mixed = value + FACTOR;
         mixed = (mixed ^ (mixed >>> 30)) * 0xBF58_476D_1CE4_E5B9L;

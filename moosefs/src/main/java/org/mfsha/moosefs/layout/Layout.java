@@ -4,70 +4,78 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.mfsha.moosefs.files.BaseFile;
+import org.mfsha.moosefs.files.MetadataFile;
 
 /**
- * How the content of one section is to be read, in a range of versions of its layout.
+ * Defines how to parse one section of a metadata file, for a range of layout versions.
  *
- * @param section its name
- * @param oldest the first version that is known, as in {@code BaseFile.Section}
- * @param newest the last one
- * @param head reads what stands before the records
- * @param body reads one record
- * @param mayHaveMore whether a file that was rebuilt from the changelog may have records that the original has not
+ * @param section the section name
+ * @param minFormat the lowest supported layout version, encoded as in {@link MetadataFile.Section}
+ * @param maxFormat the highest supported layout version
+ * @param headerParser parses the section header, which precedes the records
+ * @param recordParser parses one record
+ * @param allowsExtraRecords whether a file rebuilt from the changelog may contain records that the original lacks
  */
-public record Layout(String section, int oldest, int newest, Head head, Body body, boolean mayHaveMore) {
-    /** The records end with a mark, not after a number of them. */
-    static final long UNTIL_MARK = -1;
+public record Layout(
+        String section,
+        int minFormat,
+        int maxFormat,
+        HeaderParser headerParser,
+        RecordParser recordParser,
+        boolean allowsExtraRecords) {
+    /** The record count of a section that ends with an end marker instead of having a fixed number of records. */
+    static final long UNTIL_END_MARKER = -1;
 
     private static final List<Layout> ALL = Stream.of(FileSystemLayouts.all(), ClientLayouts.all(), ChunkLayouts.all())
             .flatMap(List::stream)
             .toList();
 
-    /** What stands before the records. */
-    interface Head {
-        /** Reads it and tells how many records follow, or {@link #UNTIL_MARK}. */
+    /** Parses the section header, which precedes the records. */
+    interface HeaderParser {
+        /** Reads the header and returns the number of records that follow, or {@link #UNTIL_END_MARKER}. */
         long read(Fields in) throws IOException;
     }
 
-    /** One record. */
-    interface Body {
-        /** Reads it; false when it was the mark of the end. */
+    /** Parses the records of a section. */
+    interface RecordParser {
+        /** Reads one record. Returns false if it is the end marker. */
         boolean read(Fields in) throws IOException;
     }
 
-    /** The layout that a section says it has; empty when it is not known. */
-    public static Optional<Layout> of(BaseFile.Section section) {
+    /** Returns the layout for a section's name and layout version, or empty if it is unknown. */
+    public static Optional<Layout> of(MetadataFile.Section section) {
         return ALL.stream()
                 .filter(layout -> layout.section().equals(section.name()))
-                .filter(layout -> section.format() >= layout.oldest() && section.format() <= layout.newest())
+                .filter(layout -> section.format() >= layout.minFormat() && section.format() <= layout.maxFormat())
                 .findFirst();
     }
 
     /**
-     * A record once more, in words.
+     * Parses a copied record again and returns its fields as text.
      *
-     * @param record what {@link Fields#copy} gave
-     * @param head whether it is what stands before the records
-     * @param format the section's version of this layout
-     * @param remembered what {@link Fields#remembered} gave
+     * @param record the result of {@link Fields#copy}
+     * @param isHeader whether the bytes are the section header
+     * @param format the section's layout version
+     * @param headerValue the result of {@link Fields#headerValue}
      */
-    public List<Fields.Field> inWords(byte[] record, boolean head, int format, long remembered) throws IOException {
-        Fields fields = Fields.describing(record, format, remembered);
-        if (head) {
-            this.head.read(fields);
+    public List<Fields.Field> describe(byte[] record, boolean isHeader, int format, long headerValue)
+            throws IOException {
+        Fields fields = Fields.forDescription(record, format, headerValue);
+        if (isHeader) {
+            this.headerParser.read(fields);
         } else {
-            body.read(fields);
+            recordParser.read(fields);
         }
-        return fields.notes();
+        return fields.descriptions();
     }
 
-    static Layout of(String section, int oldest, int newest, Head head, Body body) {
-        return new Layout(section, oldest, newest, head, body, false);
+    static Layout of(
+            String section, int minFormat, int maxFormat, HeaderParser headerParser, RecordParser recordParser) {
+        return new Layout(section, minFormat, maxFormat, headerParser, recordParser, false);
     }
 
-    /** The same where the rebuilt file may have records that the leader's has not. */
-    Layout thatMayHaveMore() {
-        return new Layout(section, oldest, newest, head, body, true);
+    /** Returns a copy of this layout that permits records in the rebuilt file that the leader's file lacks. */
+    Layout allowingExtraRecords() {
+        return new Layout(section, minFormat, maxFormat, headerParser, recordParser, true);
     }
 }

@@ -1,11 +1,13 @@
 /**
- * What mfsmaster writes into the sections of a metadata file, in each version that is known: the one place that says what
- * differs between them.
+ * Defines the binary layout of each section of a metadata file, for all supported MooseFS versions. Differences in
+ * layout between versions are confined to this package.
  *
- * <p>{@link org.mfsha.moosefs.layout.Layout} finds the layout that a section says it has; the tables are in {@code
- * FileSystemLayouts}, {@code ClientLayouts} and {@code ChunkLayouts}, each entry with the source that it was read in. {@link
- * org.mfsha.moosefs.layout.SectionWalk} reads a section with it, record by record. A new version of MooseFS that writes a
- * section otherwise needs an entry there and nothing else. Until it has one, whoever wants to read the section does
- * without it, and says so: mfsmaster itself decides whether a file can be loaded.
+ * <p>{@link org.mfsha.moosefs.layout.Layout} looks up the layout for a section's name and layout version. The tables
+ * are in {@code FileSystemLayouts}, {@code ClientLayouts} and {@code ChunkLayouts}, and each entry cites the MooseFS
+ * source on which it is based. {@link org.mfsha.moosefs.layout.SectionReader} uses a layout to read a section record by
+ * record.
+ *
+ * <p>If a new MooseFS version changes a section, only a new table entry is needed. Until it is added, callers proceed
+ * without that section and report this. Only mfsmaster decides whether a file can be loaded.
  */
 package org.mfsha.moosefs.layout;

@@ -26,7 +26,10 @@ final class BufferedWrites {
     /** How long after a write its successor may start: 1 ms after the first failure at a chunkserver, 301 ms after the second. */
     static final long FOLLOW_UP_WINDOW = Duration.ofMillis(500).toNanos();
 
-    /** Ends the chain of a client that never stops writing. Sixteen chunks hold four times mfsmount's default write cache. */
+    /**
+     * Limits the chain of follow-up writes for a client that never stops writing. Sixteen chunks hold four times
+     * mfsmount's default write cache.
+     */
     static final int MAX_FOLLOW_UPS = 16;
 
     /** A client that was refused a chunk retries after up to 10 s (writedata.c, write_worker). */
@@ -84,7 +87,9 @@ final class BufferedWrites {
         });
     }
 
-    /** The master has refused the request with an error after which the client keeps its data and retries. */
+    /**
+     * Records that the master has refused the request with an error after which the client keeps its data and retries.
+     */
     void refused(long session, Slot slot, long now) {
         find(session, slot).ifPresent(write -> {
             write.lockedNanos =
@@ -95,7 +100,7 @@ final class BufferedWrites {
         });
     }
 
-    /** The write has ended, has failed permanently, or its connection has closed. */
+    /** Records that the write has ended or failed permanently, or that its connection has closed. */
     void ended(long session, Slot slot, long now) {
         find(session, slot).ifPresent(write -> {
             write.lockedNanos = write.requested ? 0 : now - write.since;

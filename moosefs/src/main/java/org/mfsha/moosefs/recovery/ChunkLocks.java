@@ -15,7 +15,7 @@ import org.mfsha.moosefs.recovery.Messages.Slot;
  * chunk when it is unlocked (chunks.c, chunk_unlock). They would wait for 30 s (matoclserv.c, CHUNK_WAIT_TIMEOUT).
  */
 final class ChunkLocks {
-    /** chunks.c, LOCKTIMEOUT. */
+    /** The time after which the master expires a chunk lock (chunks.c, LOCKTIMEOUT). */
     static final long LOCK_TIMEOUT = Duration.ofMinutes(2).toNanos();
 
     /** Covers two handover attempts of the other clients. */
@@ -31,7 +31,7 @@ final class ChunkLocks {
     /** The master may process requests of different connections in any order, so a request in flight excludes others too. */
     private final Map<Slot, Set<Request>> inFlight = new HashMap<>();
 
-    /** Whether the master would process this request without queueing it. */
+    /** Returns whether the master would process this request without queueing it. */
     boolean admits(Request request, Slot slot) {
         Lock lock = locks.get(slot);
         if (lock != null && !(request.continuesWrite() && lock.owner.session == request.session())) {
@@ -65,7 +65,7 @@ final class ChunkLocks {
         return slots.containsKey(new Owner(session, chunkId));
     }
 
-    /** The position of a chunk that any session holds. */
+    /** Returns the position of a chunk if any session holds its lock. */
     Optional<Slot> slotOf(long chunkId) {
         return slots.entrySet().stream()
                 .filter(entry -> entry.getKey().chunkId == chunkId)
@@ -81,8 +81,9 @@ final class ChunkLocks {
     }
 
     /**
-     * Notes that the proxy will not see the session end its writes. Its locks are kept for {@link #HANDOVER_GRACE}: a request that
-     * waited for one in the master would keep its own client on the proxy until the write ends, which can take a minute.
+     * Records that the proxy will not see the session end its writes. Its locks are kept for {@link #HANDOVER_GRACE}: a
+     * request that waited for one of them in the master would keep its own client on the proxy until the write ends,
+     * which can take a minute.
      */
     void handedOver(long session, long now) {
         locks.replaceAll(

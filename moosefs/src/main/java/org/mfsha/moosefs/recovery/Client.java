@@ -50,7 +50,7 @@ public final class Client {
     private static final int NEW_META_SESSION = 5;
     private static final int CLOSE_SESSION = 6;
 
-    /** Where the policy sends the messages of one connection. The methods must not block or call back into the policy. */
+    /** Receives the policy's output for one connection. The methods must not block or call back into the policy. */
     public interface Endpoint {
         /** Queues a message for mfsmaster. */
         void toMaster(Packet packet);
@@ -96,17 +96,20 @@ public final class Client {
         this.phaseEndsAt = now;
     }
 
-    /** Approximate memory held for this connection, in bytes. */
+    /** Returns the approximate memory held for this connection, in bytes. */
     public int retainedBytes() {
         return requestBytes + notifications.size() * REQUEST_OVERHEAD_BYTES;
     }
 
-    /** Whether the master has accepted a session on this connection. */
+    /** Returns whether the master has accepted a session on this connection. */
     public boolean isRegistered() {
         return registered;
     }
 
-    /** The session of the previous master that this connection continues; empty for a new session and before registration. */
+    /**
+     * Returns the session of the previous master that this connection continues, or empty for a new session and before
+     * registration.
+     */
     public OptionalLong resumedSession() {
         return resumed ? OptionalLong.of(session) : OptionalLong.empty();
     }
@@ -123,12 +126,15 @@ public final class Client {
         return phase == Phase.HANDED_OVER;
     }
 
-    /** Whether the client understands the messages that the proxy builds: 3.0.113, or 4.22 and later. */
+    /**
+     * Returns whether the client supports the messages that the proxy builds: MooseFS 3 from 3.0.113, or 4.22 and
+     * later.
+     */
     boolean isSupportedVersion() {
         return supportedVersion;
     }
 
-    /** Whether the message ends the session. */
+    /** Returns whether the message ends the session. */
     static boolean closesSession(Packet request) {
         return request.type() == Messages.REGISTER
                 && request.payload().length > REGISTER_CODE_OFFSET
@@ -136,10 +142,11 @@ public final class Client {
     }
 
     /**
-     * Notes a message from a connection without a session.
+     * Records a message from a connection that has no session yet.
      *
-     * @throws ProtocolException if it is a second REGISTER before the reply to the first. Those replies have no id, so the random
-     *     bytes that the master sends to any peer could be taken for the acceptance of a session. Real clients never do that
+     * @throws ProtocolException if it is a second REGISTER before the reply to the first. Those replies have no id, so
+     *     the random bytes that the master sends to any peer could be mistaken for the acceptance of a session. Real
+     *     clients never send such a sequence
      */
     void unregisteredRequest(Packet request) throws ProtocolException {
         awaitsReply |= request.type() != Packet.NOP;
@@ -152,7 +159,8 @@ public final class Client {
     }
 
     /**
-     * Notes a message to a connection without a session (matoclserv.c, matoclserv_fuse_register).
+     * Records a message from the master to a connection that has no session yet (matoclserv.c,
+     * matoclserv_fuse_register).
      *
      * @return whether it confirms that an existing session has reconnected
      */
@@ -229,12 +237,18 @@ public final class Client {
         });
     }
 
-    /** A client is not notified of its own write, which can replace the chunk that a remembered notification names. */
+    /**
+     * Updates the stored notification for a chunk that this client has written. A client is not notified of its own
+     * write, which can replace the chunk that the notification names.
+     */
     void wrote(Slot slot, long chunkId) {
         notifications.replace(slot, Messages.invalidation(slot, chunkId));
     }
 
-    /** The same holds for a truncation, whose reply does not name the chunks. */
+    /**
+     * Drops the stored notifications for a file that this client has truncated. A truncation can also replace chunks,
+     * but its reply does not name them.
+     */
     void truncated(long inode) {
         notifications.keySet().removeIf(slot -> slot.inode() == inode);
     }
@@ -302,8 +316,9 @@ public final class Client {
     }
 
     /**
-     * The master sends cache invalidations only to connected clients. Invalidating the recently written chunks in advance covers a
-     * write that ends while this client reconnects: to read them again it has to ask the master.
+     * Completes the handover. The master sends cache invalidations only to connected clients, so the recently written
+     * chunks are invalidated in advance. This covers a write that ends while the client reconnects: the client must
+     * query the master before it reads these chunks again.
      */
     private boolean handOver() {
         notifications.values().forEach(endpoint::toClient);
@@ -313,7 +328,7 @@ public final class Client {
         return true;
     }
 
-    /** The start of a message that is too long to buffer, as a packet that holds only its id. */
+    /** Returns a packet that holds only the type and id of a message that is too long to buffer. */
     static Packet headOf(int type, int id) {
         return new Packet(type, ByteBuffer.allocate(4).putInt(id).array());
     }

@@ -28,16 +28,16 @@ public final class Framer {
 
     /** Receives the messages in order. An exception leaves the framer unusable. */
     public interface Sink {
-        /** A complete message. */
+        /** Receives a complete message. */
         void message(Packet packet) throws ProtocolException;
 
-        /** A long message starts. Calls of {@link #streamBytes} follow, beginning with the header. */
+        /** Signals the start of a long message. Calls of {@link #streamBytes} follow, beginning with the header. */
         void streamStarts(int type, int id) throws ProtocolException;
 
-        /** The next bytes of a long message. The buffer is valid only during the call. */
+        /** Receives the next bytes of a long message. The buffer is valid only during the call. */
         void streamBytes(ByteBuffer bytes);
 
-        /** The long message is complete. */
+        /** Signals the end of the long message. */
         void streamEnds(int id);
     }
 
@@ -75,7 +75,7 @@ public final class Framer {
         }
     }
 
-    /** Memory held for an incomplete message, in bytes. */
+    /** Returns the memory held for an incomplete message, in bytes. */
     public int bufferedBytes() {
         return payload.capacity();
     }

@@ -16,17 +16,19 @@ import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
 /**
  * Resolves the chunk locks that the previous master granted and that were still held at the takeover.
  *
- * <p>The changelog does not name a lock's owner; any session that had the file open is a candidate. The locks stay in force in the
- * new master, so snapshots, replication and the file test loop respect them. A lock ends in one of three ways:
+ * <p>The changelog does not name a lock's owner; any session that had the file open is a possible owner. The locks stay
+ * in force in the new master, so snapshots, replication and the file test loop respect them. A lock ends in one of
+ * three ways:
  *
  * <ol>
  *   <li>The owner ends its write. This is the usual case.
- *   <li>A write request takes the lock over with the flag CONTINUEOP. Its sender may be the owner that never received the grant. If
- *       it is not, the owner is fenced: the first write after a registration raises the chunk's version (chunks.c,
- *       needverincrease), so the chunkservers reject the owner's further data and it repeats them under a new lock. A chunk that
- *       a snapshot shares is copied instead, which fences nothing, so its lock is never taken over.
- *   <li>No candidate remains, and the proxy unlocks the chunk. A session that sends a request for the chunk is not writing to it
- *       (chunkrwlock.c), nor is one that is gone.
+ *   <li>A write request takes the lock over with the flag CONTINUEOP. Its sender may be the owner that never received
+ *       the grant. If it is not, the owner is fenced: the first write after a registration raises the chunk's version
+ *       (chunks.c, needverincrease), so the chunkservers reject the owner's further data and the owner resends it under
+ *       a new lock. A chunk that is shared with a snapshot is copied instead, which does not fence the owner, so its
+ *       lock is never taken over.
+ *   <li>No possible owner remains, and the proxy unlocks the chunk. A session is ruled out when it sends a request for
+ *       the chunk, which shows that it is not writing to it (chunkrwlock.c), or when it is presumed dead.
  * </ol>
  */
 final class InheritedLocks {
@@ -37,8 +39,8 @@ final class InheritedLocks {
     static final long STALLED_WRITER_TIMEOUT = Duration.ofSeconds(6).toNanos();
 
     /**
-     * The wait for an owner if the end of its write may have been lost with the end of the changelog: 5 s of sending and 15 s of
-     * waiting for chunkservers (writedata.c, WORKER_BUSY_*).
+     * How long to wait for an owner if the entry that ended its write may have been lost with the tail of the
+     * changelog: 5 s of sending and 15 s of waiting for chunkservers (writedata.c, WORKER_BUSY_*).
      */
     static final long UNCERTAIN_WRITER_TIMEOUT = Duration.ofSeconds(20).toNanos();
 
@@ -46,14 +48,14 @@ final class InheritedLocks {
         HELD,
         /** A request that takes the lock over is in flight. */
         TAKING_OVER,
-        /** Taken over. The former owner, if there is one, has yet to notice. */
+        /** The lock has been taken over. The former owner, if there is one, has not noticed yet. */
         FENCED
     }
 
     /** One inherited lock. */
     static final class Lock {
         final OpenWrite write;
-        private final Set<Long> candidates;
+        private final Set<Long> possibleOwners;
         private final long expiresAt;
         private long writerGoneAt;
         private boolean shared;
@@ -61,9 +63,9 @@ final class InheritedLocks {
         private boolean ending;
         private State state = State.HELD;
 
-        private Lock(OpenWrite write, Set<Long> candidates, long writerGoneAt, long expiresAt) {
+        private Lock(OpenWrite write, Set<Long> possibleOwners, long writerGoneAt, long expiresAt) {
             this.write = write;
-            this.candidates = new HashSet<>(candidates);
+            this.possibleOwners = new HashSet<>(possibleOwners);
             this.writerGoneAt = writerGoneAt;
             this.expiresAt = expiresAt;
             this.shared = write.shared();
@@ -79,30 +81,32 @@ final class InheritedLocks {
     private final Map<Slot, Lock> bySlot = new HashMap<>();
     private final Set<Request> takeoversInFlight = new HashSet<>();
 
-    /** @param complete whether the changelog has every change that the previous master acknowledged */
-    InheritedLocks(InheritedState inherited, boolean complete, long now) {
+    /** @param changelogComplete whether the changelog contains every entry that the previous master acknowledged */
+    InheritedLocks(InheritedState inherited, boolean changelogComplete, long now) {
         this.startedAt = now;
         for (OpenWrite write : inherited.writes()) {
-            long writerNanos =
-                    Math.min(write.writerTimeout().toNanos(), complete ? Long.MAX_VALUE : UNCERTAIN_WRITER_TIMEOUT);
-            Set<Long> candidates = write.isLocated() ? inherited.openers(write.inode()) : inherited.sessions();
+            long writerNanos = Math.min(
+                    write.writerTimeout().toNanos(), changelogComplete ? Long.MAX_VALUE : UNCERTAIN_WRITER_TIMEOUT);
+            Set<Long> possibleOwners = write.isLocated() ? inherited.openers(write.inode()) : inherited.sessions();
             var lock = new Lock(
                     write,
-                    candidates,
+                    possibleOwners,
                     now + writerNanos,
                     now + write.lockTimeout().toNanos());
             byChunk.put(write.chunkId(), lock);
             if (write.isLocated()) {
-                bySlot.put(lock.slot(), lock); // Of two locks for one position, the later is the file's chunk.
+                bySlot.put(
+                        lock.slot(),
+                        lock); // If two locks have the same position, the later one is for the file's current chunk.
             }
         }
     }
 
-    /** Notes the arrival of a request for a chunk, and returns whether the chunk has an inherited lock. */
+    /** Records the arrival of a request for a chunk, and returns whether the chunk has an inherited lock. */
     boolean requested(Request request, Slot slot) {
         Lock lock = bySlot.get(slot);
         if (lock != null && !request.continuesWrite()) {
-            lock.candidates.remove(request.session());
+            lock.possibleOwners.remove(request.session());
             lock.blocksReader |= request.type != Messages.WRITE_CHUNK;
         }
         return lock != null;
@@ -123,10 +127,10 @@ final class InheritedLocks {
             return false;
         }
         return request.continuesWrite()
-                || (!lock.shared && (lock.candidates.isEmpty() || now - startedAt >= FENCE_DELAY));
+                || (!lock.shared && (lock.possibleOwners.isEmpty() || now - startedAt >= FENCE_DELAY));
     }
 
-    /** Notes that an admitted request is forwarded, and returns whether it takes an inherited lock over. */
+    /** Records that an admitted request is being forwarded, and returns whether it takes over an inherited lock. */
     boolean takesOver(Request request, Slot slot) {
         Lock lock = bySlot.get(slot);
         if (lock == null || lock.state != State.HELD) {
@@ -163,39 +167,40 @@ final class InheritedLocks {
         return takeoversInFlight.isEmpty();
     }
 
-    /** Which files a snapshot contains is unknown, so every locked chunk may be shared from now on. */
+    /** Marks every locked chunk as possibly shared, because it is unknown which files the snapshot contains. */
     void snapshotForwarded() {
         byChunk.values().forEach(lock -> lock.shared = true);
     }
 
-    /** Notes that a request to unlock the chunk has arrived, or that it has failed. */
-    void ending(long chunkId, boolean onItsWay) {
+    /** Records that a request to unlock the chunk has arrived, or that it has failed. */
+    void ending(long chunkId, boolean pending) {
         Lock lock = byChunk.get(chunkId);
         if (lock != null) {
-            lock.ending = onItsWay;
+            lock.ending = pending;
         }
     }
 
-    /** The chunk is unlocked. */
+    /** Records that the chunk has been unlocked. */
     void ended(long chunkId) {
         Optional.ofNullable(byChunk.get(chunkId)).ifPresent(this::remove);
     }
 
     /**
-     * Drops the candidates and locks that have timed out.
+     * Drops the possible owners and the locks that have timed out.
      *
-     * @param registered whether registration has finished. Before that a lock is kept unless it blocks a request: the master
-     *     deletes a new chunk that is unlocked and unregistered (chunks.c, chunk_fileloop_task), although its owner may ask again
+     * @param registered whether chunk registration has finished. Until then a lock is kept unless it blocks a request:
+     *     the master deletes a new chunk that is unlocked and unregistered (chunks.c, chunk_fileloop_task), although
+     *     its owner may request it again
      * @return the locks that have no owner and should be unlocked now
      */
     List<Lock> expire(Sessions sessions, boolean registered, long now) {
         List<Lock> ownerless = new ArrayList<>();
         for (Lock lock : List.copyOf(byChunk.values())) {
-            lock.candidates.removeIf(session -> now - lock.writerGoneAt >= 0 || sessions.isGone(session, now));
+            lock.possibleOwners.removeIf(session -> now - lock.writerGoneAt >= 0 || sessions.isGone(session, now));
             boolean needsUnlock = lock.state != State.FENCED && lock.write.isLocated();
-            if (now - lock.expiresAt >= 0 || (lock.candidates.isEmpty() && !needsUnlock)) {
+            if (now - lock.expiresAt >= 0 || (lock.possibleOwners.isEmpty() && !needsUnlock)) {
                 remove(lock);
-            } else if (lock.candidates.isEmpty()
+            } else if (lock.possibleOwners.isEmpty()
                     && lock.state == State.HELD
                     && !lock.ending
                     && (registered || lock.shared || lock.blocksReader)) {
@@ -205,16 +210,16 @@ final class InheritedLocks {
         return ownerless;
     }
 
-    /** Whether a client may still be writing to the file under an inherited lock. */
+    /** Returns whether a client may still be writing to the file under an inherited lock. */
     boolean affects(long inode) {
         return byChunk.values().stream()
-                .anyMatch(
-                        lock -> !lock.candidates.isEmpty() && (!lock.write.isLocated() || lock.write.inode() == inode));
+                .anyMatch(lock ->
+                        !lock.possibleOwners.isEmpty() && (!lock.write.isLocated() || lock.write.inode() == inode));
     }
 
     Stream<String> describe() {
         return byChunk.values().stream()
-                .map(lock -> "one of sessions " + lock.candidates + " to unlock chunk " + lock.write.chunkId()
+                .map(lock -> "one of sessions " + lock.possibleOwners + " to unlock chunk " + lock.write.chunkId()
                         + " of inode " + lock.write.inode());
     }
 

@@ -7,10 +7,11 @@ import java.util.Set;
 import org.mfsha.moosefs.wire.Packet;
 
 /**
- * Layouts of the client messages that the proxy inspects (MFSCommunication.h; matoclserv.c).
+ * Decodes and builds the client protocol messages that the proxy inspects (MFSCommunication.h; matoclserv.c).
  *
- * <p>All numbers are big-endian. The payload of a request and of its reply starts with a message id, which identifies a thread of
- * the client and is reused. A reply's type is the request's type plus one. An error reply is {@code id:32 status:8}.
+ * <p>All numbers are big-endian. The payload of a request and of its reply starts with a message id, which identifies a
+ * thread of the client and is reused. A reply's type is the request's type plus one. An error reply is {@code id:32
+ * status:8}.
  */
 final class Messages {
     static final int REGISTER = 400;
@@ -67,27 +68,30 @@ final class Messages {
     /** A position in a file: the chunk with this index, counted from 0. */
     record Slot(long inode, long index) {}
 
-    /** Whether a message of a registered client is a request that gets a reply. Unknown types are assumed to get one. */
+    /**
+     * Returns whether a message from a registered client is a request that gets a reply. Unknown types are assumed to
+     * get one.
+     */
     static boolean expectsReply(int type, int id) {
         return id != 0 && type != Packet.NOP && type != REGISTER && !ONE_WAY.contains(type);
     }
 
-    /** The message id; 0, which no request uses, if the payload is too short. */
+    /** Returns the message id, or 0, which no request uses, if the payload is too short. */
     static int id(Packet packet) {
         return packet.payload().length < 4 ? 0 : buffer(packet).getInt(0);
     }
 
-    /** The status of a reply; {@link #OK} for any reply that carries a result. */
+    /** Returns the status of a reply, which is {@link #OK} for any reply that carries a result. */
     static int status(Packet reply) {
         return reply.payload().length == 5 ? u8(reply, 4) : OK;
     }
 
-    /** The inode of a well-formed READ_CHUNK, WRITE_CHUNK, TRUNCATE or WRITE_CHUNK_END request. */
+    /** Returns the inode of a well-formed READ_CHUNK, WRITE_CHUNK, TRUNCATE or WRITE_CHUNK_END request. */
     static long inode(Packet request) {
         return u32(request, request.type() == WRITE_CHUNK_END ? 12 : 4);
     }
 
-    /** Whether the request has one of the lengths for which the accessors of this class are defined. */
+    /** Returns whether the request has one of the lengths for which the accessors of this class are defined. */
     static boolean isWellFormed(Packet request) {
         int length = request.payload().length;
         return switch (request.type()) {
@@ -101,7 +105,7 @@ final class Messages {
         };
     }
 
-    /** The chunk whose lock the master tests for this request, if any (filesystem.c, fs_try_setlength). */
+    /** Returns the chunk whose lock the master checks for this request, if any (filesystem.c, fs_try_setlength). */
     static Optional<Slot> slot(Packet request) {
         if (request.type() == READ_CHUNK || request.type() == WRITE_CHUNK) {
             return Optional.of(new Slot(inode(request), u32(request, 8)));
@@ -115,7 +119,7 @@ final class Messages {
                 : Optional.of(new Slot(inode(request), length >>> CHUNK_BITS));
     }
 
-    /** Whether a TRUNCATE request reserves the offset for an O_APPEND write (mfs_fuse.c, mfs_write). */
+    /** Returns whether a TRUNCATE request reserves the offset for an O_APPEND write (mfs_fuse.c, mfs_write). */
     static boolean reservesAppend(Packet truncate) {
         return (u8(truncate, 8) & TRUNCATE_RESERVE) != 0;
     }
@@ -130,12 +134,15 @@ final class Messages {
         return new Packet(write.type(), payload);
     }
 
-    /** The chunk id in a WRITE_CHUNK_END request. */
+    /** Returns the chunk id in a WRITE_CHUNK_END request. */
     static long endedChunk(Packet end) {
         return buffer(end).getLong(4);
     }
 
-    /** A WRITE_CHUNK_END that only unlocks the chunk: with length 0 and without an index it changes and announces nothing. */
+    /**
+     * Builds a WRITE_CHUNK_END that only unlocks the chunk. With length 0 and no index, it modifies nothing and
+     * triggers no notification.
+     */
     static Packet unlock(int id, long chunkId, long inode) {
         return new Packet(
                 WRITE_CHUNK_END,
@@ -146,22 +153,28 @@ final class Messages {
                         .array());
     }
 
-    /** Whether mfsmount repeats a write request after this reply: a premature one, LOCKED or CHUNKBUSY. */
+    /**
+     * Returns whether mfsmount retries a write request after this reply: a {@linkplain #isPremature premature} reply,
+     * LOCKED or CHUNKBUSY.
+     */
     static boolean isRetriedByClient(Packet reply) {
         return isPremature(reply) || status(reply) == 11 || status(reply) == 14;
     }
 
-    /** Whether the reply is EPERM, IO or EROFS, with which the master refuses a session that may not write. */
+    /** Returns whether the reply is EPERM, IO or EROFS, with which the master refuses a session that may not write. */
     static boolean isWriteForbidden(Packet reply) {
         return status(reply) == 1 || status(reply) == 22 || status(reply) == 33;
     }
 
-    /** The chunk id in a reply {@code id:32 protocol:8 length:64 chunk:64 version:32 chunkservers}; 0 for other replies. */
+    /**
+     * Returns the chunk id in a reply {@code id:32 protocol:8 length:64 chunk:64 version:32 chunkservers}, or 0 for
+     * other replies.
+     */
     static long grantedChunk(Packet reply) {
         return reply.payload().length < 25 ? 0 : buffer(reply).getLong(13);
     }
 
-    /** Whether the reply to READ_CHUNK, WRITE_CHUNK or TRUNCATE may change when more chunks are registered. */
+    /** Returns whether the reply to READ_CHUNK, WRITE_CHUNK or TRUNCATE may change when more chunks are registered. */
     static boolean isPremature(Packet reply) {
         boolean noCopies = reply.type() == READ_CHUNK + 1 && reply.payload().length == 25 && grantedChunk(reply) != 0;
         return noCopies || PREMATURE_STATUSES.contains(status(reply));
@@ -193,7 +206,10 @@ final class Messages {
         return Arrays.copyOfRange(create.payload(), 9, 9 + u8(create, 8));
     }
 
-    /** The LOOKUP of the name that a CREATE request tried to create: the same fields without mode and umask. */
+    /**
+     * Builds a LOOKUP for the name that a CREATE request tried to create. It has the same fields except for mode and
+     * umask.
+     */
     static Packet lookupOf(Packet create) {
         byte[] payload = create.payload();
         int nameEnd = 9 + u8(create, 8);
@@ -205,7 +221,10 @@ final class Messages {
                         .array());
     }
 
-    /** The reply to a successful CREATE, built from a lookup reply; empty unless the lookup found the given inode. */
+    /**
+     * Builds the reply to a successful CREATE from a lookup reply. Returns empty unless the lookup found the given
+     * inode.
+     */
     static Optional<Packet> createdFrom(Packet lookupReply, long inode) {
         if (lookupReply.payload().length < LOOKUP_FLAGS_OFFSET + 2 || u32(lookupReply, 4) != inode) {
             return Optional.empty();
@@ -227,7 +246,10 @@ final class Messages {
                 ByteBuffer.allocate(5).putInt(id).put((byte) status).array());
     }
 
-    /** Whether the master may defer the reply until another owner unlocks: LOCK_SHARED, LOCK_EXCLUSIVE or POSIX SET. */
+    /**
+     * Returns whether the master may defer the reply until another owner unlocks: LOCK_SHARED, LOCK_EXCLUSIVE or POSIX
+     * SET.
+     */
     static boolean isBlockingLock(Packet request) {
         return switch (request.type()) {
             case FLOCK -> u8(request, FLOCK_COMMAND_OFFSET) == 2 || u8(request, FLOCK_COMMAND_OFFSET) == 4;
@@ -236,7 +258,10 @@ final class Messages {
         };
     }
 
-    /** The request that makes the master answer a waiting lock request with EINTR (flocklocks.c; posixlocks.c). */
+    /**
+     * Builds the request that causes the master to reply to a waiting lock request with EINTR (flocklocks.c;
+     * posixlocks.c).
+     */
     static Packet interruptOf(Packet lock, int id) {
         var payload = ByteBuffer.wrap(lock.payload().clone()).putInt(0, id);
         if (lock.type() == FLOCK) {
@@ -247,14 +272,20 @@ final class Messages {
         return new Packet(lock.type(), payload.array());
     }
 
-    /** The chunk in a notification {@code 0:32 inode:32 index:32 chunk:64 version:32 length:64 truncated:8 [range:64]}. */
+    /**
+     * Returns the chunk position in a notification {@code 0:32 inode:32 index:32 chunk:64 version:32 length:64
+     * truncated:8 [range:64]}.
+     */
     static Optional<Slot> changedSlot(Packet message) {
         return message.type() == CHUNK_HAS_CHANGED && message.payload().length >= 33
                 ? Optional.of(new Slot(u32(message, 4), u32(message, 8)))
                 : Optional.empty();
     }
 
-    /** The same notification for the whole chunk, without effect on the file's length (extrapackets.c). */
+    /**
+     * Converts a notification into one that covers the whole chunk and does not affect the file's length
+     * (extrapackets.c).
+     */
     static Packet invalidationOf(Packet notification) {
         byte[] payload = Arrays.copyOf(notification.payload(), 33);
         Arrays.fill(payload, 24, 33, (byte) 0);
@@ -262,8 +293,9 @@ final class Messages {
     }
 
     /**
-     * A notification that invalidates a whole chunk. Its version is 0, which chunkservers accept for any (hddspacemgr.c, hdd_read);
-     * it is used only if the mount has cached the chunk's location again since it reconnected.
+     * Builds a notification that invalidates a whole chunk. Its version is 0, which chunkservers accept as a wildcard
+     * (hddspacemgr.c, hdd_read). The mount uses this version only if it has cached the chunk's location again since it
+     * reconnected.
      */
     static Packet invalidation(Slot slot, long chunkId) {
         return new Packet(

@@ -26,7 +26,7 @@ final class MissedInvalidations {
         inherited.recentWrites().forEach(write -> chunks.put(new Slot(write.inode(), write.index()), write.chunkId()));
     }
 
-    /** Notes a write that was granted through the proxy. */
+    /** Records a write that was granted through the proxy. */
     void written(long session, Slot slot, long chunkId) {
         if (chunks.containsKey(slot) || hasOtherOpener(session, slot)) {
             chunks.putLast(slot, chunkId);
@@ -36,7 +36,7 @@ final class MissedInvalidations {
         }
     }
 
-    /** The invalidations for a session that has just reconnected. */
+    /** Returns the invalidations for a session that has just reconnected. */
     List<Packet> of(long session) {
         return chunks.entrySet().stream()
                 .filter(chunk -> inherited.isOpen(session, chunk.getKey().inode()))

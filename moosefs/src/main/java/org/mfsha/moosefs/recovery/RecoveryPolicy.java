@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.takeover.InheritedState;
@@ -19,56 +18,42 @@ import org.mfsha.moosefs.wire.ProtocolException;
 /**
  * Decides what happens to each request and reply while a promoted master recovers.
  *
- * <p>{@link #admits} lists the requests that are delayed, {@link #onReply} the replies that are retried or corrected. Everything
- * else passes unchanged. A delayed request never delays another one. Each request gets exactly one reply, and is repeated only
- * after the master has refused it.
+ * <p>{@link RequestScheduler} lists the requests that are delayed, {@link #onReply} the replies that are retried or
+ * corrected. Everything else passes unchanged. A delayed request never delays another one. Each request gets exactly
+ * one reply, and is repeated only after the master has refused it.
  *
  * <p>The caller reports every message and calls {@link #tick} every few milliseconds. When {@link #isRecovered} becomes true it
  * stops accepting connections and calls {@link #startHandover}. Not thread-safe.
  */
 public final class RecoveryPolicy {
-    /**
-     * How long a truncation waits for the other sessions that have the file open. The master announces the new length only
-     * to connected clients, and a client whose first reconnection failed retries after 2 s.
-     */
-    static final long INVALIDATION_TIMEOUT = Duration.ofMillis(2_500).toNanos();
-
-    /** mfsmount has 250 write workers (writedata.c, MAX_WORKERS), some of which may be busy with granted writes. */
-    private static final int MANY_WRITE_WORKERS = 150;
-
-    static final long MIN_RETRY_INTERVAL = Duration.ofMillis(10).toNanos();
-    static final long MAX_RETRY_INTERVAL = Duration.ofMillis(160).toNanos();
-
     private final InheritedState inherited;
     private final long startedAt;
     private final Sessions sessions;
     private final InheritedLocks inheritedLocks;
     private final MissedInvalidations missedInvalidations;
+    private final RequestScheduler scheduler;
     private final ChunkLocks locks = new ChunkLocks();
     private final BufferedWrites bufferedWrites = new BufferedWrites();
     private final Set<Client> clients = new LinkedHashSet<>();
-    private final Set<Request> delayed = new LinkedHashSet<>();
-    private final Set<Slot> contended = new HashSet<>();
     private final Map<Client, Long> unlocksInFlight = new HashMap<>();
     private final Set<Long> resolvedCreates = new HashSet<>();
-    private Registration.Progress registration = Registration.Progress.NONE;
     private boolean handingOver;
-    private long delayedTotal;
     private long registeredTotal;
 
     /**
-     * Starts when the master listens.
+     * Creates the policy. Call this when the master starts listening.
      *
-     * @param inherited what the changelog shows of the previous master's clients
-     * @param complete whether the changelog has every change that the previous master acknowledged
+     * @param inherited the state of the previous master's clients, as derived from the changelog
+     * @param changelogComplete whether the changelog contains every entry that the previous master acknowledged
      * @param outage upper bound for how long the clients have been without a master
      */
-    public RecoveryPolicy(InheritedState inherited, boolean complete, Duration outage, long now) {
+    public RecoveryPolicy(InheritedState inherited, boolean changelogComplete, Duration outage, long now) {
         this.inherited = inherited;
         this.startedAt = now;
         this.missedInvalidations = new MissedInvalidations(inherited);
         this.sessions = new Sessions(outage, now);
-        this.inheritedLocks = new InheritedLocks(inherited, complete, now);
+        this.inheritedLocks = new InheritedLocks(inherited, changelogComplete, now);
+        this.scheduler = new RequestScheduler(inherited, sessions, inheritedLocks, locks, bufferedWrites, now);
     }
 
     /** Adds a connection. The result identifies it in the other calls. */
@@ -95,7 +80,8 @@ public final class RecoveryPolicy {
     /**
      * Handles a message from the client.
      *
-     * @throws ProtocolException if the client has too many unanswered requests or registers out of turn; the caller must close the connection
+     * @throws ProtocolException if the client has too many unanswered requests or sends overlapping REGISTER requests;
+     *     the caller must close the connection
      */
     public void onRequest(Client client, Packet packet, long now) throws ProtocolException {
         if (!client.isRegistered() || !Messages.expectsReply(packet.type(), Messages.id(packet))) {
@@ -109,16 +95,12 @@ public final class RecoveryPolicy {
             // A malformed request is left to the master, which may be a later version that understands it.
             var request = track(client, packet, Messages.isWellFormed(packet) ? packet.type() : Request.OPAQUE, now);
             noteArrival(request, now);
-            if (admits(request, now)) {
-                forward(request);
-            } else {
-                delay(request);
-            }
+            scheduler.submit(request, now);
         }
     }
 
     /**
-     * Handles the start of a message from the client that is too long to buffer. None of those needs to be delayed.
+     * Handles the start of a client message that is too long to buffer. Such messages never need to be delayed.
      *
      * @return whether to forward it; otherwise the caller discards it, and the client resends it after the handover
      * @throws ProtocolException as for {@link #onRequest}
@@ -167,7 +149,7 @@ public final class RecoveryPolicy {
         }
     }
 
-    /** Notes that a message from the master that was too long to buffer has been forwarded completely. */
+    /** Records that a message from the master that was too long to buffer has been forwarded completely. */
     public void onLongReply(Client client, int id, long now) {
         if (client.isRegistered()) {
             client.request(id).filter(request -> request.inFlight).ifPresent(request -> forget(request, now));
@@ -178,49 +160,51 @@ public final class RecoveryPolicy {
 
     /** Applies timeouts and the latest registration progress, and forwards the requests that need not wait any longer. */
     public void tick(Registration.Progress progress, long now) {
-        if (progress.chunkserversConnected() > registration.chunkserversConnected()) {
-            for (Request request : delayed) {
-                request.retries = 0;
-                request.retryAt = now;
-            }
-        }
-        registration = progress;
-        noteStalledSessions(now);
+        scheduler.updateRegistration(progress, now);
         locks.expire(now);
         bufferedWrites.expire(now);
-        forwardDelayed(now);
+        scheduler.forwardDelayed(now);
         inheritedLocks.expire(sessions, progress.finished(), now).forEach(this::unlock);
         if (handingOver) {
             clients.forEach(client -> advanceHandover(client, now));
         }
     }
 
-    /** Notes that all clients that were connected to the previous master are back, which shortens the wait for other sessions. */
+    /**
+     * Records that all clients that were connected to the previous master have reconnected, which shortens the wait for
+     * other sessions.
+     */
     public void allConnectionsRestored() {
         sessions.allConnectionsRestored();
     }
 
-    /** Notes that clients could not reach the master for a while. The caller must not {@link #tick} during that time. */
+    /**
+     * Records that clients could not reach the master for the given time. The caller must not call {@link #tick} during
+     * that time.
+     */
     public void resumed(Duration suspension, long now) {
         sessions.resumed(suspension.toNanos(), now);
     }
 
-    /** Whether the master would now answer every request correctly without the proxy. */
+    /** Returns whether the master would now reply correctly to every request without the proxy. */
     public boolean isRecovered(long now) {
-        return registration.settled() && !awaitsClients(now);
+        return scheduler.registration().settled() && !awaitsClients(now);
     }
 
-    /** Whether a session of the previous master has yet to reconnect, or to end a write that it started there. */
+    /**
+     * Returns whether a session of the previous master has yet to reconnect, or to end a write that it started before
+     * the takeover.
+     */
     private boolean awaitsClients(long now) {
         return !inheritedLocks.isEmpty() || !bufferedWrites.isEmpty() || awaitsResends(now);
     }
 
-    /** Whether a session of the previous master may still be sleeping before it resends a request. */
+    /** Returns whether a session of the previous master may still be sleeping before it resends a request. */
     public boolean awaitsResends(long now) {
         return inherited.sessions().stream().anyMatch(session -> sessions.isPending(session, now));
     }
 
-    /** Lists, for the log, what keeps clients on the proxy apart from chunk registration. */
+    /** Describes, for logging, the events other than chunk registration for which the proxy is still waiting. */
     public List<String> pendingWork(long now) {
         if (handingOver) {
             return clients.stream()
@@ -239,22 +223,22 @@ public final class RecoveryPolicy {
         handingOver = true;
     }
 
-    /** The number of requests that wait in the proxy now. */
+    /** Returns the number of requests that are currently delayed in the proxy. */
     public int delayedRequests() {
-        return delayed.size();
+        return scheduler.delayedRequests();
     }
 
-    /** The number of requests that have been delayed or retried. */
+    /** Returns the total number of requests that have been delayed or retried. */
     public long delayedTotal() {
-        return delayedTotal;
+        return scheduler.delayedTotal();
     }
 
-    /** The number of connections for which the master has accepted a session. */
+    /** Returns the total number of connections for which the master has accepted a session. */
     public long registeredTotal() {
         return registeredTotal;
     }
 
-    /** The number of resent CREATE requests whose error was replaced by the result of their first execution. */
+    /** Returns the number of resent CREATE requests whose error was replaced by the result of their first execution. */
     public int resolvedCreates() {
         return resolvedCreates.size();
     }
@@ -275,7 +259,7 @@ public final class RecoveryPolicy {
 
     private Request track(Client client, Packet packet, int type, long now) throws ProtocolException {
         var request = new Request(client, packet, type, now);
-        // A mount with the option mfstimeout gives up a request and reuses its id.
+        // A mount with the option mfstimeout abandons a request that times out and reuses its id.
         client.request(request.id).ifPresent(previous -> forget(previous, now));
         client.add(request);
         return request;
@@ -289,7 +273,8 @@ public final class RecoveryPolicy {
             request.catchingUp = wasLocked || sessions.isCatchingUp(request.session(), now);
             bufferedWrites.requested(request.session(), request.slot.orElseThrow(), request.catchingUp);
         } else if (request.type == Messages.WRITE_CHUNK_END && isGrantedEarlier(request)) {
-            // The master does not check who ends a write, so this must not overlap another session's lock of the chunk.
+            // The master does not check which session ends a write, so this request must not overlap another session's
+            // lock on the chunk.
             long chunkId = Messages.endedChunk(request.packet);
             request.slot = inheritedLocks.slotOf(chunkId).or(() -> locks.slotOf(chunkId));
             if (now - startedAt < ChunkLocks.LOCK_TIMEOUT
@@ -301,103 +286,17 @@ public final class RecoveryPolicy {
         }
     }
 
-    /** Whether this ends a write that was not granted through the proxy. */
+    /** Returns whether the request ends a write that was not granted through the proxy. */
     private boolean isGrantedEarlier(Request end) {
         return !locks.isHeld(end.session(), Messages.endedChunk(end.packet));
     }
 
-    /** Identifies such a write, whose index old clients do not send, among the session's writes to the file. */
+    /**
+     * Returns a substitute position for a write that was not granted through the proxy. Old clients do not send the
+     * chunk index, so the negated chunk id is used instead.
+     */
     private static Slot earlierWrite(Request end) {
         return new Slot(Messages.inode(end.packet), -Messages.endedChunk(end.packet));
-    }
-
-    private void noteStalledSessions(long now) {
-        delayed.stream()
-                .filter(request -> request.type == Messages.WRITE_CHUNK
-                        && request.catchingUp
-                        && (request.retries > 0 || !registration.writable()))
-                .collect(Collectors.groupingBy(Request::session, Collectors.counting()))
-                .forEach((session, writes) ->
-                        sessions.stalled(session, writes >= MANY_WRITE_WORKERS, now + BufferedWrites.FOLLOW_UP_WINDOW));
-    }
-
-    private boolean admits(Request request, long now) {
-        if (!request.client.isForwarding() || now - request.retryAt < 0) {
-            return false;
-        }
-        boolean ready = switch (request.type) {
-            // Only the connected chunkservers get a new chunk or a new version, and the reply is a success.
-            case Messages.WRITE_CHUNK -> registration.writable();
-            case Messages.TRUNCATE ->
-                Messages.reservesAppend(request.packet)
-                        ? hasFinalLength(request, now)
-                        : reachesAllCaches(request, now) && (request.slot.isEmpty() || registration.writable());
-            case Messages.SNAPSHOT, Messages.APPEND_SLICE -> inheritedLocks.admitsSnapshot();
-            // Reports a full file system until the space of all chunkservers has been added up.
-            case Messages.STATFS -> registration.spaceKnown();
-            // REPAIR erases unregistered chunks or accepts an outdated copy; CHECK reports them as missing.
-            case Messages.REPAIR, Messages.CHECK -> registration.finished();
-            default -> true;
-        };
-        return ready
-                && request.slot
-                        .map(slot -> locks.admits(request, slot) && inheritedLocks.admits(request, slot, now))
-                        .orElse(true);
-    }
-
-    private boolean reachesAllCaches(Request request, long now) {
-        return now - startedAt >= INVALIDATION_TIMEOUT
-                || inherited.openers(Messages.inode(request.packet)).stream().allMatch(sessions::isConnected);
-    }
-
-    /** Whether the file's length covers every offset that the previous master reserved. */
-    private boolean hasFinalLength(Request request, long now) {
-        long inode = Messages.inode(request.packet);
-        return !sessions.isResending(request.session(), now)
-                && !bufferedWrites.affects(inode)
-                && !inheritedLocks.affects(inode)
-                && inherited.openers(inode).stream().noneMatch(session -> sessions.isPending(session, now));
-    }
-
-    private void delay(Request request) {
-        if (!request.wasDelayed) {
-            request.wasDelayed = true;
-            delayedTotal++;
-        }
-        delayed.add(request);
-        request.slot.ifPresent(contended::add);
-    }
-
-    private void forwardDelayed(long now) {
-        contended.clear();
-        for (Request request : List.copyOf(delayed)) {
-            if (admits(request, now)) {
-                delayed.remove(request);
-                forward(request);
-            } else {
-                request.slot.ifPresent(contended::add);
-            }
-        }
-    }
-
-    private void forward(Request request) {
-        request.inFlight = true;
-        request.finalAttempt = registration.finished() && registration.spaceKnown();
-        Packet packet = request.packet;
-        request.slot.ifPresent(slot -> locks.forwarded(request, slot));
-        if (request.type == Messages.WRITE_CHUNK) {
-            if (inheritedLocks.takesOver(request, request.slot.orElseThrow())) {
-                packet = Messages.withWriteFlags(packet, Messages.CONTINUE_OPERATION);
-            }
-            // The available space is 0 until the whole second after the chunkservers connected (matocsserv.c,
-            // matocsserv_calculate_space). The choice of chunkservers for a new chunk still tests their actual space.
-            if (request.deniedSpace && !registration.spaceKnown()) {
-                packet = Messages.withWriteFlags(packet, Messages.USE_RESERVED_SPACE);
-            }
-        } else if (request.type == Messages.SNAPSHOT || request.type == Messages.APPEND_SLICE) {
-            inheritedLocks.snapshotForwarded();
-        }
-        request.client.endpoint.toMaster(packet);
     }
 
     private void onReply(Request request, Packet reply, long now) {
@@ -416,7 +315,7 @@ public final class RecoveryPolicy {
             onChunkReply(request, request.slot.get(), reply, now);
         } else if (request.interrupted && Messages.status(reply) == Messages.EINTR) {
             request.interrupted = false;
-            delayed.add(request);
+            scheduler.requeue(request);
         } else if (request.type == Messages.LOOKUP) {
             deliver(request, Messages.withoutUnregisteredChunk(reply));
         } else if (request.type != Messages.CREATE || !startsVerifyingCreate(request, reply)) {
@@ -428,12 +327,11 @@ public final class RecoveryPolicy {
         long granted = request.type == Messages.WRITE_CHUNK ? Messages.grantedChunk(reply) : 0;
         locks.answered(request, slot);
         inheritedLocks.answered(request, slot, granted != 0, now);
-        boolean othersWait = contended.contains(slot);
+        boolean othersWait = scheduler.isContended(slot);
         if (Messages.isPremature(reply) && !request.finalAttempt) {
             // MooseFS 4 has now asked the chunkservers to register this chunk first (MATOCS_REGISTER_FIRST).
             request.deniedSpace |= Messages.status(reply) == Messages.NOSPACE;
-            request.retryAt = now + Math.min(MAX_RETRY_INTERVAL, MIN_RETRY_INTERVAL << Math.min(request.retries++, 8));
-            delay(request);
+            scheduler.retryLater(request, now);
         } else {
             if (granted != 0) {
                 locks.granted(slot, request.session(), granted, now);
@@ -448,7 +346,7 @@ public final class RecoveryPolicy {
             deliver(request, reply);
         }
         if (othersWait && granted == 0) {
-            forwardDelayed(now);
+            scheduler.forwardDelayed(now);
         }
     }
 
@@ -464,8 +362,8 @@ public final class RecoveryPolicy {
         }
         forget(end, now);
         end.client.endpoint.toClient(reply);
-        if (held.or(() -> end.slot).filter(contended::contains).isPresent()) {
-            forwardDelayed(now);
+        if (held.or(() -> end.slot).filter(scheduler::isContended).isPresent()) {
+            scheduler.forwardDelayed(now);
         }
     }
 
@@ -504,10 +402,10 @@ public final class RecoveryPolicy {
         request.client.endpoint.toClient(reply);
     }
 
-    /** Forgets a request and everything that it excludes. */
+    /** Removes a request and unblocks the requests that it was excluding. */
     private void forget(Request request, long now) {
         request.client.remove(request);
-        delayed.remove(request);
+        scheduler.remove(request);
         request.slot.ifPresent(slot -> {
             locks.answered(request, slot);
             inheritedLocks.answered(request, slot, false, now);
@@ -522,7 +420,10 @@ public final class RecoveryPolicy {
         }
     }
 
-    /** Unlocks a chunk through any session that may write; the master does not check who ends a write (fs_writeend). */
+    /**
+     * Unlocks a chunk through any session that may write. The master does not check which session ends a write
+     * (fs_writeend).
+     */
     private void unlock(InheritedLocks.Lock lock) {
         clients.stream()
                 .filter(client -> client.isRegistered() && client.mayUnlock && !unlocksInFlight.containsKey(client))
@@ -542,7 +443,7 @@ public final class RecoveryPolicy {
                 inheritedLocks.ending(chunkId, false);
             } else {
                 inheritedLocks.ended(chunkId);
-                forwardDelayed(now);
+                scheduler.forwardDelayed(now);
             }
         });
     }

@@ -10,14 +10,17 @@ import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
 /**
  * Derives the progress of chunk registration from periodic samples of the master's counters.
  *
- * <p>Every stage ends on what the master reports. Timeouts apply only to a chunkserver that does not reconnect, and they restart
- * whenever another one does. Not thread-safe.
+ * <p>Each stage ends based on the state that the master reports. Timeouts apply only to a chunkserver that does not
+ * reconnect, and they restart whenever another one does. Not thread-safe.
  */
 public final class Registration {
     /** A chunkserver sends its labels one round trip after it connects (masterconn.c, masterconn_master_ack). */
     private static final long LABELS_DELAY = Duration.ofMillis(5).toNanos();
 
-    /** Time for the chunkservers of a host that was presumed lost, but is not, to arrive in the same round as the others. */
+    /**
+     * Grace period for the chunkservers of a host that was wrongly presumed lost, so that they connect in the same
+     * round as the others.
+     */
     private static final long SAME_ROUND = Duration.ofMillis(200).toNanos();
 
     /** The master adds up the chunkservers' space on every whole second (matocsserv.c, matocsserv_calculate_space). */
@@ -45,13 +48,15 @@ public final class Registration {
     /**
      * The state of registration. Immutable. The four flags never return to false.
      *
-     * @param copiesRegistered copies that the master knows, up to each chunk's goal
+     * @param copiesRegistered the chunk copies registered with the master, counted up to each chunk's goal
      * @param copiesExpected the sum of the goals of all chunks
-     * @param remaining estimate from the rate so far; empty until there is one
-     * @param writable new chunks can be placed with all their copies
-     * @param spaceKnown the master's figure for the available space is correct
-     * @param finished no chunkserver is registering or awaited: a chunk without a copy is missing
-     * @param settled the master has been allowed to replicate, and wakes requests that wait for a chunk lock again
+     * @param remaining the time remaining, estimated from the rate so far; empty until a rate is known
+     * @param writable whether new chunks can be placed with all their copies
+     * @param spaceKnown whether the master's value for the available space is correct
+     * @param finished whether no chunkserver is registering or awaited, so that a chunk without a copy is really
+     *     missing
+     * @param settled whether the master has been allowed to replicate, and again wakes requests that wait for a chunk
+     *     lock
      */
     public record Progress(
             int chunkserversConnected,
@@ -81,14 +86,16 @@ public final class Registration {
 
     private record Sample(long copies, long at) {}
 
-    /** Starts when the master listens. */
+    /** Creates the tracker. Call this when the master starts listening. */
     public Registration(Expectation expectation, long now) {
         this.expectation = expectation;
         this.expected = expectation.count();
         this.lastArrivalAt = now;
     }
 
-    /** Takes a sample. The counters must have been read after the list, so that they cover every chunkserver in it. */
+    /**
+     * Records a sample. The counters must have been read after the list, so that they cover every chunkserver in it.
+     */
     public void observe(ChunkserverList list, ChunkProgress counters, long now) {
         chunks = Optional.of(counters);
         connected = (int) list.servers().stream().filter(Chunkserver::connected).count();
@@ -106,8 +113,9 @@ public final class Registration {
         }
         boolean allSurvivors = expectation.count() > 0 && survivors >= expectation.count();
         boolean allListed = list.allConnected() && (connected > 0 || counters.expectedCopies() == 0);
-        long quiet = now - lastArrivalAt;
-        if (completeAt.isEmpty() && (allListed ? quiet >= LABELS_DELAY : allSurvivors && quiet >= SAME_ROUND)) {
+        long sinceLastArrival = now - lastArrivalAt;
+        if (completeAt.isEmpty()
+                && (allListed ? sinceLastArrival >= LABELS_DELAY : allSurvivors && sinceLastArrival >= SAME_ROUND)) {
             completeAt = Optional.of(now);
         }
         if (firstCopies.isEmpty() && counters.registeredCopies() > 0) {
@@ -115,23 +123,23 @@ public final class Registration {
         }
     }
 
-    /** Notes that the master did not respond. Chunkservers cannot connect then either, so the timeouts restart. */
+    /** Records that the master did not respond. Chunkservers cannot connect then either, so the timeouts restart. */
     public void unreachable(long now) {
         lastArrivalAt = now;
     }
 
-    /** Notes that the master has been allowed to replicate. */
+    /** Records that the master has been allowed to replicate. */
     public void replicationAllowed(long now) {
         replicatingAt = replicatingAt.or(() -> Optional.of(now));
     }
 
     /** Applies the timeouts and returns the current state. It advances even if the master's replies cannot be decoded. */
     public Progress progress(long now) {
-        long quiet = now - lastArrivalAt;
-        boolean writeTimedOut = quiet >= expectation.writeTimeout().toNanos();
-        boolean gaveUp =
-                writeTimedOut && quiet >= expectation.replicationTimeout().toNanos();
-        boolean complete = completeAt.isPresent() || gaveUp;
+        long sinceLastArrival = now - lastArrivalAt;
+        boolean writeTimedOut = sinceLastArrival >= expectation.writeTimeout().toNanos();
+        boolean timedOut = writeTimedOut
+                && sinceLastArrival >= expectation.replicationTimeout().toNanos();
+        boolean complete = completeAt.isPresent() || timedOut;
         if (writableAt.isEmpty() && (complete || (writeTimedOut && (connected > 0 || chunks.isEmpty())))) {
             writableAt = Optional.of(now);
         }

@@ -16,7 +16,10 @@ final class Request {
     final int type;
     final long arrivedAt;
 
-    /** The chunk for which this request must wait its turn. The end of a write has one only if it is not the holder's. */
+    /**
+     * The chunk on which this request is serialized with others. A WRITE_CHUNK_END has one only if its session did not
+     * get the lock through the proxy.
+     */
     Optional<Slot> slot;
 
     /** For a write or its end: whether it may concern data from before the takeover. */
@@ -60,7 +63,10 @@ final class Request {
         return type != OPAQUE && Messages.isBlockingLock(packet);
     }
 
-    /** Whether the sender holds the chunk's lock and asks for its locations again (writedata.c, continueop). */
+    /**
+     * Returns whether the sender already holds the chunk's lock and is requesting its locations again (writedata.c,
+     * continueop).
+     */
     boolean continuesWrite() {
         return type == Messages.WRITE_CHUNK && Messages.hasWriteFlag(packet, Messages.CONTINUE_OPERATION);
     }

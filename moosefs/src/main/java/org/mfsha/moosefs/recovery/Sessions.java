@@ -14,15 +14,18 @@ final class Sessions {
     /** Covers the third attempt, which occurs when takeovers follow each other. */
     private static final long RESEND_WINDOW = Duration.ofMillis(700).toNanos();
 
-    /** A client that missed the new leader's reset gives up its connection after 10 s and retries every 2 s. */
+    /** A client that missed the new leader's TCP reset drops its connection after 10 s and retries every 2 s. */
     private static final long RECONNECT_TIMEOUT = Duration.ofSeconds(15).toNanos();
 
-    /** The pause after a failed reconnection (mastercomm.c, fs_receive_thread). A shorter outage had no such failure. */
-    private static final long RECONNECT_PAUSE = Duration.ofSeconds(2).toNanos();
+    /**
+     * The client's delay after a failed reconnection (mastercomm.c, fs_receive_thread). No reconnection fails during a
+     * shorter outage.
+     */
+    private static final long RECONNECT_INTERVAL = Duration.ofSeconds(2).toNanos();
 
-    /** A client that was between two connections at the takeover reconnects after at most one pause. */
+    /** A client that was between two connections at the takeover reconnects after at most one reconnect interval. */
     private static final long STRAGGLER_TIMEOUT =
-            RECONNECT_PAUSE + Duration.ofSeconds(1).toNanos();
+            RECONNECT_INTERVAL + Duration.ofSeconds(1).toNanos();
 
     private static final long MAX_SLEEP = Duration.ofSeconds(10).toNanos();
     private static final double NANOS_PER_SECOND = 1e9;
@@ -50,12 +53,15 @@ final class Sessions {
         waitingSince = now;
     }
 
-    /** The sessions that are still absent had no connection to the previous master either: most are dead mounts. */
+    /**
+     * Shortens the wait for the sessions that are still absent. They were not connected to the previous master either,
+     * and most are dead mounts.
+     */
     void allConnectionsRestored() {
         absent.goneAt = Math.min(absent.goneAt, waitingSince + STRAGGLER_TIMEOUT);
     }
 
-    /** The client has unmounted. */
+    /** Records that the client has unmounted. */
     void closed(long id, long now) {
         disconnected(id, now);
         get(id).goneAt = now;
@@ -68,12 +74,12 @@ final class Sessions {
         long sleep = Math.min(MAX_SLEEP, (long) Math.sqrt(0.6 * NANOS_PER_SECOND * disconnected));
         var session = new Session();
         session.connected = true;
-        session.resendsUntil = now + (disconnected < RECONNECT_PAUSE ? RESEND_WINDOW : sleep + RESEND_WINDOW / 2);
+        session.resendsUntil = now + (disconnected < RECONNECT_INTERVAL ? RESEND_WINDOW : sleep + RESEND_WINDOW / 2);
         session.stalledUntil = now;
         sessions.put(id, session);
     }
 
-    /** The session has lost its connection while it may still have had data from before the takeover. */
+    /** Records that the session has lost its connection while it may still have had data from before the takeover. */
     void disconnected(long id, long now) {
         var session = new Session();
         session.disconnectedAt = now;
@@ -81,7 +87,10 @@ final class Sessions {
         sessions.put(id, session);
     }
 
-    /** The master could not be reached for a while: TCP retransmits with a delay of up to that time. */
+    /**
+     * Extends the timeouts after the master was unreachable for the given time. TCP retransmits with a delay of up to
+     * that time.
+     */
     void resumed(long suspendedNanos, long now) {
         restartTimeout(absent, suspendedNanos, now);
         waitingSince = now;
@@ -99,9 +108,9 @@ final class Sessions {
     }
 
     /**
-     * Notes that writes of this session wait for chunkservers. They may occupy the mount's write cache or all its workers
-     * (writedata.c, write_cb_acquire and MAX_WORKERS), so that other data cannot even be requested. The end of any write frees
-     * cache; it does not help if the workers are exhausted.
+     * Records that writes of this session are waiting for chunkservers. They may occupy the mount's write cache or all
+     * its workers (writedata.c, write_cb_acquire and MAX_WORKERS), so that the mount cannot even send requests for
+     * other data. The end of any write frees cache space, but does not help if the workers are exhausted.
      */
     void stalled(long id, boolean workersExhausted, long until) {
         Session session = get(id);
@@ -119,22 +128,26 @@ final class Sessions {
         return get(id).connected;
     }
 
-    /** Whether a request that arrives now may already have been sent to the previous master. */
+    /** Returns whether a request that arrives now may already have been sent to the previous master. */
     boolean isResending(long id, long now) {
         return isConnected(id) && now - get(id).resendsUntil < 0;
     }
 
-    /** Whether a write request that arrives now may be the first for data that was buffered before the takeover. */
+    /**
+     * Returns whether a write request that arrives now may be the first for data that was buffered before the takeover.
+     */
     boolean isCatchingUp(long id, long now) {
         return isResending(id, now) || (isConnected(id) && now - get(id).stalledUntil < 0);
     }
 
-    /** Whether the session is presumed dead. */
+    /** Returns whether the session is presumed dead. */
     boolean isGone(long id, long now) {
         return !isConnected(id) && now - get(id).goneAt >= 0;
     }
 
-    /** Whether this session of the previous master may have buffered data for which no request has arrived yet. */
+    /**
+     * Returns whether this session of the previous master may have buffered data for which no request has arrived yet.
+     */
     boolean isPending(long id, long now) {
         return isConnected(id) ? isCatchingUp(id, now) : !isGone(id, now);
     }

@@ -6,42 +6,48 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.mfsha.moosefs.files.BaseFile;
-import org.mfsha.moosefs.files.ChangelogLine;
-import org.mfsha.moosefs.files.LogLine;
+import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.MetadataException;
+import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.files.ParsedEntry;
 import org.mfsha.moosefs.takeover.InheritedState.RecentWrite;
 
 /**
- * Which chunks unfinished writes and truncations hold locked, and how many sessions have their files
- * open. For one thread.
+ * Tracks the chunk locks held by unfinished writes and truncations, and the files that each session has open. Not
+ * thread-safe.
  *
- * <p>{@code WRITE} and {@code TRUNC} lock a chunk for 120 s; {@code UNLOCK}, {@code ROLLBACK} and
- * {@code CHUNKDEL} end that (chunks.c). {@code CHUNKADD} carries a lock of another kind, which is
- * never reported here. Locks that ran out by the history's own clock are forgotten, so memory holds
- * two minutes of writes at most.
+ * <p>{@code WRITE} and {@code TRUNC} lock a chunk for 120 s; {@code UNLOCK}, {@code ROLLBACK} and {@code CHUNKDEL}
+ * release the lock (chunks.c). {@code CHUNKADD} sets a different kind of lock, which this class never reports. Locks
+ * that have expired according to the changelog's timestamps are dropped, so at most two minutes of writes are held in
+ * memory.
  *
- * <p>What is not understood: to free a chunk that is gone ends the replay, and to free one that somebody else writes to
- * loses data. An unknown change may have removed a chunk, shared it, or opened its file once more. So the locks of that
- * moment run out by themselves, which takes two minutes at most, and of later ones it is not believed that only one session
- * has the file open. The change may have been a write as well.
+ * <p>Unrecognized entries: unlocking a deleted chunk aborts the replay, and unlocking a chunk that another client is
+ * writing loses data. An unrecognized entry may have deleted or shared a chunk, opened its file in another session, or
+ * been a write itself. The locks that exist at that point are therefore left to expire, which takes at most two
+ * minutes. For later locks, the tracker no longer assumes that only one session has the file open.
  */
 final class ChunkLockTracker implements Tracker {
-    /** How long WRITE and TRUNC lock a chunk, seconds (chunks.c, LOCKTIMEOUT). */
+    /** The duration of a lock set by WRITE or TRUNC (chunks.c, LOCKTIMEOUT). */
     static final long LOCK_SECONDS = 120;
 
-    /** A lock that is as long keeps a chunk without a file from being removed (chunks.c, 4.59.2). */
+    /**
+     * A lock that expires at least this far in the future only prevents the deletion of a chunk that belongs to no file
+     * (chunks.c, 4.59.2).
+     */
     private static final long FAR_FUTURE_SECONDS = 3_600;
 
     private static final long CHUNK_BYTES = 1L << 26; // MFSCHUNKSIZE, MFSCommunication.h
 
-    /** A client that has received nothing for 10 s gives its connection up (mastercomm.c), so it cannot miss older messages. */
+    /**
+     * A client that has received nothing for 10 s drops its connection (mastercomm.c), so it cannot miss older
+     * messages.
+     */
     private static final long RECENT_SECONDS = 12;
 
     private static final int MAX_RECENT_WRITES = 4_096;
 
     /** Covers the default of MAX_CLOCK_OFFSET_SECONDS. */
-    private static final long UNLOCK_MEMORY_SECONDS = 35;
+    private static final long UNLOCK_RETENTION_SECONDS = 35;
 
     private static final int MAX_UNLOCKS = 50_000;
 
@@ -49,84 +55,85 @@ final class ChunkLockTracker implements Tracker {
     private final LinkedHashMap<RecentWrite, Long> endedAtSeconds = new LinkedHashMap<>(); // oldest first
     private final LinkedHashMap<Long, Long> unlockedAtSeconds = new LinkedHashMap<>(); // by chunk, oldest first
     private final OpenInodes openInodes = new OpenInodes();
-    private boolean opensAreKnown = true;
+    private boolean openFilesComplete = true;
 
     private ChunkLockTracker() {}
 
     /**
-     * Starts with the locks and open files of a base; reads its sections CHNK and OPEN once.
+     * Creates a tracker with the locks and open files of a checkpoint. Reads the sections CHNK and OPEN once.
      *
-     * @param nowSeconds seconds since 1970; locks that are over by then, as most of those in a base of MooseFS 4, and
-     *     those of CHUNKADD are of no interest
+     * @param nowSeconds the current time in seconds since 1970. Locks that have expired by then, which includes most
+     *     locks in a MooseFS 4 checkpoint, are ignored, as are those set by CHUNKADD
      */
-    static ChunkLockTracker from(BaseFile base, long nowSeconds, TolerantReader reader) throws IOException {
+    static ChunkLockTracker from(MetadataFile checkpoint, long nowSeconds, TolerantReader reader) throws IOException {
         ChunkLockTracker tracker = new ChunkLockTracker();
-        boolean opens =
-                reader.read(base, "OPEN", record -> tracker.open(record.value("session"), record.value("open inode")));
-        if (!opens) {
-            tracker.opensAreKnown = false;
-            tracker.openInodes.forgetAll();
+        boolean openFilesRead = reader.read(
+                checkpoint, "OPEN", record -> tracker.open(record.value("session"), record.value("open inode")));
+        if (!openFilesRead) {
+            tracker.openFilesComplete = false;
+            tracker.openInodes.clear();
         }
-        boolean known = reader.read(base, "CHNK", record -> {
-            long lockedTo = record.value("locked until");
-            if (lockedTo >= nowSeconds && lockedTo < nowSeconds + FAR_FUTURE_SECONDS) {
+        boolean chunksRead = reader.read(checkpoint, "CHNK", record -> {
+            long lockedUntil = record.value("locked until");
+            if (lockedUntil >= nowSeconds && lockedUntil < nowSeconds + FAR_FUTURE_SECONDS) {
                 long chunkId = record.value("chunk");
-                tracker.locks.put(chunkId, new ChunkLock(chunkId, ChunkLock.Cause.UNKNOWN, 0, 0, lockedTo));
+                tracker.locks.put(chunkId, new ChunkLock(chunkId, ChunkLock.Cause.UNKNOWN, 0, 0, lockedUntil));
             }
         });
-        if (!known) {
+        if (!chunksRead) {
             tracker.locks.clear();
         }
         return tracker;
     }
 
     @Override
-    public void accept(ChangelogLine line) throws MetadataException {
-        switch (line.operation()) {
-            case "WRITE" -> lock(line, ChunkLock.Cause.WRITE);
-            case "TRUNC" -> lock(line, ChunkLock.Cause.TRUNCATE);
+    public void accept(ParsedEntry entry) throws MetadataException {
+        switch (entry.operation()) {
+            case "WRITE" -> lock(entry, ChunkLock.Cause.WRITE);
+            case "TRUNC" -> lock(entry, ChunkLock.Cause.TRUNCATE);
             case "UNLOCK" -> {
-                ended(locks.remove(line.number(0)), line.timestampSeconds());
-                unlocked(line.number(0), line.timestampSeconds());
+                recordWriteEnd(locks.remove(entry.number(0)), entry.timestampSeconds());
+                recordUnlock(entry.number(0), entry.timestampSeconds());
             }
-            case "CHUNKDEL" -> forget(line.number(0));
-            case "ROLLBACK" -> forget(line.number(3));
-            case "SNAPSHOT", "APPEND" -> locks.replaceAll((_, lock) -> shared(lock));
-            case "LENGTH" -> cut(line.number(0), line.number(1));
-            case "REPAIR" -> cut(line.number(0), 0);
-            case "ACQUIRE", "AQUIRE" -> open(line.number(0), line.number(1));
-            case "RELEASE" -> openInodes.close(line.number(0), line.number(1));
-            case "SESDEL" -> openInodes.sessionGone(line.number(0));
+            case "CHUNKDEL" -> remove(entry.number(0));
+            case "ROLLBACK" -> remove(entry.number(3));
+            case "SNAPSHOT", "APPEND" -> locks.replaceAll((_, lock) -> markShared(lock));
+            case "LENGTH" -> onLengthChanged(entry.number(0), entry.number(1));
+            case "REPAIR" -> onLengthChanged(entry.number(0), 0);
+            case "ACQUIRE", "AQUIRE" -> open(entry.number(0), entry.number(1));
+            case "RELEASE" -> openInodes.close(entry.number(0), entry.number(1));
+            case "SESDEL" -> openInodes.removeSession(entry.number(0));
             default -> {
-                // no influence on locks or open files
+                // Does not affect locks or open files.
             }
         }
-        forgetOld(line.timestampSeconds());
+        removeExpired(entry.timestampSeconds());
     }
 
     @Override
-    public void acceptUnknown(LogLine line) {
-        locks.replaceAll((_, lock) -> because(ChunkLock.Cause.UNKNOWN, lock));
+    public void acceptUnknown(ChangelogEntry entry) {
+        locks.replaceAll((_, lock) -> withCause(ChunkLock.Cause.UNKNOWN, lock));
         unlockedAtSeconds.clear();
-        opensAreKnown = false;
+        openFilesComplete = false;
     }
 
-    private void forget(long chunkId) {
+    private void remove(long chunkId) {
         locks.remove(chunkId);
         unlockedAtSeconds.remove(chunkId);
     }
 
-    private void unlocked(long chunkId, long seconds) {
+    private void recordUnlock(long chunkId, long seconds) {
         unlockedAtSeconds.putLast(chunkId, seconds);
         while (unlockedAtSeconds.size() > MAX_UNLOCKS
-                || unlockedAtSeconds.firstEntry().getValue() < seconds - UNLOCK_MEMORY_SECONDS) {
+                || unlockedAtSeconds.firstEntry().getValue() < seconds - UNLOCK_RETENTION_SECONDS) {
             unlockedAtSeconds.pollFirstEntry();
         }
     }
 
     /**
-     * The chunks that were unlocked at a time that this host's clock has not reached. MooseFS 4 treats them as locked until then,
-     * because it stores the time of the unlock as the end of the lock (chunks.c, chunk_mr_unlock).
+     * Returns the chunks that were unlocked at a time that this host's clock has not reached yet. MooseFS 4 treats them
+     * as locked until then, because it stores the time of the unlock as the end of the lock (chunks.c,
+     * chunk_mr_unlock).
      */
     List<Long> unlockedAfter(long nowSeconds) {
         return unlockedAtSeconds.entrySet().stream()
@@ -135,14 +142,14 @@ final class ChunkLockTracker implements Tracker {
                 .toList();
     }
 
-    /** The locks that still hold at {@code nowSeconds}, oldest first. */
+    /** Returns the locks that are still valid at {@code nowSeconds}, oldest first. */
     List<ChunkLock> locksAt(long nowSeconds) {
         return locks.values().stream()
-                .filter(lock -> lock.lockedToSeconds() >= nowSeconds)
+                .filter(lock -> lock.lockedUntilSeconds() >= nowSeconds)
                 .toList();
     }
 
-    /** The chunks whose writes ended shortly before the given time or have not ended, oldest first. */
+    /** Returns the chunks whose writes ended shortly before the given time or have not ended, oldest first. */
     List<RecentWrite> recentWrites(long lastEntrySeconds) {
         Stream<RecentWrite> ended = endedAtSeconds.entrySet().stream()
                 .filter(write -> write.getValue() >= lastEntrySeconds - RECENT_SECONDS)
@@ -152,7 +159,7 @@ final class ChunkLockTracker implements Tracker {
         return Stream.concat(ended, open).toList();
     }
 
-    private void ended(ChunkLock lock, long seconds) {
+    private void recordWriteEnd(ChunkLock lock, long seconds) {
         if (lock != null && lock.inode() != 0) {
             endedAtSeconds.putLast(recentWrite(lock), seconds);
             if (endedAtSeconds.size() > MAX_RECENT_WRITES) {
@@ -165,49 +172,51 @@ final class ChunkLockTracker implements Tracker {
         return new RecentWrite(lock.chunkId(), lock.inode(), lock.index());
     }
 
-    /** The open files; complete only if {@link #knowsAllOpenFiles}. */
+    /** Returns the open files. The result is complete only if {@link #hasAllOpenFiles} is true. */
     OpenInodes openInodes() {
         return openInodes;
     }
 
-    /** Whether {@link #sessionsHolding} counts all of them. */
-    boolean knowsAllOpenFiles() {
-        return opensAreKnown;
+    /** Returns whether all open files are tracked, so that {@link #sessionsHolding} is exact. */
+    boolean hasAllOpenFiles() {
+        return openFilesComplete;
     }
 
-    /** How many sessions hold {@code inode} open, as far as it is known. */
+    /** Returns the number of sessions that are known to have the inode open. */
     int sessionsHolding(long inode) {
         return openInodes.sessionsHolding(inode);
     }
 
     private void open(long session, long inode) {
-        opensAreKnown &= openInodes.open(session, inode);
+        openFilesComplete &= openInodes.open(session, inode);
     }
 
-    private void lock(ChangelogLine line, ChunkLock.Cause cause) throws MetadataException {
-        long chunkId = line.numericResult();
-        forget(chunkId); // to the end of the order
-        long until = line.timestampSeconds() + LOCK_SECONDS;
-        locks.put(chunkId, new ChunkLock(chunkId, cause, line.number(0), line.number(1), until));
+    private void lock(ParsedEntry entry, ChunkLock.Cause cause) throws MetadataException {
+        long chunkId = entry.numericResult();
+        remove(chunkId); // Moves the chunk to the end of the insertion order.
+        long until = entry.timestampSeconds() + LOCK_SECONDS;
+        locks.put(chunkId, new ChunkLock(chunkId, cause, entry.number(0), entry.number(1), until));
     }
 
-    private static ChunkLock shared(ChunkLock lock) {
-        return lock.cause() == ChunkLock.Cause.WRITE ? because(ChunkLock.Cause.SHARED_WRITE, lock) : lock;
+    private static ChunkLock markShared(ChunkLock lock) {
+        return lock.cause() == ChunkLock.Cause.WRITE ? withCause(ChunkLock.Cause.SHARED_WRITE, lock) : lock;
     }
 
-    private static ChunkLock because(ChunkLock.Cause cause, ChunkLock lock) {
-        return new ChunkLock(lock.chunkId(), cause, lock.inode(), lock.index(), lock.lockedToSeconds());
+    private static ChunkLock withCause(ChunkLock.Cause cause, ChunkLock lock) {
+        return new ChunkLock(lock.chunkId(), cause, lock.inode(), lock.index(), lock.lockedUntilSeconds());
     }
 
-    /** A file ends at a length now: chunks beyond it are not its own any more. */
-    private void cut(long inode, long length) {
+    /**
+     * Marks the write locks on chunks beyond a file's new length, because those chunks no longer belong to the file.
+     */
+    private void onLengthChanged(long inode, long length) {
         locks.replaceAll(
-                (_, lock) -> lock.inode() == inode && lock.index() * CHUNK_BYTES >= length ? shared(lock) : lock);
+                (_, lock) -> lock.inode() == inode && lock.index() * CHUNK_BYTES >= length ? markShared(lock) : lock);
     }
 
-    private void forgetOld(long nowSeconds) {
+    private void removeExpired(long nowSeconds) {
         Iterator<ChunkLock> oldest = locks.values().iterator();
-        while (oldest.hasNext() && oldest.next().lockedToSeconds() < nowSeconds) {
+        while (oldest.hasNext() && oldest.next().lockedUntilSeconds() < nowSeconds) {
             oldest.remove();
         }
     }

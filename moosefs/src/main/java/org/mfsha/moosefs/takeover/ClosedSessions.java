@@ -3,25 +3,27 @@ package org.mfsha.moosefs.takeover;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.Set;
-import org.mfsha.moosefs.files.BaseFile;
+import org.mfsha.moosefs.files.MetadataFile;
 
 /**
- * Finds the closed sessions about which a leader and a replica disagree.
+ * Finds the closed sessions that exist on only one of the leader and a replica.
  *
- * <p>A save omits a closed session, which is deleted only up to 120 s later, and closing is not logged (sessions.c, sessions_store
- * and sessions_check, 3.0.117 to 4.59.2). If a takeover falls in between, a master that was built from that save lacks the session and
- * its open files, and any other keeps them for SESSION_SUSTAIN_TIME.
+ * <p>A checkpoint omits a closed session, although the session is deleted only up to 120 s later, and closing is not
+ * logged (sessions.c, sessions_store and sessions_check, 3.0.117 to 4.59.2). If a takeover occurs in between, a master
+ * built from that checkpoint lacks the session and its open files, whereas any other master keeps them for
+ * SESSION_SUSTAIN_TIME.
  */
 public final class ClosedSessions {
     private ClosedSessions() {}
 
     /**
-     * The sessions that only one of two saves of the same version has, and whose records would differ for that reason. The files do
-     * not show whether a session was closed, but no other cause of such a difference is known.
+     * Returns the sessions that exist in only one of two checkpoints of the same version, and whose records would
+     * differ for that reason. The files do not show whether a session was closed, but no other cause of such a
+     * difference is known.
      *
-     * @return their ids; empty if a section has an unknown layout
+     * @return the session ids; empty if a section has an unknown layout
      */
-    public static Set<Long> oneSided(BaseFile leader, BaseFile replica) throws IOException {
+    public static Set<Long> findUnmatched(MetadataFile leader, MetadataFile replica) throws IOException {
         Set<Long> onLeader = new HashSet<>();
         Set<Long> onReplica = new HashSet<>();
         Set<Long> withOpenFilesOnReplica = new HashSet<>();
@@ -35,7 +37,7 @@ public final class ClosedSessions {
         return readable ? onLeader : Set.of();
     }
 
-    private static boolean collect(BaseFile file, String section, Set<Long> sessions) throws IOException {
+    private static boolean collect(MetadataFile file, String section, Set<Long> sessions) throws IOException {
         return new TolerantReader().read(file, section, record -> sessions.add(record.value("session")));
     }
 }

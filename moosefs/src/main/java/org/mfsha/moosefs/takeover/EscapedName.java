@@ -4,17 +4,20 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import org.mfsha.moosefs.files.Printable;
 
-/** Names as people may see them. */
+/** Decodes the escaped file names in changelog entries and formats names for display. */
 final class EscapedName {
     private EscapedName() {}
 
-    /** A name of a changelog: undoes changelog.c's changelog_escape_name, {@code %XX}. */
-    static String shown(String escaped) {
-        return shown(bytes(escaped));
+    /**
+     * Returns the display form of a name in a changelog entry, with its {@code %XX} escapes decoded (changelog.c,
+     * changelog_escape_name).
+     */
+    static String forDisplay(String escaped) {
+        return forDisplay(unescape(escaped));
     }
 
-    /** The original bytes of a name in a changelog. */
-    static byte[] bytes(String escaped) {
+    /** Returns the original bytes of a name in a changelog entry. */
+    static byte[] unescape(String escaped) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(escaped.length());
         for (int i = 0; i < escaped.length(); i++) {
             char c = escaped.charAt(i);
@@ -30,8 +33,8 @@ final class EscapedName {
         return bytes.toByteArray();
     }
 
-    /** A name as it is, control characters replaced. */
-    static String shown(byte[] name) {
+    /** Returns the display form of an unescaped name, with control characters replaced. */
+    static String forDisplay(byte[] name) {
         return Printable.of(new String(name, StandardCharsets.UTF_8));
     }
 }

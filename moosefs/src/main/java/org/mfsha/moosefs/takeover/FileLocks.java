@@ -75,11 +75,14 @@ final class FileLocks {
         if (isTracked(inode)) {
             replayed.computeIfAbsent(inode, _ -> new ArrayList<>()).add(lock);
             size++;
-            tidy(inode);
+            cleanUp(inode);
         }
     }
 
-    /** A file with a masked entry must be tracked until it has been corrected. */
+    /**
+     * Returns whether the file's locks are tracked. A file with a masked entry must be tracked until it has been
+     * corrected.
+     */
     private boolean isTracked(long inode) {
         return granted.containsKey(inode) || (!overflowed && !untracked.contains(inode));
     }
@@ -94,18 +97,18 @@ final class FileLocks {
                 && present.size() > FEW_FLOCKS
                 && !granted.containsKey(inode)
                 && changeSharedFlock(inode, lock, unlock)) {
-            tidy(inode);
+            cleanUp(inode);
             return true;
         }
         boolean replays = replays(present, lock, unlock);
         if (!replays || granted.containsKey(inode)) {
-            Collection<Lock> leaders = granted.getOrDefault(inode, present);
-            put(granted, inode, applied(unlock ? leaders : withoutConflicts(leaders, lock), lock, unlock));
+            Collection<Lock> leaderLocks = granted.getOrDefault(inode, present);
+            put(granted, inode, applied(unlock ? leaderLocks : withoutConflicts(leaderLocks, lock), lock, unlock));
         }
         if (replays) {
             put(replayed, inode, applied(present, lock, unlock));
         }
-        tidy(inode);
+        cleanUp(inode);
         return replays;
     }
 
@@ -177,7 +180,7 @@ final class FileLocks {
         locks.add(merged);
     }
 
-    /** A session has closed a file. */
+    /** Releases a session's locks on a file that it has closed. */
     void release(long session, long inode) {
         Predicate<Lock> kept = lock -> lock.owner.session != session;
         for (Map<Long, Collection<Lock>> table : List.of(replayed, granted)) {
@@ -185,10 +188,10 @@ final class FileLocks {
                 put(table, inode, table.get(inode).stream().filter(kept).toList());
             }
         }
-        tidy(inode);
+        cleanUp(inode);
     }
 
-    /** A session has been deleted. */
+    /** Releases all locks of a deleted session. */
     void release(long session) {
         List<Long> inodes = new ArrayList<>(replayed.keySet());
         inodes.addAll(granted.keySet());
@@ -201,16 +204,17 @@ final class FileLocks {
     }
 
     /**
-     * A flock whose holders are correct is left as it is: its sole holder may have made it exclusive again without an entry, and
-     * blocking another reader is the lesser evil.
+     * Drops the state of a file that is no longer needed, and enforces the memory limits. A flock whose holders are
+     * correct is not corrected: its sole holder may have made it exclusive again without an entry, and it is safer to
+     * block another reader.
      */
-    private void tidy(long inode) {
+    private void cleanUp(long inode) {
         Collection<Lock> present = replayed.getOrDefault(inode, List.of());
-        Collection<Lock> leaders = granted.get(inode);
-        if (leaders != null
+        Collection<Lock> leaderLocks = granted.get(inode);
+        if (leaderLocks != null
                 && (kind == Kind.FLOCK
-                        ? owners(leaders).equals(owners(present))
-                        : Set.copyOf(leaders).equals(Set.copyOf(present)))) {
+                        ? owners(leaderLocks).equals(owners(present))
+                        : Set.copyOf(leaderLocks).equals(Set.copyOf(present)))) {
             size -= granted.remove(inode).size();
         }
         if (kind == Kind.POSIXLOCK && present.size() > MAX_LOCKS_PER_FILE && !overflowed) {
@@ -230,7 +234,7 @@ final class FileLocks {
         }
     }
 
-    /** Whether there have been so many locks that only files with masked entries are still tracked. */
+    /** Returns whether the lock limit has been exceeded, so that only files with masked entries are still tracked. */
     boolean hasOverflowed() {
         return overflowed;
     }
@@ -239,12 +243,12 @@ final class FileLocks {
         return locks.stream().map(Lock::owner).collect(Collectors.toSet());
     }
 
-    /** The number of locks in memory. */
+    /** Returns the number of locks in memory. */
     int size() {
         return size;
     }
 
-    /** The changelog operations that give the replaying mfsmaster the leader's locks. */
+    /** Returns the changelog operations that make the locks of the replaying mfsmaster match the leader's. */
     List<String> corrections() {
         List<String> operations = new ArrayList<>();
         granted.forEach((inode, locks) -> {

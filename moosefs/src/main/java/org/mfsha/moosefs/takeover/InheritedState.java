@@ -27,7 +27,7 @@ public final class InheritedState {
      */
     public record OpenWrite(
             long chunkId, long inode, long index, boolean shared, Duration writerTimeout, Duration lockTimeout) {
-        /** Whether inode and index are known. */
+        /** Returns whether inode and index are known. */
         public boolean isLocated() {
             return inode != 0;
         }
@@ -46,7 +46,7 @@ public final class InheritedState {
 
     /** Tests whether a session may have a file open. Its results must not change. */
     public interface OpenFiles {
-        /** Takes constant time. */
+        /** Returns whether the session may have the inode open. Runs in constant time. */
         boolean isOpen(long session, long inode);
     }
 
@@ -77,32 +77,38 @@ public final class InheritedState {
         this.creations = Map.copyOf(creations);
     }
 
-    /** The unfinished writes, oldest first. */
+    /** Returns the unfinished writes, oldest first. */
     public List<OpenWrite> writes() {
         return writes;
     }
 
-    /** The sessions that may have files open. */
+    /** Returns the sessions that may have files open. */
     public Set<Long> sessions() {
         return sessions;
     }
 
-    /** The sessions that may have this file open. A mount reports a file as open for some minutes after closing it. */
+    /**
+     * Returns the sessions that may have this file open. A mount reports a file as open for some minutes after closing
+     * it.
+     */
     public Set<Long> openers(long inode) {
         return sessions.stream().filter(session -> isOpen(session, inode)).collect(Collectors.toSet());
     }
 
-    /** Whether the session is one of the file's {@link #openers}. */
+    /** Returns whether the session is one of the file's {@link #openers}. */
     public boolean isOpen(long session, long inode) {
         return sessions.contains(session) && openFiles.isOpen(session, inode);
     }
 
-    /** The chunks that were written in the last seconds or are still being written, oldest first. */
+    /** Returns the chunks that were written in the last few seconds or are still being written, oldest first. */
     public List<RecentWrite> recentWrites() {
         return recentWrites;
     }
 
-    /** The inode of the last file that the session created under this name shortly before the takeover; see {@link Creation}. */
+    /**
+     * Returns the inode of the last file that the session created under this name shortly before the takeover; see
+     * {@link Creation}.
+     */
     public OptionalLong created(long session, long parent, byte[] name) {
         Long inode = creations.get(new Creation(session, parent, new String(name, StandardCharsets.ISO_8859_1)));
         return inode == null ? OptionalLong.empty() : OptionalLong.of(inode);

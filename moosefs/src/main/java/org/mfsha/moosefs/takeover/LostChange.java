@@ -3,18 +3,23 @@ package org.mfsha.moosefs.takeover;
 import java.util.Optional;
 
 /**
- * A change that never became history, for an administrator.
+ * Describes, for the operator, a changelog entry that was lost because it never became part of the committed history.
  *
- * @param version of the metadata that it applied to
- * @param seconds when the master made it, seconds since 1970; 0 when the line does not tell
- * @param operation as the line has it, e.g. {@code CREATE}; empty for an odd line
- * @param path what it was done to, from the root of the file system; empty when that cannot be told
- * @param target the new name of a MOVE or LINK, likewise
- * @param words one sentence
+ * @param version the metadata version to which the entry applied
+ * @param seconds the entry's timestamp in seconds since 1970; 0 if unknown
+ * @param operation the operation name, such as {@code CREATE}; empty if it cannot be parsed
+ * @param path the affected path, from the root of the file system; empty if unknown
+ * @param target the new path of a MOVE or LINK; empty if unknown
+ * @param description a one-line description
  */
 public record LostChange(
-        long version, long seconds, String operation, Optional<String> path, Optional<String> target, String words) {
-    /** One that no changelog has. */
+        long version,
+        long seconds,
+        String operation,
+        Optional<String> path,
+        Optional<String> target,
+        String description) {
+    /** Returns a placeholder for an entry that is not in any changelog. */
     public static LostChange unknown(long version) {
         return new LostChange(
                 version,
@@ -22,11 +27,11 @@ public record LostChange(
                 "",
                 Optional.empty(),
                 Optional.empty(),
-                "cannot be named: mfsmaster could not write it down, as on a full disk");
+                "unknown operation: mfsmaster could not write it to the changelog, for example because the disk was full");
     }
 
-    /** The sentence with the change's version. */
-    public String sentence() {
-        return "change " + version + ": " + words;
+    /** Returns the description prefixed with the entry's version. */
+    public String format() {
+        return "entry " + version + ": " + description;
     }
 }

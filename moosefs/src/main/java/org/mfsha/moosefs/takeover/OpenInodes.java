@@ -4,35 +4,38 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Which session holds which inode open: as many pairs as the same table in the master has (openfiles.c), which may be
- * millions, in 16 to 32 bytes each.
+ * A compact set of (session, inode) pairs that records which files are open. It mirrors the master's table
+ * (openfiles.c), which may hold millions of pairs, and uses 16 to 32 bytes per pair.
  */
 final class OpenInodes {
-    private static final int LEAST_SLOTS = 1 << 10;
+    private static final int MIN_SLOTS = 1 << 10;
 
-    /** More would need 128 MB, and an agent without memory has no vote. */
-    private static final int MOST_PAIRS = 4_000_000;
+    /** A larger table would need 128 MB, and an agent that runs out of memory cannot vote. */
+    private static final int MAX_PAIRS = 4_000_000;
 
     private final Set<Long> sessions = new HashSet<>();
-    /** A hash table with linear probing. A pair is an inode and a session, 32 bits each; 0, which is no inode, is a free slot. */
-    private long[] pairs = new long[LEAST_SLOTS];
+    /**
+     * A hash table with linear probing. Each element holds an inode and a session id, 32 bits each. 0 marks a free
+     * slot, because there is no inode 0.
+     */
+    private long[] pairs = new long[MIN_SLOTS];
 
-    private int used;
+    private int size;
 
     /**
-     * A session opens an inode.
+     * Records that a session has opened an inode.
      *
-     * @return false when that is too much: nothing is known from then on of who had what open before
+     * @return false if the capacity was exceeded, in which case all pairs recorded so far have been discarded
      */
     boolean open(long session, long inode) {
         sessions.add(session);
         add(pair(session, inode));
-        if (used > pairs.length / 2) {
+        if (size > pairs.length / 2) {
             rebuild();
         }
-        boolean fits = used <= MOST_PAIRS;
+        boolean fits = size <= MAX_PAIRS;
         if (!fits) {
-            forgetAll();
+            clear();
         }
         return fits;
     }
@@ -42,11 +45,11 @@ final class OpenInodes {
         if (pairs[hole] == 0) {
             return;
         }
-        used--;
-        // Whatever was put behind the one that goes, because its own place was taken, moves up.
-        for (int next = after(hole); pairs[next] != 0; next = after(next)) {
-            int wanted = place(pairs[next]);
-            if (distance(wanted, next) >= distance(hole, next)) {
+        size--;
+        // Backward-shift deletion: move up the pairs that collisions had displaced beyond the removed one.
+        for (int next = nextSlot(hole); pairs[next] != 0; next = nextSlot(next)) {
+            int home = homeSlot(pairs[next]);
+            if (distance(home, next) >= distance(hole, next)) {
                 pairs[hole] = pairs[next];
                 hole = next;
             }
@@ -54,40 +57,43 @@ final class OpenInodes {
         pairs[hole] = 0;
     }
 
-    /** Its number is never given out again (sessions.c, nextsessionid): what it held goes when the table is rebuilt. */
-    void sessionGone(long session) {
+    /**
+     * Removes a session. Its id is never reused (sessions.c, nextsessionid), so its pairs can remain until the table is
+     * rebuilt.
+     */
+    void removeSession(long session) {
         sessions.remove(session);
     }
 
-    void forgetAll() {
+    void clear() {
         sessions.clear();
-        pairs = new long[LEAST_SLOTS];
-        used = 0;
+        pairs = new long[MIN_SLOTS];
+        size = 0;
     }
 
     int sessionsHolding(long inode) {
         return (int) sessions.stream().filter(session -> isOpen(session, inode)).count();
     }
 
-    /** Whether the session, which must be one of {@link #sessions}, has the inode open. */
+    /** Returns whether the session, which must be one of {@link #sessions}, has the inode open. */
     boolean isOpen(long session, long inode) {
         return pairs[slot(pair(session, inode))] != 0;
     }
 
-    /** The existing sessions that have opened a file at some time. */
+    /** Returns the existing sessions that have opened a file at some time. */
     Set<Long> sessions() {
         return Set.copyOf(sessions);
     }
 
     private void rebuild() {
-        long[] before = pairs;
-        long kept = 0;
-        for (long pair : before) {
-            kept += isHeld(pair) ? 1 : 0;
+        long[] oldPairs = pairs;
+        long liveCount = 0;
+        for (long pair : oldPairs) {
+            liveCount += isHeld(pair) ? 1 : 0;
         }
-        pairs = new long[Math.max(LEAST_SLOTS, Math.toIntExact(Long.highestOneBit(kept) * 4))];
-        used = 0;
-        for (long pair : before) {
+        pairs = new long[Math.max(MIN_SLOTS, Math.toIntExact(Long.highestOneBit(liveCount) * 4))];
+        size = 0;
+        for (long pair : oldPairs) {
             if (isHeld(pair)) {
                 add(pair);
             }
@@ -100,25 +106,25 @@ final class OpenInodes {
 
     private void add(long pair) {
         int slot = slot(pair);
-        used += pairs[slot] == 0 ? 1 : 0;
+        size += pairs[slot] == 0 ? 1 : 0;
         pairs[slot] = pair;
     }
 
-    /** Where a pair is, or else would be. */
+    /** Returns the slot that contains a pair, or the free slot in which it would be inserted. */
     private int slot(long pair) {
-        int slot = place(pair);
+        int slot = homeSlot(pair);
         while (pairs[slot] != 0 && pairs[slot] != pair) {
-            slot = after(slot);
+            slot = nextSlot(slot);
         }
         return slot;
     }
 
-    private int place(long pair) {
-        long mixed = pair * 0x9E37_79B9_7F4A_7C15L; // Fibonacci hashing: 2^64 by the golden ratio
+    private int homeSlot(long pair) {
+        long mixed = pair * 0x9E37_79B9_7F4A_7C15L; // Fibonacci hashing: 2^64 / golden ratio
         return (int) (mixed >>> 32) & (pairs.length - 1);
     }
 
-    private int after(int slot) {
+    private int nextSlot(int slot) {
         return (slot + 1) & (pairs.length - 1);
     }
 

@@ -1,6 +1,6 @@
 package org.mfsha.moosefs.takeover;
 
-import org.mfsha.moosefs.files.LogLine;
+import org.mfsha.moosefs.files.ChangelogEntry;
 
 /**
  * A changelog entry that mfsmaster has refused to replay.
@@ -11,20 +11,20 @@ import org.mfsha.moosefs.files.LogLine;
  * @param reason mfsmaster's error, such as {@code error: 32 (Data mismatch)}
  */
 public record RejectedEntry(long version, String head, String reason) {
-    /** Whether this is the given entry, and not another one that has its version in another history. */
-    public boolean matches(LogLine line) {
-        return line.version() == version && line.text().startsWith(head);
+    /** Returns whether this is the given entry, as opposed to an entry with the same version in a diverged history. */
+    public boolean matches(ChangelogEntry entry) {
+        return entry.version() == version && entry.text().startsWith(head);
     }
 
     /**
-     * Whether the entry did not change the leader either. mfsmaster logs the end of a write before it finds that the chunk has been
-     * deleted (filesystem.c, fs_writeend, 3.0.117 to 4.59.2; error 13 is MFS_ERROR_NOCHUNK).
+     * Returns whether the entry had no effect on the leader either. mfsmaster logs the end of a write before it finds
+     * that the chunk has been deleted (filesystem.c, fs_writeend, 3.0.117 to 4.59.2; error 13 is MFS_ERROR_NOCHUNK).
      */
     public boolean hadNoEffect() {
         return head.endsWith("|UNLOCK") && reason.startsWith("error: 13 ");
     }
 
-    /** One clause for status and logs. */
+    /** Returns a one-line description for status output and logs. */
     public String describe() {
         String operation = head.substring(head.indexOf('|') + 1);
         return "mfsmaster cannot replay changelog entry " + version + " (" + (head.isEmpty() ? "" : operation + ", ")

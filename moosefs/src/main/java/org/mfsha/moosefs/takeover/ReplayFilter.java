@@ -14,28 +14,30 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
-import org.mfsha.moosefs.files.BaseFile;
-import org.mfsha.moosefs.files.ChangelogLine;
+import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogReader;
-import org.mfsha.moosefs.files.LogLine;
 import org.mfsha.moosefs.files.MetadataException;
+import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.files.ParsedEntry;
 import org.mfsha.moosefs.layout.Fields;
 import org.mfsha.moosefs.takeover.FileLocks.Kind;
 import org.mfsha.moosefs.takeover.FileLocks.Lock;
 import org.mfsha.moosefs.takeover.FileLocks.Owner;
 
 /**
- * Finds the changelog entries that mfsmaster writes but cannot replay, so that they can be {@linkplain LogLine#maskedBytes masked}.
+ * Finds the changelog entries that mfsmaster writes but cannot replay, so that they can be
+ * {@linkplain ChangelogEntry#maskedBytes masked}:
  *
  * <ul>
- *   <li>File locks that conflict with the replayed state; see {@link FileLocks}. {@link #corrections} grants them at a takeover.
- *   <li>The disconnection and deletion of a session that the metadata file lacks: a closed session is not saved, although it is
- *       deleted only up to 120 s later (sessions.c, sessions_store and sessions_check, 3.0.117 to 4.59.2).
- *   <li>Entries that the caller wants skipped.
+ *   <li>File locks that conflict with the replayed state; see {@link FileLocks}. {@link #corrections} grants them at a
+ *       takeover.
+ *   <li>The disconnection and deletion of a session that the checkpoint lacks: a closed session is not saved, although
+ *       it is deleted only up to 120 s later (sessions.c, sessions_store and sessions_check, 3.0.117 to 4.59.2).
+ *   <li>Entries that the caller has selected to be skipped.
  * </ul>
  *
- * <p>Once a lock entry or section cannot be parsed, all lock entries pass, and so do those beyond the memory limits of {@link
- * FileLocks}. Not thread-safe, except for {@link #isComplete}.
+ * <p>After a lock entry or section could not be parsed, all lock entries pass unmasked, as do those beyond the memory
+ * limits of {@link FileLocks}. Not thread-safe, except for {@link #isComplete}.
  */
 public final class ReplayFilter {
     /** LTYPE_WRITER in flocklocks.c. */
@@ -45,26 +47,27 @@ public final class ReplayFilter {
     private static final int SAVED_EXCLUSIVE_POSIX_LOCK = 2;
 
     private final SessionTracker sessions;
-    private final Predicate<LogLine> skipped;
+    private final Predicate<ChangelogEntry> skipped;
     private FileLocks flocks = new FileLocks(Kind.FLOCK);
     private FileLocks posixLocks = new FileLocks(Kind.POSIXLOCK);
     private boolean tracksLocks = true;
     private volatile boolean complete = true;
 
-    private ReplayFilter(SessionTracker sessions, Predicate<LogLine> skipped) {
+    private ReplayFilter(SessionTracker sessions, Predicate<ChangelogEntry> skipped) {
         this.sessions = sessions;
         this.skipped = skipped;
     }
 
     /**
-     * Starts with the state of a metadata file; reads its sections SESS, FLCK and PLCK.
+     * Creates a filter from a checkpoint. Reads the sections SESS, FLCK and PLCK.
      *
      * @param skipped selects further entries to mask
      */
-    public static ReplayFilter from(BaseFile base, Predicate<LogLine> skipped) throws IOException {
+    public static ReplayFilter from(MetadataFile checkpoint, Predicate<ChangelogEntry> skipped) throws IOException {
         var reader = new TolerantReader();
-        var filter = new ReplayFilter(SessionTracker.from(base, reader), skipped);
-        if (!reader.read(base, "FLCK", filter::loadFlock) || !reader.read(base, "PLCK", filter::loadPosixLock)) {
+        var filter = new ReplayFilter(SessionTracker.from(checkpoint, reader), skipped);
+        if (!reader.read(checkpoint, "FLCK", filter::loadFlock)
+                || !reader.read(checkpoint, "PLCK", filter::loadPosixLock)) {
             filter.stopTrackingLocks();
         }
         return filter;
@@ -94,8 +97,11 @@ public final class ReplayFilter {
         }
     }
 
-    /** Takes the next entry of the changelog, and returns whether mfsmaster is to replay it. If not, the caller must mask it. */
-    public boolean accept(LogLine line) {
+    /**
+     * Processes the next changelog entry and returns whether mfsmaster should replay it. If not, the caller must mask
+     * it.
+     */
+    public boolean accept(ChangelogEntry line) {
         if (skipped.test(line)) {
             return false;
         }
@@ -103,17 +109,17 @@ public final class ReplayFilter {
         try {
             switch (operation) {
                 case "FLOCK", "POSIXLOCK" -> {
-                    return !tracksLocks || acceptLock(ChangelogLine.parse(line));
+                    return !tracksLocks || acceptLock(ParsedEntry.parse(line));
                 }
                 case "RELEASE" -> {
-                    ChangelogLine release = ChangelogLine.parse(line);
+                    ParsedEntry release = ParsedEntry.parse(line);
                     flocks.release(release.number(0), release.number(1));
                     posixLocks.release(release.number(0), release.number(1));
                 }
                 case "SESDEL", "SESDISCONNECTED" -> {
-                    return acceptEndOfSession(ChangelogLine.parse(line));
+                    return acceptEndOfSession(ParsedEntry.parse(line));
                 }
-                case "SESADD", "SESCHANGED", "SESCONNECTED" -> sessions.accept(ChangelogLine.parse(line));
+                case "SESADD", "SESCHANGED", "SESCONNECTED" -> sessions.accept(ParsedEntry.parse(line));
                 default -> sessions.acceptUnknown(line);
             }
         } catch (MetadataException | NumberFormatException _) {
@@ -124,7 +130,7 @@ public final class ReplayFilter {
         return true;
     }
 
-    private boolean acceptEndOfSession(ChangelogLine entry) throws MetadataException {
+    private boolean acceptEndOfSession(ParsedEntry entry) throws MetadataException {
         long session = entry.number(0);
         if (sessions.isAbsent(session)) {
             return false;
@@ -137,8 +143,11 @@ public final class ReplayFilter {
         return true;
     }
 
-    /** {@code FLOCK(inode,session,owner,command)}, or {@code POSIXLOCK} with start, end and pid in addition. */
-    private boolean acceptLock(ChangelogLine entry) throws MetadataException {
+    /**
+     * Processes {@code FLOCK(inode,session,owner,command)}, or {@code POSIXLOCK}, which has start, end and pid in
+     * addition.
+     */
+    private boolean acceptLock(ParsedEntry entry) throws MetadataException {
         boolean posix = entry.operation().equals("POSIXLOCK");
         List<String> arguments = entry.arguments();
         if (arguments.size() != (posix ? 7 : 4) || !List.of("R", "W", "U").contains(arguments.get(3))) {
@@ -174,22 +183,26 @@ public final class ReplayFilter {
     }
 
     /**
-     * The entries that grant the locks whose own entries were masked, and that are still held. The caller appends them before
-     * mfsmaster serves, and passes them to {@link #accept} like any others.
+     * Returns the entries that grant the locks that are still held but whose original entries were masked. The caller
+     * appends them before mfsmaster starts serving, and passes them to {@link #accept} like any others.
      *
-     * @param version of the first entry
-     * @param seconds their timestamp, in seconds since 1970
+     * @param version the version of the first entry
+     * @param seconds the timestamp of the entries, in seconds since 1970
      */
-    public List<LogLine> corrections(long version, long seconds) {
-        List<LogLine> lines = new ArrayList<>();
+    public List<ChangelogEntry> corrections(long version, long seconds) {
+        List<ChangelogEntry> entries = new ArrayList<>();
         for (FileLocks table : List.of(flocks, posixLocks)) {
             table.corrections()
-                    .forEach(operation -> lines.add(new LogLine(version + lines.size(), seconds + "|" + operation)));
+                    .forEach(operation ->
+                            entries.add(new ChangelogEntry(version + entries.size(), seconds + "|" + operation)));
         }
-        return lines;
+        return entries;
     }
 
-    /** False once locks in general are no longer tracked, so that a lock entry can stop mfsmaster. */
+    /**
+     * Returns false once locks in general are no longer tracked, in which case a lock entry can abort mfsmaster's
+     * replay.
+     */
     public boolean isComplete() {
         return complete;
     }
@@ -197,15 +210,18 @@ public final class ReplayFilter {
     /** Stops masking locks and sessions, because this filter has seen entries that mfsmaster will never get. */
     public void invalidate() {
         stopTrackingLocks();
-        sessions.forget();
+        sessions.invalidate();
     }
 
-    /** What a masked entry amounts to for those who follow the state. The end of an absent session also ends its open files. */
-    public static LogLine effectOfMasked(LogLine line) {
+    /**
+     * Returns the entry that state trackers should process in place of a masked one. This is a no-op, except for
+     * SESDEL, which also closes the open files of an absent session.
+     */
+    public static ChangelogEntry effectOfMasked(ChangelogEntry line) {
         return line.operation().equals(Optional.of("SESDEL")) ? line : line.asNoOp();
     }
 
-    /** Whether the replaying mfsmaster lacks a lock that the leader has granted. */
+    /** Returns whether the replaying mfsmaster lacks a lock that the leader has granted. */
     public boolean lacksLocks() {
         return !corrections(1, 0).isEmpty();
     }
@@ -213,7 +229,7 @@ public final class ReplayFilter {
     /** Receives each entry as mfsmaster will replay it. */
     public interface Observer {
         /** Receives the entry itself, or its {@link #effectOfMasked}. */
-        void replayed(LogLine line) throws MetadataException;
+        void replayed(ChangelogEntry line) throws MetadataException;
     }
 
     /**

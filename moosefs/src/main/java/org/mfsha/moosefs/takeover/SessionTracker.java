@@ -4,25 +4,25 @@ import java.io.IOException;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import org.mfsha.moosefs.files.BaseFile;
-import org.mfsha.moosefs.files.ChangelogLine;
-import org.mfsha.moosefs.files.LogLine;
+import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.MetadataException;
+import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.files.ParsedEntry;
 
 /**
- * Which sessions exist for certain at a point of the history. For one thread.
+ * Tracks the client sessions that are certain to exist at the current changelog position. Not thread-safe.
  *
- * <p>In MooseFS 3 it cannot be told from the changelog whether a session is connected: its disconnection is logged, its
- * return is not (sessions.c, sessions_disconnection and sessions_attach_session, 3.0.117). So every session that exists
- * counts as one that may come back.
+ * <p>In MooseFS 3 the changelog does not show whether a session is connected: a disconnection is logged, but a
+ * reconnection is not (sessions.c, sessions_disconnection and sessions_attach_session, 3.0.117). Every existing session
+ * is therefore assumed to be able to reconnect.
  *
- * <p>What is not understood: to renew a session that is gone ends the replay, to leave one out costs its client the files it
- * has open, if it is not back within ten seconds. All that mfsmaster logs of sessions has a name that begins with SES. So an
- * unknown change of such a name takes away what was known, until a line speaks of a session again; all others are believed to
- * leave sessions alone.
+ * <p>Unrecognized entries: renewing a deleted session aborts the replay, whereas omitting a session makes its client
+ * lose its open files unless it reconnects within ten seconds. The names of all session operations start with SES. An
+ * unrecognized entry with such a name therefore clears the tracked sessions, and a session is tracked again once a
+ * later entry refers to it. Other unrecognized entries are assumed not to affect sessions.
  */
 final class SessionTracker implements Tracker {
-    private static final String OF_SESSIONS = "SES";
+    private static final String SESSION_OPERATION_PREFIX = "SES";
 
     private static final long UNKNOWN_ROOT = 0;
 
@@ -33,11 +33,13 @@ final class SessionTracker implements Tracker {
 
     private SessionTracker() {}
 
-    /** Starts with the sessions of a base; with none when they cannot be read. */
-    static SessionTracker from(BaseFile base, TolerantReader reader) throws IOException {
+    /** Creates a tracker with the sessions of a checkpoint, or with none if they cannot be read. */
+    static SessionTracker from(MetadataFile checkpoint, TolerantReader reader) throws IOException {
         SessionTracker tracker = new SessionTracker();
         if (!reader.read(
-                base, "SESS", record -> tracker.sessions.put(record.value("session"), record.value("root inode")))) {
+                checkpoint,
+                "SESS",
+                record -> tracker.sessions.put(record.value("session"), record.value("root inode")))) {
             tracker.sessions.clear();
             tracker.complete = false;
         }
@@ -45,46 +47,49 @@ final class SessionTracker implements Tracker {
     }
 
     @Override
-    public void accept(ChangelogLine change) throws MetadataException {
-        switch (change.operation()) {
-            case "SESADD" -> sessions.put(change.numericResult(), root(change, 1));
-            case "SESCHANGED" -> sessions.put(change.number(0), root(change, 2));
-            case "SESCONNECTED", "SESDISCONNECTED" -> sessions.putIfAbsent(change.number(0), UNKNOWN_ROOT);
-            case "SESDEL" -> sessions.remove(change.number(0));
+    public void accept(ParsedEntry entry) throws MetadataException {
+        switch (entry.operation()) {
+            case "SESADD" -> sessions.put(entry.numericResult(), root(entry, 1));
+            case "SESCHANGED" -> sessions.put(entry.number(0), root(entry, 2));
+            case "SESCONNECTED", "SESDISCONNECTED" -> sessions.putIfAbsent(entry.number(0), UNKNOWN_ROOT);
+            case "SESDEL" -> sessions.remove(entry.number(0));
             default -> {
-                // no influence on sessions
+                // Does not affect sessions.
             }
         }
     }
 
-    /** The root follows the checksum of the exports (sessions.c, sessions_create_session and sessions_chg_session). */
-    private static long root(ChangelogLine change, int argument) throws MetadataException {
-        return argument < change.arguments().size() ? change.number(argument) : UNKNOWN_ROOT;
+    /**
+     * Returns the session's root inode, the argument after the exports checksum (sessions.c, sessions_create_session
+     * and sessions_chg_session).
+     */
+    private static long root(ParsedEntry entry, int argument) throws MetadataException {
+        return argument < entry.arguments().size() ? entry.number(argument) : UNKNOWN_ROOT;
     }
 
     @Override
-    public void acceptUnknown(LogLine line) {
-        if (line.operation().orElse(OF_SESSIONS).startsWith(OF_SESSIONS)) {
-            forget();
+    public void acceptUnknown(ChangelogEntry entry) {
+        if (entry.operation().orElse(SESSION_OPERATION_PREFIX).startsWith(SESSION_OPERATION_PREFIX)) {
+            invalidate();
         }
     }
 
-    void forget() {
+    void invalidate() {
         sessions.clear();
         complete = false;
     }
 
-    /** Whether the session certainly does not exist. */
+    /** Returns whether the session is certain not to exist. */
     boolean isAbsent(long session) {
         return complete && !sessions.containsKey(session);
     }
 
-    /** The sessions that exist now, in the order of their ids. */
+    /** Returns the ids of the existing sessions in ascending order. */
     List<Long> existing() {
         return List.copyOf(sessions.keySet());
     }
 
-    /** Whether the session is known to have mounted this directory. */
+    /** Returns whether the session is known to have mounted this directory. */
     boolean isRoot(long session, long inode) {
         return sessions.getOrDefault(session, UNKNOWN_ROOT) == inode;
     }

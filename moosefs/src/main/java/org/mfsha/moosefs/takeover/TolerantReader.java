@@ -6,33 +6,34 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import org.mfsha.moosefs.files.BaseFile;
-import org.mfsha.moosefs.files.LogLine;
+import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.MetadataException;
+import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.layout.Fields;
 import org.mfsha.moosefs.layout.Layout;
-import org.mfsha.moosefs.layout.SectionWalk;
+import org.mfsha.moosefs.layout.SectionReader;
 
 /**
- * Reads the sections of a base as far as it understands them, and keeps the names of what it does not: mfsmaster may be newer
- * than this program. For one thread, but for {@link #notUnderstood}.
+ * Reads the sections of a checkpoint while tolerating unknown layouts, because mfsmaster may be newer than mfsha.
+ * Collects the names of unrecognized sections and changelog operations. Not thread-safe, except for
+ * {@link #unrecognized}.
  */
 final class TolerantReader {
-    /** Enough for people. */
+    /** The names are only displayed, so a few are sufficient. */
     private static final int MAX_NAMES = 10;
 
     private volatile SortedSet<String> names = Collections.emptySortedSet();
 
-    /** Takes one record after the other, without what stands before them. */
+    /** Receives the records of a section in order, without the section header. */
     interface Visitor {
-        /** Its fields are valid during the call only. */
+        /** Processes a record. Its fields are valid only during the call. */
         void record(Fields record) throws IOException;
     }
 
-    /** Reads all records of a section, see {@link #read(BaseFile, String, SectionWalk.Visitor)}. */
-    boolean read(BaseFile base, String name, Visitor visitor) throws IOException {
-        return read(base, name, (record, head) -> {
-            if (!head) {
+    /** Reads all records of a section; see {@link #read(MetadataFile, String, SectionReader.Visitor)}. */
+    boolean read(MetadataFile checkpoint, String name, Visitor visitor) throws IOException {
+        return read(checkpoint, name, (record, isHeader) -> {
+            if (!isHeader) {
                 visitor.record(record);
             }
             return true;
@@ -40,44 +41,44 @@ final class TolerantReader {
     }
 
     /**
-     * Reads a section.
+     * Reads a section. A missing section is treated as empty.
      *
-     * @return whether that was possible; what the visitor got is of no use otherwise. A file without the section has
-     *     nothing of its kind
+     * @return whether the section could be parsed; if not, the caller must discard what the visitor has received
      */
-    boolean read(BaseFile base, String name, SectionWalk.Visitor visitor) throws IOException {
-        Optional<BaseFile.Section> section = base.section(name);
+    boolean read(MetadataFile checkpoint, String name, SectionReader.Visitor visitor) throws IOException {
+        Optional<MetadataFile.Section> section = checkpoint.section(name);
         if (section.isEmpty()) {
             return true;
         }
         Optional<Layout> layout = Layout.of(section.get());
         if (layout.isPresent()) {
             try {
-                SectionWalk.over(base, section.get(), layout.get(), visitor);
+                SectionReader.read(checkpoint, section.get(), layout.get(), visitor);
                 return true;
             } catch (MetadataException _) {
-                // mfsmaster decides whether it is damaged. Told like a layout that is not known.
+                // Only mfsmaster decides whether the file is corrupt. Report the section like one with an unknown
+                // layout.
             }
         }
         add("section " + name + " " + section.get().layout());
         return false;
     }
 
-    /** Notes a change that was not understood. */
-    void missed(LogLine line) {
-        add("change " + line.operation().orElse("without a name"));
+    /** Records the operation of an unrecognized changelog entry. */
+    void recordUnrecognized(ChangelogEntry entry) {
+        add("changelog operation " + entry.operation().orElse("without a name"));
     }
 
     private void add(String name) {
         if (names.size() < MAX_NAMES && !names.contains(name)) {
-            SortedSet<String> more = new TreeSet<>(names);
-            more.add(name);
-            names = more;
+            SortedSet<String> extended = new TreeSet<>(names);
+            extended.add(name);
+            names = extended;
         }
     }
 
-    /** What was not understood, each kind once. Safe from any thread. */
-    List<String> notUnderstood() {
+    /** Returns the unrecognized sections and operations without duplicates. Thread-safe. */
+    List<String> unrecognized() {
         return List.copyOf(names);
     }
 }

@@ -1,21 +1,23 @@
 package org.mfsha.moosefs.takeover;
 
-import org.mfsha.moosefs.files.ChangelogLine;
-import org.mfsha.moosefs.files.LogLine;
+import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.MetadataException;
+import org.mfsha.moosefs.files.ParsedEntry;
 
 /**
- * Follows one thing through the history, from which takeover lines are made. A line that mfsmaster refuses ends its replay,
- * in the middle of a takeover: whoever is not certain makes none. For one thread.
+ * Tracks one aspect of the master's state through the changelog, as input for the takeover entries. An entry that
+ * mfsmaster rejects would abort its replay in the middle of a takeover, so a tracker that is uncertain must not produce
+ * any. Not thread-safe.
  */
 interface Tracker {
     /**
-     * Takes the next change, of an operation that is known.
+     * Processes the next entry, whose operation is recognized.
      *
-     * @throws MetadataException when it cannot be read after all; {@link #acceptUnknown} follows
+     * @throws MetadataException if its arguments or result cannot be parsed; {@link #acceptUnknown} is then called for
+     *     the same entry
      */
-    void accept(ChangelogLine change) throws MetadataException;
+    void accept(ParsedEntry entry) throws MetadataException;
 
-    /** Takes the next change, of which nobody knows what it does. */
-    void acceptUnknown(LogLine line);
+    /** Processes the next entry, whose effect is unknown. */
+    void acceptUnknown(ChangelogEntry entry);
 }

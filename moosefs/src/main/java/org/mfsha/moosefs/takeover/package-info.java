@@ -1,18 +1,18 @@
 /**
- * What a standby appends to its changelog just before it becomes the master, as pure logic.
+ * Computes the takeover entries: the changelog entries that a standby appends just before it becomes the master.
  *
- * <p>{@code mfsmaster} takes its start time when its process starts, so a long-primed standby would
- * at once forget every session that is not connected yet, and would keep the chunks locked whose
- * writers never got their answer. And a master that lacks the last changes of a lost one would give
- * out numbers of chunks and inodes once more that clients know already. All are cured by ordinary
- * changelog lines: {@link org.mfsha.moosefs.takeover.TakeoverLines} follows every line of the
- * standby's history and says which lines to append. {@link org.mfsha.moosefs.takeover.LostChanges} puts changes that a dead
- * master made alone into words.
+ * <p>mfsmaster records its start time when its process starts. A standby that has been running for a long time would
+ * therefore immediately delete every session that has not reconnected yet. It would also keep chunks locked whose
+ * writers never received a reply. In addition, a master that lacks the last entries of its failed predecessor would
+ * reassign chunk ids and inode numbers that clients already use. Ordinary changelog entries solve all three problems:
+ * {@link org.mfsha.moosefs.takeover.TakeoverEntries} processes every entry of the standby's changelog and computes the
+ * entries to append. {@link org.mfsha.moosefs.takeover.LostChangeDescriber} describes, for the operator, the entries that
+ * existed only on a failed master.
  *
- * <p>mfsmaster may be newer than this program. {@code Operations} lists the changes that are known; each {@code Tracker} says
- * what it does about others, so that no line is made that mfsmaster could refuse.
+ * <p>mfsmaster may be newer than mfsha. {@link org.mfsha.moosefs.takeover.ChangelogOperations} lists the recognized operations,
+ * and each {@code Tracker} documents how it handles others, so that no entry is generated that mfsmaster could reject.
  *
- * <p>Facts are those of MooseFS 3.0.117, and hold for 4.57.5 and 4.59.2 where nothing else is said: mfsmaster/restore.c,
- * sessions.c, openfiles.c, chunks.c.
+ * <p>The description is based on MooseFS 3.0.117 and also holds for 4.57.5 and 4.59.2 unless noted:
+ * mfsmaster/restore.c, sessions.c, openfiles.c, chunks.c.
  */
 package org.mfsha.moosefs.takeover;

@@ -12,20 +12,20 @@ package org.mfsha.moosefs.wire;
  *     five before (matocsserv.c and chunks.c, NEWCHUNKDELAY)
  */
 public record ChunkProgress(long registeredCopies, long expectedCopies, long endangeredChunks, boolean registering) {
-    /** A table has a row for each goal and in it a column for each number of copies, both from 0 to 10. */
-    private static final int SIDE = 11;
+    /** The matrix has a row for each goal and a column for each number of copies, both from 0 to 10. */
+    private static final int MATRIX_SIZE = 11;
 
     private static final int CHUNKSERVERS_CONNECTING = 2;
 
     static ChunkProgress parse(Packet packet, String peer) throws ProtocolException {
         PayloadReader in = new PayloadReader("chunks matrix from " + peer, packet);
         boolean registering = (in.u8() & CHUNKSERVERS_CONNECTING) != 0;
-        in.skip(SIDE * 4); // chunks that no file needs
+        in.skip(MATRIX_SIZE * 4); // chunks that belong to no file
         long registered = 0;
         long expected = 0;
         long endangered = 0;
-        for (int goal = 1; goal < SIDE; goal++) {
-            for (int copies = 0; copies < SIDE; copies++) {
+        for (int goal = 1; goal < MATRIX_SIZE; goal++) {
+            for (int copies = 0; copies < MATRIX_SIZE; copies++) {
                 long chunks = in.u32();
                 registered += chunks * Math.min(copies, goal);
                 expected += chunks * goal;

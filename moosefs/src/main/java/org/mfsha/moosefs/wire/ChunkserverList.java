@@ -4,64 +4,64 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The chunkservers that the master knows, connected or not (csdb.c, csdb_servlist_data).
+ * The chunkservers known to the master, whether connected or not (csdb.c, csdb_servlist_data).
  *
- * <p>The master's metadata (section CSDB) holds every chunkserver that ever registered and was not
- * removed, so a promoted master lists the ones to expect as disconnected before they come back.
- * "Connected" is set when a registration <em>begins</em> (matocsserv.c, csdb_new_connection); whether
- * all its chunks have been told is not in this list, see {@link ChunkProgress}.
+ * <p>The metadata (section CSDB) contains every chunkserver that has ever registered and has not been removed. A
+ * promoted master therefore lists the expected chunkservers as disconnected until they reconnect. A chunkserver counts
+ * as connected as soon as its registration <em>starts</em> (matocsserv.c, csdb_new_connection). This list does not show
+ * whether it has reported all its chunks; see {@link ChunkProgress}.
  */
 public record ChunkserverList(List<Chunkserver> servers) {
     private static final int ENTRY_BYTES = 69;
     private static final int LONGER_ENTRY_BYTES = ENTRY_BYTES + 4;
 
-    /** Keeps its own copy of the list. */
+    /** Copies the list. */
     public ChunkserverList {
         servers = List.copyOf(servers);
     }
 
     /**
-     * One chunkserver.
+     * A chunkserver in the list.
      *
-     * @param address dotted IPv4 address under which it registered
-     * @param version 0.0.0 when it is not connected
-     * @param connected a registration began and the connection stands
-     * @param maintenance an administrator announced its absence
+     * @param address the dotted IPv4 address with which it registered
+     * @param version its MooseFS version; 0.0.0 if it is not connected
+     * @param connected whether its registration has started and its connection is still open
+     * @param maintenance whether an operator has put it into MooseFS's chunkserver maintenance mode
      */
     public record Chunkserver(String address, MooseVersion version, boolean connected, boolean maintenance) {}
 
-    /** Whether every chunkserver that is not in maintenance is connected. */
+    /** Returns whether every chunkserver that is not in maintenance is connected. */
     public boolean allConnected() {
         return servers.stream().allMatch(server -> server.connected() || server.maintenance());
     }
 
     /**
-     * Decodes the answer.
+     * Decodes the master's reply.
      *
-     * @param master its version: the length alone may fit both layouts
+     * @param masterVersion the master's version, which is needed because the payload length may fit both layouts
      */
-    static ChunkserverList parse(Packet packet, MooseVersion master, String peer) throws ProtocolException {
-        String where = "chunkserver list from " + peer;
-        int entryBytes = master.hasLongerAnswers() ? LONGER_ENTRY_BYTES : ENTRY_BYTES;
+    static ChunkserverList parse(Packet packet, MooseVersion masterVersion, String peer) throws ProtocolException {
+        String context = "chunkserver list from " + peer;
+        int entryBytes = masterVersion.hasExtendedReplies() ? LONGER_ENTRY_BYTES : ENTRY_BYTES;
         if (packet.payload().length % entryBytes != 0) {
-            throw new ProtocolException(
-                    where + ": " + packet.payload().length + " bytes are not a multiple of " + entryBytes);
+            throw new ProtocolException(context + ": payload length " + packet.payload().length
+                    + " is not a multiple of the entry size " + entryBytes);
         }
-        PayloadReader in = new PayloadReader(where, packet);
+        PayloadReader in = new PayloadReader(context, packet);
         List<Chunkserver> servers = new ArrayList<>();
         while (in.remaining() > 0) {
-            servers.add(entry(in, master.hasLongerAnswers()));
+            servers.add(parseEntry(in, masterVersion.hasExtendedReplies()));
         }
         return new ChunkserverList(servers);
     }
 
-    private static Chunkserver entry(PayloadReader in, boolean hasTwoAddresses) throws ProtocolException {
+    private static Chunkserver parseEntry(PayloadReader in, boolean hasTwoAddresses) throws ProtocolException {
         int flagsAndVersion = in.i32();
         int flags = flagsAndVersion >>> 24;
         MooseVersion version = MooseVersion.ofWire(flagsAndVersion & 0xff_ffff);
         String address = Ipv4.dotted(in.i32());
-        in.skip(hasTwoAddresses ? 4 : 0); // where the one who asks finds it (multilan.c)
-        in.skip(2 + 2 + 8 + 8 + 4); // port, number, used and total space, chunks
+        in.skip(hasTwoAddresses ? 4 : 0); // the address as mapped for the requester (multilan.c)
+        in.skip(2 + 2 + 8 + 8 + 4); // port, id, used and total space, chunks
         in.skip(8 + 8 + 4 + 4 + 4 + 4 + 4 + 1); // marked-for-removal space and chunks, errors, load, grace, labels
         return new Chunkserver(address, version, (flags & 1) == 0, (flags & 2) != 0);
     }

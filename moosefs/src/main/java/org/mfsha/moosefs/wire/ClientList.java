@@ -5,16 +5,16 @@ import java.util.List;
 
 /** The clients that are connected to the master (sessions.c, sessions_datafill, mode 0; 3.0.117 and 4.59.2). */
 public record ClientList(List<Client> clients) {
-    /** Keeps its own copy of the list. */
+    /** Copies the list. */
     public ClientList {
         clients = List.copyOf(clients);
     }
 
     /**
-     * One client; a host has one for each of its mounts.
+     * A connected client. Each mount on a host is a separate client.
      *
-     * @param address dotted IPv4 address
-     * @param version of its mfsmount
+     * @param address the client's dotted IPv4 address
+     * @param version the version of its mfsmount
      */
     public record Client(String address, MooseVersion version) {}
 
@@ -25,9 +25,11 @@ public record ClientList(List<Client> clients) {
         while (in.remaining() > 0) {
             in.skip(4); // session
             clients.add(new Client(Ipv4.dotted(in.i32()), MooseVersion.ofWire(in.i32())));
-            in.skip(in.length()); // what it says of itself
-            in.skip(in.length()); // its root directory
-            in.skip(1 + 4 * 4 + counters * 8); // flags, mapped ids, operations of this hour and the last
+            in.skip(in.length()); // info string supplied by the client
+            in.skip(in.length()); // root directory
+            in.skip(1
+                    + 4 * 4
+                    + counters * 8); // flags, mapped ids, operation counts of the current and the previous hour
         }
         return new ClientList(clients);
     }

@@ -1,6 +1,6 @@
 package org.mfsha.moosefs.wire;
 
-/** MooseFS knows IPv4 only and sends addresses as 32-bit numbers. */
+/** Formats IPv4 addresses, which MooseFS sends as 32-bit numbers. MooseFS does not support IPv6. */
 final class Ipv4 {
     private Ipv4() {}
 

@@ -9,19 +9,18 @@ import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Asks a master on its client port (9421) whether it lives and what it knows, without registering a
- * session.
+ * Queries a master's liveness and state on its client port (9421), without registering a session. Thread-safe.
  *
- * <p>A master that hangs still lets the kernel accept connections; it cannot answer a request. The
- * same connection serves any number of requests, one at a time; it stands as long as a request comes
- * within 10 s (matoclserv.c: unregistered connections). Safe for several threads.
+ * <p>The kernel accepts connections even if the master hangs, so only a reply proves that the master works. One
+ * connection serves any number of requests, one at a time. The master keeps it open as long as a request arrives at
+ * least every 10 s (matoclserv.c, unregistered connections).
  */
 public final class MasterProbe implements AutoCloseable {
-    private static final int MAX_PAYLOAD_BYTES = 5_000_000; // a list of all chunkservers that there can be
+    private static final int MAX_PAYLOAD_BYTES = 5_000_000; // enough for the longest possible chunkserver list
 
     private final PacketChannel channel;
     private final Duration requestTimeout;
-    private final ReentrantLock asking = new ReentrantLock();
+    private final ReentrantLock requestLock = new ReentrantLock();
     private int lastId;
     private Optional<MooseVersion> version = Optional.empty();
 
@@ -30,7 +29,7 @@ public final class MasterProbe implements AutoCloseable {
         this.requestTimeout = requestTimeout;
     }
 
-    /** Connects within {@code requestTimeout}; each request later has as long again. */
+    /** Connects to a master. The timeout applies to connecting and to each later request. */
     public static MasterProbe connect(InetSocketAddress master, Duration requestTimeout) throws IOException {
         return new MasterProbe(PacketChannel.connect(master, requestTimeout, MAX_PAYLOAD_BYTES), requestTimeout);
     }
@@ -46,51 +45,53 @@ public final class MasterProbe implements AutoCloseable {
     }
 
     /**
-     * The cheapest question that only a working master answers (ANTOAN_GET_VERSION: no look at the
-     * metadata).
+     * Requests the master's version. This is the cheapest request that only a working master replies to
+     * (ANTOAN_GET_VERSION, which does not access the metadata).
      *
-     * @throws java.net.SocketTimeoutException when no answer came in time; close this probe then
+     * @throws java.net.SocketTimeoutException if the request timed out; the caller must then close this probe
      */
     public MooseVersion version() throws IOException {
-        asking.lock();
+        requestLock.lock();
         try {
             int id = ++lastId;
             byte[] payload = ByteBuffer.allocate(4).putInt(id).array();
             Packet reply = exchange(new Packet(Packet.GET_VERSION, payload), Packet.VERSION);
             PayloadReader in = new PayloadReader("version from " + channel.peer(), reply);
-            int answered = in.i32();
-            if (answered != id) {
+            int replyId = in.i32();
+            if (replyId != id) {
                 throw new ProtocolException(
-                        "version from " + channel.peer() + " answers request " + answered + " instead of " + id);
+                        "version reply from " + channel.peer() + " has request id " + replyId + " instead of " + id);
             }
-            MooseVersion told = MooseVersion.ofWire(in.i32());
-            version = Optional.of(told);
-            return told;
+            MooseVersion reported = MooseVersion.ofWire(in.i32());
+            version = Optional.of(reported);
+            return reported;
         } finally {
-            asking.unlock();
+            requestLock.unlock();
         }
     }
 
-    /** The metadata version and more. */
+    /** Requests general information, including the metadata version. */
     public MasterInfo info() throws IOException {
-        return MasterInfo.parse(ask(Packet.empty(Packet.INFO), Packet.INFO_REPLY), channel.peer());
+        return MasterInfo.parse(exchangeLocked(Packet.empty(Packet.INFO), Packet.INFO_REPLY), channel.peer());
     }
 
-    /** The chunkservers that the master knows. */
+    /** Requests the list of chunkservers known to the master. */
     public ChunkserverList chunkservers() throws IOException {
         MooseVersion master = masterVersion();
         return ChunkserverList.parse(
-                ask(Packet.empty(Packet.CSERV_LIST), Packet.CSERV_LIST_REPLY), master, channel.peer());
+                exchangeLocked(Packet.empty(Packet.CSERV_LIST), Packet.CSERV_LIST_REPLY), master, channel.peer());
     }
 
-    /** The clients that are connected. */
+    /** Requests the list of connected clients. */
     public ClientList clients() throws IOException {
-        return ClientList.parse(ask(Packet.empty(Packet.SESSION_LIST), Packet.SESSION_LIST_REPLY), channel.peer());
+        return ClientList.parse(
+                exchangeLocked(Packet.empty(Packet.SESSION_LIST), Packet.SESSION_LIST_REPLY), channel.peer());
     }
 
-    /** What the master knows of where chunks are. */
+    /** Requests the counts of registered and expected chunk copies. */
     public ChunkProgress chunkProgress() throws IOException {
-        return ChunkProgress.parse(ask(Packet.empty(Packet.CHUNKS_MATRIX), Packet.CHUNKS_MATRIX_REPLY), channel.peer());
+        return ChunkProgress.parse(
+                exchangeLocked(Packet.empty(Packet.CHUNKS_MATRIX), Packet.CHUNKS_MATRIX_REPLY), channel.peer());
     }
 
     @Override
@@ -98,22 +99,22 @@ public final class MasterProbe implements AutoCloseable {
         channel.close();
     }
 
-    /** Asked once: there is one process at the other end. */
+    /** Returns the master's version, requesting it only once. It cannot change during a connection. */
     private MooseVersion masterVersion() throws IOException {
-        asking.lock();
+        requestLock.lock();
         try {
             return version.isPresent() ? version.get() : version();
         } finally {
-            asking.unlock();
+            requestLock.unlock();
         }
     }
 
-    private Packet ask(Packet request, int replyType) throws IOException {
-        asking.lock();
+    private Packet exchangeLocked(Packet request, int replyType) throws IOException {
+        requestLock.lock();
         try {
             return exchange(request, replyType);
         } finally {
-            asking.unlock();
+            requestLock.unlock();
         }
     }
 

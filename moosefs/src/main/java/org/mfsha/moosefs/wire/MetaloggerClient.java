@@ -11,79 +11,86 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.mfsha.moosefs.files.LogLine;
+import org.mfsha.moosefs.files.ChangelogEntry;
 
 /**
- * A metalogger connection: every change of the metadata as the master makes it.
+ * Receives a master's changelog entries in real time, using the metalogger protocol.
  *
- * <p>One thread registers and then calls {@link #next} again and again (NOPs are sent and judged
- * there, so never stay away for a third of the timeout); {@link #barrier} and {@link #close} may
- * come from any thread. The master resumes silently too late when it no longer has the wanted
- * changes: the caller must check that versions follow each other (matomlserv.c,
- * matomlserv_register).
+ * <p>One thread registers and then calls {@link #next} in a loop. That method also sends keep-alive NOPs and detects a
+ * dead connection, so the time between calls must be less than a third of the connection timeout. {@link #barrier} and
+ * {@link #close} may be called from any thread.
+ *
+ * <p>If the master no longer has the requested entries, it silently resumes at a later version (matomlserv.c,
+ * matomlserv_register). The caller must therefore check that versions are consecutive.
  */
 public final class MetaloggerClient implements AutoCloseable {
     private static final Logger LOG = System.getLogger(MetaloggerClient.class.getName());
 
-    /** MATOAN_MAXPACKETSIZE (MFSCommunication.h); a change line has at most 200,000 bytes. */
+    /** MATOAN_MAXPACKETSIZE (MFSCommunication.h). A changelog entry has at most 200,000 bytes. */
     static final int MAX_PAYLOAD_BYTES = 1_500_000;
 
     /**
-     * What we claim to be. To a metalogger of this version a master sends the two kinds of packets that there were then, and
-     * waits for nothing else (matomlserv.c, 4.59.2: MATOAN_MASTER_ACK, ANTOAN_FORCE_TIMEOUT).
+     * The metalogger version that this client reports. To a metalogger of this version, a master sends only the two
+     * packet types that existed in 3.0.117 and expects nothing else from it (matomlserv.c, 4.59.2: MATOAN_MASTER_ACK,
+     * ANTOAN_FORCE_TIMEOUT).
      */
-    private static final MooseVersion CLAIMED = new MooseVersion(3, 0, 117);
+    private static final MooseVersion ADVERTISED_VERSION = new MooseVersion(3, 0, 117);
 
-    /** A side that is silent for so long is dead; each sends a NOP every third of it. 10 is what masters want at least. */
+    /**
+     * Either side considers the other dead after this time without data, and sends a NOP every third of it. Masters
+     * require at least 10 s.
+     */
     private static final int TIMEOUT_SECONDS = 10;
 
-    /** How long to wait for a connection. */
+    /** The timeout for establishing a connection. */
     public static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
-    private static final int CHANGE_MARK = 0xFF;
-    private static final int ROTATE_MARK = 0x55;
+    private static final int ENTRY_MARKER = 0xFF;
+    private static final int ROTATE_MARKER = 0x55;
     private static final int TEXT_OFFSET = 9;
 
     private final PacketChannel channel;
-    private final String changeHere;
+    private final String entryContext;
     private final AtomicInteger nextBarrier = new AtomicInteger(1);
     private Backlog backlog = Backlog.none();
-    private boolean metUnknown;
+    private boolean loggedUnknownPacket;
     private long lastNopNanos = System.nanoTime();
 
     private MetaloggerClient(PacketChannel channel) {
         this.channel = channel;
-        this.changeHere = "change from " + channel.peer();
+        this.entryContext = "changelog entry from " + channel.peer();
     }
 
-    /** Connects to the master's metalogger port (9419); nothing is sent yet. */
+    /** Connects to the master's metalogger port (9419) without sending anything. */
     public static MetaloggerClient connect(InetSocketAddress master) throws IOException {
         return new MetaloggerClient(PacketChannel.connect(master, CONNECT_TIMEOUT, MAX_PAYLOAD_BYTES));
     }
 
-    /** Speaks with a master over a connection that is there; nothing is sent yet. */
+    /** Creates a client on an existing connection to a master, without sending anything. */
     public static MetaloggerClient over(PacketChannel.Connection connection) {
         return new MetaloggerClient(new PacketChannel(connection, MAX_PAYLOAD_BYTES));
     }
 
-    /** Asks for every change from now on. */
+    /** Subscribes to all entries that the master logs from now on. */
     public void registerFresh() throws IOException {
-        ByteBuffer payload =
-                ByteBuffer.allocate(7).put((byte) 1).putInt(CLAIMED.toWire()).putShort((short) TIMEOUT_SECONDS);
+        ByteBuffer payload = ByteBuffer.allocate(7)
+                .put((byte) 1)
+                .putInt(ADVERTISED_VERSION.toWire())
+                .putShort((short) TIMEOUT_SECONDS);
         channel.send(new Packet(Packet.REGISTER, payload.array()));
     }
 
     /**
-     * Asks for every change from {@code fromVersion} on. The master keeps old changes for
-     * CHANGELOG_PRESERVE_SECONDS (1800); when {@code fromVersion} is older, it just sends new ones.
+     * Subscribes to all entries starting at {@code fromVersion}. The master retains old entries for
+     * CHANGELOG_PRESERVE_SECONDS (1800). If {@code fromVersion} is older than that, the master sends only new entries.
      */
     public void registerResume(long fromVersion) throws IOException {
         if (fromVersion < 1) {
-            throw new IllegalArgumentException("no version: " + fromVersion);
+            throw new IllegalArgumentException("invalid metadata version: " + fromVersion);
         }
         ByteBuffer payload = ByteBuffer.allocate(15)
                 .put((byte) 2)
-                .putInt(CLAIMED.toWire())
+                .putInt(ADVERTISED_VERSION.toWire())
                 .putShort((short) TIMEOUT_SECONDS)
                 .putLong(fromVersion);
         backlog = Backlog.unknown();
@@ -92,12 +99,12 @@ public final class MetaloggerClient implements AutoCloseable {
     }
 
     /**
-     * Asks the master for a sign in the stream: {@link MetaloggerEvent.Barrier} with the returned id
-     * comes from {@link #next} after every change that the master made before it read this request.
+     * Requests a barrier in the event stream. {@link #next} returns a {@link MetaloggerEvent.Barrier} with the returned
+     * id after all entries that the master logged before it read this request.
      *
-     * <p>It is ANTOAN_GET_VERSION: its answer is put at the end of the same queue as the changes
-     * (matomlserv.c, matomlserv_createpacket). Right after a resume the master may hold back part of
-     * the old changes (groups of 10,000); the barrier is then asked for again until they have come.
+     * <p>The request is ANTOAN_GET_VERSION, whose reply goes through the same queue as the entries (matomlserv.c,
+     * matomlserv_createpacket). Just after a resume the master may still be withholding old entries, which it sends in
+     * groups of 10,000. The request is then repeated until they have all arrived.
      */
     public long barrier() throws IOException {
         int id = nextBarrier.getAndUpdate(last -> last == Integer.MAX_VALUE ? 1 : last + 1);
@@ -108,14 +115,14 @@ public final class MetaloggerClient implements AutoCloseable {
     /**
      * Waits for the next event.
      *
-     * @return empty when {@code timeout} passed without one
-     * @throws SocketTimeoutException when the master was silent for the agreed timeout
-     * @throws ProtocolException when the master sent something that does not fit
+     * @return empty if no event arrived within {@code timeout}
+     * @throws SocketTimeoutException if the master has sent nothing for the duration of the connection timeout
+     * @throws ProtocolException if the master sent a malformed packet
      */
     public Optional<MetaloggerEvent> next(Duration timeout) throws IOException {
         long deadline = System.nanoTime() + timeout.toNanos();
         while (true) {
-            Optional<Packet> packet = channel.buffered();
+            Optional<Packet> packet = channel.pollBuffered();
             if (packet.isEmpty()) {
                 long waitNanos = Math.min(Math.max(0, deadline - System.nanoTime()), keepAlive());
                 packet = channel.receive(Duration.ofNanos(waitNanos));
@@ -127,19 +134,19 @@ public final class MetaloggerClient implements AutoCloseable {
                 }
                 continue;
             }
-            judgeSilence(); // only after looking: we may have been the one who slept
+            checkIdleTimeout(); // Check only after reading, because this process may have been the one that stalled.
             if (System.nanoTime() - deadline >= 0) {
                 return Optional.empty();
             }
         }
     }
 
-    /** Whether something has arrived that nobody has read; false on a closed connection. Safe from any thread. */
+    /** Returns whether unread data has arrived; false if the connection is closed. Thread-safe. */
     public boolean hasInput() {
         return channel.hasInput();
     }
 
-    /** Who is at the other end, for messages. */
+    /** Returns a description of the peer for use in messages. */
     public String peer() {
         return channel.peer();
     }
@@ -149,7 +156,7 @@ public final class MetaloggerClient implements AutoCloseable {
         channel.close();
     }
 
-    /** Sends a NOP when one is due and says how many nanoseconds may pass until the next look. */
+    /** Sends a NOP if one is due, and returns the nanoseconds until the next NOP or timeout check is due. */
     private long keepAlive() throws IOException {
         long nopNanos = timeoutNanos() / 3;
         long ageNanos = System.nanoTime() - lastNopNanos;
@@ -158,13 +165,14 @@ public final class MetaloggerClient implements AutoCloseable {
             lastNopNanos = System.nanoTime();
             ageNanos = 0;
         }
-        long untilSilentNanos = Math.max(0, timeoutNanos() - channel.silentNanos());
-        return Math.min(nopNanos - ageNanos, untilSilentNanos);
+        long untilTimeoutNanos = Math.max(0, timeoutNanos() - channel.idleNanos());
+        return Math.min(nopNanos - ageNanos, untilTimeoutNanos);
     }
 
-    private void judgeSilence() throws IOException {
-        if (channel.silentNanos() >= timeoutNanos()) {
-            throw new SocketTimeoutException("master " + channel.peer() + " was silent for " + TIMEOUT_SECONDS + " s");
+    private void checkIdleTimeout() throws IOException {
+        if (channel.idleNanos() >= timeoutNanos()) {
+            throw new SocketTimeoutException(
+                    "master " + channel.peer() + " has sent no data for " + TIMEOUT_SECONDS + " s");
         }
     }
 
@@ -175,60 +183,67 @@ public final class MetaloggerClient implements AutoCloseable {
     private Optional<MetaloggerEvent> decode(Packet packet) throws IOException {
         return switch (packet.type()) {
             case Packet.NOP -> Optional.empty();
-            case Packet.METACHANGES_LOG -> change(packet);
-            case Packet.VERSION -> version(packet);
-            default -> unknown(packet);
+            case Packet.METACHANGES_LOG -> decodeEntry(packet);
+            case Packet.VERSION -> decodeVersionReply(packet);
+            default -> ignoreUnknown(packet);
         };
     }
 
-    /** News of a later MooseFS. Whether a change is missing shows in the versions of the others. */
-    private Optional<MetaloggerEvent> unknown(Packet packet) {
-        if (!metUnknown) {
-            LOG.log(Level.WARNING, "unknown {0} from {1} is ignored, and others after it", packet, channel.peer());
-            metUnknown = true;
+    /**
+     * Ignores a packet that a later MooseFS version may have introduced. If it replaced an entry, the caller detects
+     * the gap in the versions.
+     */
+    private Optional<MetaloggerEvent> ignoreUnknown(Packet packet) {
+        if (!loggedUnknownPacket) {
+            LOG.log(
+                    Level.WARNING,
+                    "ignoring unknown {0} from mfsmaster {1}; further unknown packets on this connection will not be logged",
+                    packet,
+                    channel.peer());
+            loggedUnknownPacket = true;
         }
         return Optional.empty();
     }
 
-    private Optional<MetaloggerEvent> change(Packet packet) throws ProtocolException {
-        PayloadReader reader = new PayloadReader(changeHere, packet);
-        int mark = reader.u8();
-        if (mark == ROTATE_MARK) {
-            reader.end();
+    private Optional<MetaloggerEvent> decodeEntry(Packet packet) throws ProtocolException {
+        PayloadReader reader = new PayloadReader(entryContext, packet);
+        int marker = reader.u8();
+        if (marker == ROTATE_MARKER) {
+            reader.expectEnd();
             return Optional.of(new MetaloggerEvent.Rotate());
         }
-        if (mark != CHANGE_MARK) {
-            return unknown(packet);
+        if (marker != ENTRY_MARKER) {
+            return ignoreUnknown(packet);
         }
-        long version = reader.positive64("version");
-        backlog = backlog.plusChange();
-        return Optional.of(new MetaloggerEvent.Change(line(version, packet.payload())));
+        long version = reader.nonNegative64("version");
+        backlog = backlog.plusEntry();
+        return Optional.of(new MetaloggerEvent.NewEntry(parseEntry(version, packet.payload())));
     }
 
-    /** The text after mark and version ends with the only NUL. */
-    private LogLine line(long version, byte[] payload) throws ProtocolException {
+    /** Extracts the entry's text, which follows the marker and the version and is terminated by the only NUL. */
+    private ChangelogEntry parseEntry(long version, byte[] payload) throws ProtocolException {
         int last = payload.length - 1;
         if (last < TEXT_OFFSET || payload[last] != 0) {
-            throw new ProtocolException(changeHere + " " + version + ": text does not end with NUL");
+            throw new ProtocolException(entryContext + ", version " + version + ": text is not NUL-terminated");
         }
         try {
-            return new LogLine(
+            return new ChangelogEntry(
                     version, new String(payload, TEXT_OFFSET, last - TEXT_OFFSET, StandardCharsets.ISO_8859_1));
         } catch (IllegalArgumentException e) {
-            throw new ProtocolException(changeHere + ": " + e.getMessage());
+            throw new ProtocolException(entryContext + ": " + e.getMessage());
         }
     }
 
-    private Optional<MetaloggerEvent> version(Packet packet) throws IOException {
+    private Optional<MetaloggerEvent> decodeVersionReply(Packet packet) throws IOException {
         PayloadReader reader = new PayloadReader("version from " + channel.peer(), packet);
         int id = reader.i32();
         if (id == Backlog.PROBE_ID) {
-            backlog = backlog.probed();
+            backlog = backlog.afterProbeReply();
         }
-        if (backlog.isOver()) {
+        if (backlog.isDrained()) {
             return id == Backlog.PROBE_ID ? Optional.empty() : Optional.of(new MetaloggerEvent.Barrier(id));
         }
-        sendProbe(id); // changes may still be held back: ask again behind them
+        sendProbe(id); // The master may still be withholding entries, so repeat the request.
         return Optional.empty();
     }
 
@@ -238,12 +253,12 @@ public final class MetaloggerClient implements AutoCloseable {
     }
 
     /**
-     * After a resume the master sends old changes in groups of 10,000 and joins the live stream after
-     * the first group that is smaller (matomlserv.c: OLD_CHANGES_GROUP_COUNT, DELAYED). An answer
-     * never splits a group. So the backlog is over when the changes since the previous answer are not
-     * whole groups, or when two exchanges in a row brought nothing.
+     * Detects the end of the backlog after a resume. The master sends old entries in groups of 10,000 and switches to
+     * the live stream after the first smaller group (matomlserv.c: OLD_CHANGES_GROUP_COUNT, DELAYED). A reply never
+     * splits a group. The backlog is therefore drained when the number of entries since the previous reply is not a
+     * multiple of the group size, or when two consecutive exchanges delivered no entries.
      */
-    private record Backlog(boolean isOver, long changes, int emptyExchanges) {
+    private record Backlog(boolean isDrained, long entries, int emptyExchanges) {
         static final int PROBE_ID = 0;
         private static final int GROUP = 10_000;
 
@@ -255,15 +270,15 @@ public final class MetaloggerClient implements AutoCloseable {
             return new Backlog(false, 0, 0);
         }
 
-        Backlog plusChange() {
-            return isOver ? this : new Backlog(false, changes + 1, emptyExchanges);
+        Backlog plusEntry() {
+            return isDrained ? this : new Backlog(false, entries + 1, emptyExchanges);
         }
 
-        Backlog probed() {
-            if (isOver || changes % GROUP != 0) {
+        Backlog afterProbeReply() {
+            if (isDrained || entries % GROUP != 0) {
                 return none();
             }
-            int empty = changes == 0 ? emptyExchanges + 1 : 0;
+            int empty = entries == 0 ? emptyExchanges + 1 : 0;
             return new Backlog(empty >= 2, 0, empty);
         }
     }

@@ -1,15 +1,18 @@
 package org.mfsha.moosefs.wire;
 
-import org.mfsha.moosefs.files.LogLine;
+import org.mfsha.moosefs.files.ChangelogEntry;
 
-/** What a metalogger connection tells, in the order in which the master queued it. */
+/** An event received on a metalogger connection. Events arrive in the order in which the master queued them. */
 public sealed interface MetaloggerEvent {
-    /** One change; the next one has the next version. MooseFS escapes everything but plain ASCII (changelog.c, changelog_escape_name). */
-    record Change(LogLine line) implements MetaloggerEvent {}
+    /**
+     * A changelog entry. Successive entries have consecutive versions. MooseFS escapes everything except plain ASCII
+     * (changelog.c, changelog_escape_name).
+     */
+    record NewEntry(ChangelogEntry entry) implements MetaloggerEvent {}
 
-    /** The master began a new changelog file: it is about to save its metadata. */
+    /** The master has started a new changelog file because it is about to save its metadata. */
     record Rotate() implements MetaloggerEvent {}
 
-    /** The answer to {@link MetaloggerClient#barrier()}: every change queued before it has come. */
+    /** The reply to {@link MetaloggerClient#barrier()}: all entries queued before it have been received. */
     record Barrier(long id) implements MetaloggerEvent {}
 }

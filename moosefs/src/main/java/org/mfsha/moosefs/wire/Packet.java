@@ -1,36 +1,39 @@
 package org.mfsha.moosefs.wire;
 
 /**
- * One message: a type and its payload (MFSCommunication.h, 3.0.117 and 4.59.2). The payload is not copied; do
- * not change it afterwards.
+ * A message of the MooseFS protocol, consisting of a type and a payload (MFSCommunication.h, 3.0.117 and 4.59.2). The
+ * payload is not copied and must not be modified afterwards.
  */
-@SuppressWarnings("ArrayRecordComponent") // compared by nobody; a copy per change line would cost
+@SuppressWarnings("ArrayRecordComponent") // Packets are never compared, and a copy per changelog entry would be costly.
 public record Packet(int type, byte[] payload) {
-    /** {@code ANTOAN_NOP}: says only that the sender lives. */
+    /** {@code ANTOAN_NOP}: a keep-alive. */
     public static final int NOP = 0;
 
-    /** {@code ANTOAN_UNKNOWN_COMMAND}: the peer did not know our request. */
+    /** {@code ANTOAN_UNKNOWN_COMMAND}: the peer did not recognize the request. */
     public static final int UNKNOWN_COMMAND = 1;
 
-    /** {@code ANTOAN_BAD_COMMAND_SIZE}: our request had a length that the peer did not accept. */
+    /** {@code ANTOAN_BAD_COMMAND_SIZE}: the peer rejected the length of the request. */
     public static final int BAD_COMMAND_SIZE = 2;
 
-    /** {@code ANTOAN_GET_VERSION}: {@code msgid:32}; answered on every port in order. */
+    /**
+     * {@code ANTOAN_GET_VERSION}: {@code msgid:32}. Supported on every port; the reply is queued in order with other
+     * packets.
+     */
     public static final int GET_VERSION = 10;
 
     /** {@code ANTOAN_VERSION}: {@code msgid:32 version:32 text}. */
     public static final int VERSION = 11;
 
-    /** {@code ANTOMA_REGISTER}: a metalogger presents itself. */
+    /** {@code ANTOMA_REGISTER}: registers a metalogger. */
     public static final int REGISTER = 50;
 
-    /** {@code MATOAN_METACHANGES_LOG}: one change, or the news that the changelog was rotated. */
+    /** {@code MATOAN_METACHANGES_LOG}: a changelog entry, or a notification that the changelog was rotated. */
     public static final int METACHANGES_LOG = 51;
 
     /** {@code ANTOMA_DOWNLOAD_START}: {@code file:8}. */
     public static final int DOWNLOAD_START = 60;
 
-    /** {@code MATOAN_DOWNLOAD_INFO}: {@code size:64}, or one byte: refused. */
+    /** {@code MATOAN_DOWNLOAD_INFO}: {@code size:64}, or a single byte if the download is refused. */
     public static final int DOWNLOAD_INFO = 61;
 
     /** {@code ANTOMA_DOWNLOAD_REQUEST}: {@code offset:64 length:32}. */
@@ -42,31 +45,31 @@ public record Packet(int type, byte[] payload) {
     /** {@code ANTOMA_DOWNLOAD_END}: the file may be closed. */
     public static final int DOWNLOAD_END = 64;
 
-    /** {@code CLTOMA_CSERV_LIST}: asks for the chunkservers. */
+    /** {@code CLTOMA_CSERV_LIST}: requests the list of chunkservers. */
     public static final int CSERV_LIST = 500;
 
     /** {@code MATOCL_CSERV_LIST}: a record for each chunkserver (csdb.c). */
     public static final int CSERV_LIST_REPLY = 501;
 
-    /** {@code CLTOMA_SESSION_LIST}: an empty request asks for the connected clients. */
+    /** {@code CLTOMA_SESSION_LIST}: with an empty payload, requests the list of connected clients. */
     public static final int SESSION_LIST = 508;
 
     /** {@code MATOCL_SESSION_LIST}: a record for each client (sessions.c). */
     public static final int SESSION_LIST_REPLY = 509;
 
-    /** {@code CLTOMA_INFO}: asks for totals and the metadata version. */
+    /** {@code CLTOMA_INFO}: requests overall statistics and the metadata version. */
     public static final int INFO = 510;
 
-    /** {@code MATOCL_INFO}: figures. */
+    /** {@code MATOCL_INFO}: the master's statistics; see {@link MasterInfo}. */
     public static final int INFO_REPLY = 511;
 
-    /** {@code CLTOMA_CHUNKS_MATRIX}: an empty request asks for everything. */
+    /** {@code CLTOMA_CHUNKS_MATRIX}: with an empty payload, requests all tables of chunk counts. */
     public static final int CHUNKS_MATRIX = 516;
 
     /** {@code MATOCL_CHUNKS_MATRIX}: a byte of progress flags, then tables. */
     public static final int CHUNKS_MATRIX_REPLY = 517;
 
-    /** A packet without payload. */
+    /** Returns a packet without a payload. */
     public static Packet empty(int type) {
         return new Packet(type, new byte[0]);
     }

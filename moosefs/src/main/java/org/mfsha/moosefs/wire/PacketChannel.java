@@ -12,12 +12,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Packets over one connection, blocking, with a deadline on every wait.
+ * Sends and receives packets over one connection, using blocking I/O with a timeout on every read.
  *
- * <p>A read that runs out of time in the middle of a packet keeps what came and goes on with the
- * next call. {@link #send} may be called from any thread, {@link #receive} from one thread at a
- * time; {@link #close} from any thread ends both. Our own packets are a few dozen bytes, so a send
- * waits only when a peer has stopped reading for long.
+ * <p>If a read times out in the middle of a packet, the partial packet is retained and the next call continues it.
+ * {@link #send} may be called from any thread, and {@link #receive} from one thread at a time. {@link #close} may be
+ * called from any thread and aborts both. Outgoing packets are only a few dozen bytes, so a send blocks only if the
+ * peer has not been reading for a long time.
  */
 public final class PacketChannel implements AutoCloseable {
     private static final int HEADER_BYTES = 8;
@@ -25,42 +25,42 @@ public final class PacketChannel implements AutoCloseable {
 
     private final Connection connection;
     private final int maxPayloadBytes;
-    private final ReentrantLock sending = new ReentrantLock();
+    private final ReentrantLock sendLock = new ReentrantLock();
     private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).flip();
 
     private int type;
     private byte[] payload = new byte[0];
-    private int payloadFilled = -1; // -1: the header is still to come
-    private long lastHeardNanos = System.nanoTime();
+    private int payloadFilled = -1; // -1 while waiting for the header
+    private long lastReceivedNanos = System.nanoTime();
 
-    /** Bytes to and from a peer. One thread reads; the rest is thread-safe. */
+    /** A bidirectional byte stream to a peer. Only one thread may read; the other methods are thread-safe. */
     public interface Connection extends AutoCloseable {
         /**
-         * Takes what is there, or waits for it.
+         * Reads the available bytes, waiting if there are none.
          *
-         * @param timeoutMillis 0 for not at all
-         * @return how many bytes; 0 at the end of the connection; empty when nothing came in time
+         * @param timeoutMillis the maximum time to wait; 0 to return immediately
+         * @return the number of bytes read; 0 at the end of the stream; empty on timeout
          */
         OptionalInt read(byte[] into, int offset, int length, int timeoutMillis) throws IOException;
 
-        /** Sends a few bytes. */
+        /** Writes a small number of bytes. */
         void write(byte[] bytes) throws IOException;
 
-        /** Whether something has arrived that nobody has read; false on a closed connection. */
+        /** Returns whether unread data has arrived; false if the connection is closed. */
         boolean hasInput();
 
         @Override
         void close() throws IOException;
 
-        /** Who is at the other end. */
+        /** Returns a description of the peer. */
         @Override
         String toString();
     }
 
     /**
-     * Packets over a connection that is there.
+     * Creates a channel on an existing connection.
      *
-     * @param maxPayloadBytes longer packets are refused as hostile
+     * @param maxPayloadBytes longer packets are rejected as malicious
      */
     PacketChannel(Connection connection, int maxPayloadBytes) {
         this.connection = connection;
@@ -68,17 +68,17 @@ public final class PacketChannel implements AutoCloseable {
     }
 
     /**
-     * Connects within {@code timeout}.
+     * Connects to a peer within {@code timeout}.
      *
-     * @param maxPayloadBytes longer packets are refused as hostile
-     * @throws IOException when nobody answers in time or the connection is refused
+     * @param maxPayloadBytes longer packets are rejected as malicious
+     * @throws IOException if the connection times out or is refused
      */
     public static PacketChannel connect(InetSocketAddress address, Duration timeout, int maxPayloadBytes)
             throws IOException {
         return new PacketChannel(TcpConnection.to(address, timeoutMillis(timeout)), maxPayloadBytes);
     }
 
-    /** Who is at the other end, for messages. */
+    /** Returns a description of the peer for use in messages. */
     public String peer() {
         return connection.toString();
     }
@@ -90,52 +90,52 @@ public final class PacketChannel implements AutoCloseable {
                 .putInt(packet.payload().length)
                 .put(packet.payload())
                 .array();
-        sending.lock();
+        sendLock.lock();
         try {
             connection.write(bytes);
         } finally {
-            sending.unlock();
+            sendLock.unlock();
         }
     }
 
-    /** How long nothing at all has come from the peer, in nanoseconds. */
-    public long silentNanos() {
-        return System.nanoTime() - lastHeardNanos;
+    /** Returns the time since any data was last received from the peer, in nanoseconds. */
+    public long idleNanos() {
+        return System.nanoTime() - lastReceivedNanos;
     }
 
     /**
-     * Receives the next packet, NOPs included.
+     * Receives the next packet, which may be a NOP.
      *
-     * @return empty when {@code timeout} passed first
-     * @throws EOFException when the peer closed the connection
-     * @throws ProtocolException when the packet is longer than allowed
+     * @return empty if no complete packet arrived within {@code timeout}
+     * @throws EOFException if the peer closed the connection
+     * @throws ProtocolException if the packet exceeds the size limit
      */
     public Optional<Packet> receive(Duration timeout) throws IOException {
         long deadline = System.nanoTime() + timeout.toNanos();
         while (true) {
-            Optional<Packet> packet = buffered();
+            Optional<Packet> packet = pollBuffered();
             if (packet.isPresent()) {
                 return packet;
             }
-            long left = deadline - System.nanoTime();
-            if (!fill(Math.max(left, 0))) {
+            long remaining = deadline - System.nanoTime();
+            if (!fill(Math.max(remaining, 0))) {
                 return Optional.empty();
             }
         }
     }
 
     /**
-     * Receives the next packet that is not a NOP and insists on its type.
+     * Receives the next packet other than a NOP, and checks that it has the expected type.
      *
-     * @throws SocketTimeoutException when {@code timeout} passed first
+     * @throws SocketTimeoutException if no such packet arrived within {@code timeout}
      */
     public Packet expect(int expectedType, Duration timeout) throws IOException {
         long deadline = System.nanoTime() + timeout.toNanos();
         while (true) {
-            Duration left = Duration.ofNanos(Math.max(0, deadline - System.nanoTime()));
-            Packet packet = receive(left)
-                    .orElseThrow(() -> new SocketTimeoutException("no packet of type " + expectedType + " from "
-                            + peer() + " within " + timeout.toMillis() + " ms"));
+            Duration remaining = Duration.ofNanos(Math.max(0, deadline - System.nanoTime()));
+            Packet packet = receive(remaining)
+                    .orElseThrow(() -> new SocketTimeoutException("did not receive a packet of type " + expectedType
+                            + " from " + peer() + " within " + timeout.toMillis() + " ms"));
             if (packet.type() == expectedType) {
                 return packet;
             }
@@ -146,19 +146,19 @@ public final class PacketChannel implements AutoCloseable {
         }
     }
 
-    /** Whether something has arrived that nobody has read; false on a closed connection. Safe from any thread. */
+    /** Returns whether unread data has arrived; false if the connection is closed. Thread-safe. */
     public boolean hasInput() {
         return connection.hasInput();
     }
 
-    /** Closes the connection; a reader in another thread fails. */
+    /** Closes the connection. A read in progress in another thread fails. */
     @Override
     public void close() throws IOException {
         connection.close();
     }
 
-    /** The next packet if it has been read already. */
-    Optional<Packet> buffered() throws ProtocolException {
+    /** Returns the next packet if it is already completely buffered. Performs no I/O. */
+    Optional<Packet> pollBuffered() throws ProtocolException {
         if (payloadFilled < 0) {
             if (buffer.remaining() < HEADER_BYTES) {
                 return Optional.empty();
@@ -167,15 +167,15 @@ public final class PacketChannel implements AutoCloseable {
             int length = buffer.getInt();
             if (length < 0 || length > maxPayloadBytes) {
                 throw new ProtocolException("packet type " + Integer.toUnsignedString(type) + " from " + peer()
-                        + " claims " + Integer.toUnsignedString(length) + " bytes; at most " + maxPayloadBytes
+                        + " has a length of " + Integer.toUnsignedString(length) + " bytes; at most " + maxPayloadBytes
                         + " are allowed");
             }
             payload = new byte[length];
             payloadFilled = 0;
         }
-        int take = Math.min(buffer.remaining(), payload.length - payloadFilled);
-        buffer.get(payload, payloadFilled, take);
-        payloadFilled += take;
+        int count = Math.min(buffer.remaining(), payload.length - payloadFilled);
+        buffer.get(payload, payloadFilled, count);
+        payloadFilled += count;
         if (payloadFilled < payload.length) {
             return Optional.empty();
         }
@@ -189,20 +189,20 @@ public final class PacketChannel implements AutoCloseable {
             int wait = timeoutNanos == 0 ? 0 : timeoutMillis(Duration.ofNanos(timeoutNanos));
             OptionalInt read = connection.read(buffer.array(), buffer.position(), buffer.remaining(), wait);
             if (read.isEmpty()) {
-                return false; // what came so far stays buffered
+                return false; // The partial packet remains buffered.
             }
             if (read.getAsInt() == 0) {
                 throw new EOFException(peer() + " closed the connection");
             }
             buffer.position(buffer.position() + read.getAsInt());
-            lastHeardNanos = System.nanoTime();
+            lastReceivedNanos = System.nanoTime();
             return true;
         } finally {
             buffer.flip();
         }
     }
 
-    /** Rounded up: a wait that ends too early would make its caller spin. */
+    /** Converts a timeout to milliseconds. Rounds up, because a wait that ends too early would make the caller spin. */
     private static int timeoutMillis(Duration timeout) {
         long millis = TimeUnit.NANOSECONDS.toMillis(timeout.toNanos() + 999_999);
         return Math.clamp(millis, 1, Integer.MAX_VALUE);

@@ -2,13 +2,15 @@ package org.mfsha.moosefs.wire;
 
 import java.nio.ByteBuffer;
 
-/** Reads a packet's payload field by field; too short or too long is a {@link ProtocolException}. */
+/**
+ * Reads a packet's payload field by field. Throws {@link ProtocolException} if the payload is too short or too long.
+ */
 final class PayloadReader {
-    private final String where;
+    private final String context;
     private final ByteBuffer payload;
 
-    PayloadReader(String where, Packet packet) {
-        this.where = where;
+    PayloadReader(String context, Packet packet) {
+        this.context = context;
         this.payload = ByteBuffer.wrap(packet.payload());
     }
 
@@ -17,56 +19,57 @@ final class PayloadReader {
     }
 
     int u8() throws ProtocolException {
-        return need(1).get() & 0xff;
+        return require(1).get() & 0xff;
     }
 
     int u16() throws ProtocolException {
-        return need(2).getShort() & 0xffff;
+        return require(2).getShort() & 0xffff;
     }
 
     int i32() throws ProtocolException {
-        return need(4).getInt();
+        return require(4).getInt();
     }
 
     long u32() throws ProtocolException {
-        return need(4).getInt() & 0xffff_ffffL;
+        return require(4).getInt() & 0xffff_ffffL;
     }
 
-    /** How many bytes follow; more than there are is an error, whatever they would be. */
+    /** Reads a 32-bit length prefix and checks that at least that many bytes remain. */
     int length() throws ProtocolException {
         int bytes = i32();
-        need(bytes < 0 ? Integer.MAX_VALUE : bytes);
+        require(bytes < 0 ? Integer.MAX_VALUE : bytes);
         return bytes;
     }
 
     long i64() throws ProtocolException {
-        return need(8).getLong();
+        return require(8).getLong();
     }
 
-    /** A 64-bit number that fits a Java long; MooseFS's sizes and versions do. */
-    long positive64(String name) throws ProtocolException {
+    /** Reads an unsigned 64-bit number that must fit into a {@code long}, as MooseFS's sizes and versions do. */
+    long nonNegative64(String name) throws ProtocolException {
         long value = i64();
         if (value < 0) {
-            throw new ProtocolException(where + ": " + name + " " + Long.toUnsignedString(value) + " is out of range");
+            throw new ProtocolException(
+                    context + ": " + name + " " + Long.toUnsignedString(value) + " is out of range");
         }
         return value;
     }
 
     void skip(int bytes) throws ProtocolException {
-        need(bytes).position(payload.position() + bytes);
+        require(bytes).position(payload.position() + bytes);
     }
 
-    void end() throws ProtocolException {
+    void expectEnd() throws ProtocolException {
         if (payload.hasRemaining()) {
-            throw new ProtocolException(
-                    where + ": " + payload.remaining() + " bytes too many in a packet of " + payload.limit());
+            throw new ProtocolException(context + ": " + payload.remaining()
+                    + " unexpected trailing bytes in a packet of " + payload.limit() + " bytes");
         }
     }
 
-    private ByteBuffer need(int bytes) throws ProtocolException {
+    private ByteBuffer require(int bytes) throws ProtocolException {
         if (payload.remaining() < bytes) {
-            throw new ProtocolException(where + ": packet of " + payload.limit() + " bytes ends at offset "
-                    + payload.position() + " where " + bytes + " bytes are due");
+            throw new ProtocolException(context + ": packet of " + payload.limit() + " bytes is too short: at offset "
+                    + payload.position() + ", expected " + bytes + " more bytes");
         }
         return payload;
     }

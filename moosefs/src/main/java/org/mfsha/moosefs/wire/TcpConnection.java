@@ -7,7 +7,7 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.util.OptionalInt;
 
-/** An ordinary connection. */
+/** A {@link PacketChannel.Connection} over a plain TCP socket. */
 final class TcpConnection implements PacketChannel.Connection {
     private final Socket socket;
     private final String peer;
@@ -42,7 +42,7 @@ final class TcpConnection implements PacketChannel.Connection {
     @Override
     public OptionalInt read(byte[] into, int offset, int length, int timeoutMillis) throws IOException {
         if (timeoutMillis == 0 && input.available() == 0) {
-            return OptionalInt.empty(); // A socket's own shortest timeout is a millisecond.
+            return OptionalInt.empty(); // The shortest socket timeout is one millisecond.
         }
         try {
             socket.setSoTimeout(Math.max(1, timeoutMillis));

@@ -13,45 +13,48 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.moosefs.files.BaseFile;
-import org.mfsha.moosefs.files.Image;
-import org.mfsha.moosefs.files.ImageAssembler;
-import org.mfsha.moosefs.files.ImageSource;
+import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.files.ReplicaDir;
+import org.mfsha.moosefs.files.ReplicaDirAssembler;
+import org.mfsha.moosefs.files.ReplicaDirSource;
 import org.mfsha.moosefs.testing.OfflineRestore;
 import org.mfsha.moosefs.testing.RealMaster;
 
-/** What a master saves is what its older base and its changes are rebuilt to. */
+/**
+ * Checks that the metadata saved by a real mfsmaster equals the metadata rebuilt from an older checkpoint and the
+ * changelogs.
+ */
 @Tag("moosefs")
 class RealMasterCompareTest {
     @TempDir
     Path directory;
 
     @Test
-    void whatAMasterSavedEqualsWhatIsRebuiltFromItsOlderBaseAndItsChanges() throws Exception {
+    void savedMetadataEqualsMetadataRebuiltFromOlderCheckpointAndChangelogs() throws Exception {
         Path older = Files.createDirectory(directory.resolve("older"));
-        BaseFile saved;
-        try (RealMaster master = RealMaster.fresh(directory.resolve("master"))) {
-            live(master, "first");
+        MetadataFile saved;
+        try (RealMaster master = RealMaster.startFresh(directory.resolve("master"))) {
+            runWorkload(master, "first");
             master.stop();
-            Files.copy(master.data().resolve("metadata.mfs"), older.resolve(Image.BASE_NAME));
+            Files.copy(master.data().resolve("metadata.mfs"), older.resolve(ReplicaDir.CHECKPOINT_NAME));
             master.start();
-            live(master, "second");
+            runWorkload(master, "second");
             master.stop();
-            saved = BaseFile.open(master.data().resolve("metadata.mfs"));
+            saved = MetadataFile.open(master.data().resolve("metadata.mfs"));
             copyChangelogs(master.data(), older);
         }
-        Image image = ImageAssembler.assemble(
-                ImageSource.scan(older), directory.resolve("image"), OptionalLong.of(saved.version()));
-        assertThat(image.nextVersion() - image.baseVersion()).isGreaterThan(100);
+        ReplicaDir replica = ReplicaDirAssembler.assemble(
+                ReplicaDirSource.scan(older), directory.resolve("image"), OptionalLong.of(saved.version()));
+        assertThat(replica.nextVersion() - replica.checkpointVersion()).isGreaterThan(100);
 
-        Comparison comparison = BaseComparison.of(saved, OfflineRestore.in(image.directory()));
+        ComparisonResult comparison = MetadataComparison.of(saved, OfflineRestore.run(replica.directory()));
 
         assertThat(comparison.divergences()).isEmpty();
-        assertThat(comparison.leftOut()).isEmpty();
+        assertThat(comparison.skipped()).isEmpty();
         assertThat(comparison.sections()).hasSameSizeAs(saved.sections());
     }
 
-    private static void live(RealMaster master, String name) throws Exception {
+    private static void runWorkload(RealMaster master, String name) throws Exception {
         Path mount = master.mount();
         Path top = Files.createDirectory(mount.resolve(name));
         for (int i = 0; i < 30; i++) {

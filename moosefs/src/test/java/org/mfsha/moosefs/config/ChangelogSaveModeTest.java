@@ -8,36 +8,37 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class ChangelogSaveModeTest {
     @Test
-    void mfsmastersOwnDefaultIsTheBackground() {
-        assertThat(of("DATA_PATH = /x\n")).isEqualTo(ChangelogSaveMode.BACKGROUND);
-        assertThat(of("# CHANGELOG_SAVE_MODE = 1\n")).isEqualTo(ChangelogSaveMode.BACKGROUND);
+    void defaultsToBackgroundMode() {
+        assertThat(modeOf("DATA_PATH = /x\n")).isEqualTo(ChangelogSaveMode.BACKGROUND);
+        assertThat(modeOf("# CHANGELOG_SAVE_MODE = 1\n")).isEqualTo(ChangelogSaveMode.BACKGROUND);
     }
 
     @Test
-    void theForegroundTakesTheBackgroundsPlaceAndNoOthers() {
-        assertThat(inForeground("DATA_PATH = /x\n")).isEqualTo(ChangelogSaveMode.FOREGROUND);
-        assertThat(inForeground("CHANGELOG_SAVE_MODE = 0\n")).isEqualTo(ChangelogSaveMode.FOREGROUND);
-        assertThat(inForeground("CHANGELOG_SAVE_MODE = 1\n")).isEqualTo(ChangelogSaveMode.FOREGROUND);
-        assertThat(inForeground("CHANGELOG_SAVE_MODE = 2\n")).isEqualTo(ChangelogSaveMode.SYNCED);
+    void forcingForegroundWritesReplacesOnlyBackgroundMode() {
+        assertThat(modeWithForegroundWrites("DATA_PATH = /x\n")).isEqualTo(ChangelogSaveMode.FOREGROUND);
+        assertThat(modeWithForegroundWrites("CHANGELOG_SAVE_MODE = 0\n")).isEqualTo(ChangelogSaveMode.FOREGROUND);
+        assertThat(modeWithForegroundWrites("CHANGELOG_SAVE_MODE = 1\n")).isEqualTo(ChangelogSaveMode.FOREGROUND);
+        assertThat(modeWithForegroundWrites("CHANGELOG_SAVE_MODE = 2\n")).isEqualTo(ChangelogSaveMode.SYNCED);
     }
 
     @Test
-    void theLastDefinitionIsInForce() {
-        assertThat(of("CHANGELOG_SAVE_MODE = 1\nCHANGELOG_SAVE_MODE = 0\n")).isEqualTo(ChangelogSaveMode.BACKGROUND);
+    void lastDefinitionTakesPrecedence() {
+        assertThat(modeOf("CHANGELOG_SAVE_MODE = 1\nCHANGELOG_SAVE_MODE = 0\n"))
+                .isEqualTo(ChangelogSaveMode.BACKGROUND);
     }
 
     /** changelog.c: "wrong value - using 0 (write in background)". */
     @ParameterizedTest
     @ValueSource(strings = {"3", "10", "-1", "yes", ""})
-    void anyOtherValueIsTheBackgroundToo(String value) {
-        assertThat(of("CHANGELOG_SAVE_MODE = " + value + "\n")).isEqualTo(ChangelogSaveMode.BACKGROUND);
+    void treatsInvalidValueAsBackgroundMode(String value) {
+        assertThat(modeOf("CHANGELOG_SAVE_MODE = " + value + "\n")).isEqualTo(ChangelogSaveMode.BACKGROUND);
     }
 
-    private static ChangelogSaveMode inForeground(String text) {
-        return ChangelogSaveMode.of(ChangelogSaveMode.inForeground(MasterConfigFile.parse(text)));
+    private static ChangelogSaveMode modeWithForegroundWrites(String text) {
+        return ChangelogSaveMode.of(ChangelogSaveMode.withForegroundWrites(MasterConfigFile.parse(text)));
     }
 
-    private static ChangelogSaveMode of(String text) {
+    private static ChangelogSaveMode modeOf(String text) {
         return ChangelogSaveMode.of(MasterConfigFile.parse(text));
     }
 }

@@ -17,7 +17,7 @@ class MasterConfigFileTest {
             """;
 
     @Test
-    void theLastDefinitionIsInForceAsInMfsmaster() {
+    void lastDefinitionTakesPrecedenceAsInMfsmaster() {
         MasterConfigFile config = MasterConfigFile.parse(TEXT);
         assertThat(config.value("DATA_PATH")).contains("/data with space");
         assertThat(config.value("FILE_UMASK")).contains("027");
@@ -42,7 +42,7 @@ class MasterConfigFileTest {
     }
 
     @Test
-    void aValueThatWouldSpillIntoAnotherLineIsRefused() {
+    void rejectsValueWithLineBreak() {
         MasterConfigFile config = MasterConfigFile.parse("");
         assertThatThrownBy(() -> config.with(Map.of("DATA_PATH", "/a\nWORKING_USER = root")))
                 .isInstanceOf(IllegalArgumentException.class);

@@ -9,25 +9,25 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class MasterPortsTest {
-    private static final MasterConfigFile NOTHING = MasterConfigFile.parse("");
+    private static final MasterConfigFile EMPTY_CONFIG = MasterConfigFile.parse("");
 
     @Test
-    void whatIsNotSaidIsUsual() {
-        assertThat(MasterPorts.of(NOTHING)).isEqualTo(MasterPorts.USUAL);
+    void usesDefaultForEachUnsetPort() {
+        assertThat(MasterPorts.of(EMPTY_CONFIG)).isEqualTo(MasterPorts.DEFAULT);
         assertThat(MasterPorts.of(MasterConfigFile.parse("MATOCS_LISTEN_PORT = 1")))
                 .isEqualTo(new MasterPorts(9419, 1, 9421));
     }
 
     @Test
-    void whatIsWrittenIsReadAgain() {
+    void portsRoundTripThroughConfigFile() {
         var ports = new MasterPorts(1, 2, 65_535);
-        assertThat(MasterPorts.of(NOTHING.with(ports.settings()))).isEqualTo(ports);
+        assertThat(MasterPorts.of(EMPTY_CONFIG.with(ports.settings()))).isEqualTo(ports);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"0", "65536", "http", "", "9420"})
-    void whatCannotBeMeantIsRefusedWithItsValue(String value) {
-        MasterConfigFile file = NOTHING.with(Map.of("MATOCL_LISTEN_PORT", value));
+    void rejectsInvalidOrDuplicatePortAndReportsItsValue(String value) {
+        MasterConfigFile file = EMPTY_CONFIG.with(Map.of("MATOCL_LISTEN_PORT", value));
         assertThatThrownBy(() -> MasterPorts.of(file))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("MATOCL_LISTEN_PORT = " + value);

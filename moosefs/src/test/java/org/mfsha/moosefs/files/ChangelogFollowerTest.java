@@ -15,43 +15,43 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class ChangelogFollowerTest {
-    /** Lines of nearly 100 bytes: 20,000 of them are four times what is read at once. */
+    /** Pads each line so that 20,000 lines are about four times the size of a single read. */
     private static final String PADDING = "x".repeat(90);
 
     @TempDir
     private Path directory;
 
     @Test
-    void linesAreReadFromAnyVersionOn() throws IOException {
+    void readsEntriesStartingAtAnyVersion() throws IOException {
         write("changelog.0.mfs", lines(1, 20_000));
 
         for (long version : new long[] {1, 2, 17, 4_000, 12_378, 19_999, 20_000}) {
-            assertThat(from(version)).as("from %d", version).isEqualTo(range(version, 20_000));
+            assertThat(versionsFrom(version)).as("from %d", version).isEqualTo(range(version, 20_000));
         }
-        assertThat(from(20_001)).isEmpty();
+        assertThat(versionsFrom(20_001)).isEmpty();
     }
 
     @Test
-    void whereverAReadBeginsNoLineIsLost() throws IOException {
+    void losesNoEntryAtAnyReadBoundary() throws IOException {
         for (int shift = 0; shift < 110; shift++) {
             write("changelog.0.mfs", "1: FIRST(" + "y".repeat(shift) + ")\n" + lines(2, 6_000));
 
-            assertThat(from(1)).as("shift %d", shift).hasSize(6_000);
-            assertThat(from(2_900)).as("shift %d", shift).isEqualTo(range(2_900, 6_000));
+            assertThat(versionsFrom(1)).as("shift %d", shift).hasSize(6_000);
+            assertThat(versionsFrom(2_900)).as("shift %d", shift).isEqualTo(range(2_900, 6_000));
         }
     }
 
     @Test
-    void theLongestLinesAreRead() throws IOException {
-        String longest = ": " + "z".repeat(LogLine.MAX_TEXT_CHARS) + "\n";
+    void readsEntriesOfMaximumLength() throws IOException {
+        String longest = ": " + "z".repeat(ChangelogEntry.MAX_TEXT_CHARS) + "\n";
         write("changelog.0.mfs", lines(1, 1) + "2" + longest + "3" + longest + "4" + longest + "5" + longest);
 
-        assertThat(from(2)).isEqualTo(range(2, 5));
-        assertThat(from(4)).isEqualTo(range(4, 5));
+        assertThat(versionsFrom(2)).isEqualTo(range(2, 5));
+        assertThat(versionsFrom(4)).isEqualTo(range(4, 5));
     }
 
     @Test
-    void namesInAnyEncodingComeThroughByteForByte() throws IOException {
+    void preservesNonAsciiNamesByteForByte() throws IOException {
         byte[] line = "1: 5|CREATE(1,\u00fc\u00ff,f)\n".getBytes(StandardCharsets.ISO_8859_1);
         Files.write(directory.resolve("changelog.0.mfs"), line);
 
@@ -63,7 +63,7 @@ final class ChangelogFollowerTest {
     }
 
     @Test
-    void aLineIsReadOnceItIsWhole() throws IOException {
+    void returnsEntryOnlyWhenItsLineIsComplete() throws IOException {
         write("changelog.0.mfs", lines(1, 3) + "4: 1|CREA");
         try (ChangelogFollower follower = ChangelogFollower.from(directory, 2)) {
             assertThat(versions(follower.next())).isEqualTo(range(2, 3));
@@ -71,18 +71,18 @@ final class ChangelogFollowerTest {
 
             append("changelog.0.mfs", "TE(1)\n");
 
-            assertThat(follower.next()).containsExactly(new LogLine(4, "1|CREATE(1)"));
+            assertThat(follower.next()).containsExactly(new ChangelogEntry(4, "1|CREATE(1)"));
         }
     }
 
     @Test
-    void rotationsAreFollowedHoweverMany() throws IOException {
+    void followsMultipleRotations() throws IOException {
         write("changelog.0.mfs", lines(1, 3));
         try (ChangelogFollower follower = ChangelogFollower.from(directory, 4)) {
             assertThat(follower.next()).isEmpty();
             append("changelog.0.mfs", lines(4, 5));
             rotate();
-            assertThat(versions(follower.next())).isEqualTo(range(4, 5)); // The next file is not there yet.
+            assertThat(versions(follower.next())).isEqualTo(range(4, 5)); // The next file does not exist yet.
             assertThat(follower.next()).isEmpty();
 
             write("changelog.0.mfs", lines(6, 7));
@@ -98,9 +98,9 @@ final class ChangelogFollowerTest {
         }
     }
 
-    /** {@code BACK_LOGS = 0}. */
+    /** With {@code BACK_LOGS = 0}, mfsmaster deletes the changelog instead of renaming it. */
     @Test
-    void afterAFileThatWasDeletedTheOldestOneIsNext() throws IOException {
+    void continuesWithOldestFileAfterCurrentFileIsDeleted() throws IOException {
         write("changelog.0.mfs", lines(1, 3));
         try (ChangelogFollower follower = ChangelogFollower.from(directory, 1)) {
             append("changelog.0.mfs", lines(4, 4));
@@ -113,21 +113,21 @@ final class ChangelogFollowerTest {
     }
 
     @Test
-    void theBeginningMayBeInAnOlderFileOrInNone() throws IOException {
+    void startsInRotatedFileOrAtOldestAvailableEntry() throws IOException {
         write("changelog.2.mfs", lines(1, 10));
         write("changelog.1.mfs", lines(11, 20));
         write("changelog.0.mfs", "");
 
-        assertThat(from(15)).isEqualTo(range(15, 20));
-        assertThat(from(11)).isEqualTo(range(11, 20));
-        assertThat(from(2)).isEqualTo(range(2, 20));
+        assertThat(versionsFrom(15)).isEqualTo(range(15, 20));
+        assertThat(versionsFrom(11)).isEqualTo(range(11, 20));
+        assertThat(versionsFrom(2)).isEqualTo(range(2, 20));
 
         Files.delete(directory.resolve("changelog.2.mfs"));
-        assertThat(from(2)).isEqualTo(range(11, 20));
+        assertThat(versionsFrom(2)).isEqualTo(range(11, 20));
     }
 
     @Test
-    void aDirectoryWithoutAChangelogMayGetOne() throws IOException {
+    void readsChangelogThatIsCreatedLater() throws IOException {
         try (ChangelogFollower follower = ChangelogFollower.from(directory, 3)) {
             assertThat(follower.next()).isEmpty();
 
@@ -138,33 +138,33 @@ final class ChangelogFollowerTest {
     }
 
     @Test
-    void halfALineThatNobodyWillEndIsMissing() throws IOException {
+    void skipsPartialLineAtEndOfRotatedFile() throws IOException {
         write("changelog.1.mfs", lines(1, 3) + "4: 1|CREA");
         write("changelog.0.mfs", lines(5, 6));
 
-        assertThat(from(3)).containsExactly(3L, 5L, 6L);
+        assertThat(versionsFrom(3)).containsExactly(3L, 5L, 6L);
     }
 
     @Test
-    void aChangeThatWasTornByAFullDiskCostsNoOther() throws IOException {
+    void skipsOnlyTheEntryTornByFullDisk() throws IOException {
         write(
                 "changelog.0.mfs",
                 lines(156_804, 156_805) + "156806: 1790000000|CREATE(40431,d6496" + lines(156_807, 156_809));
 
-        assertThat(from(156_805)).containsExactly(156_805L, 156_807L, 156_808L, 156_809L);
+        assertThat(versionsFrom(156_805)).containsExactly(156_805L, 156_807L, 156_808L, 156_809L);
     }
 
-    private List<Long> from(long version) throws IOException {
+    private List<Long> versionsFrom(long version) throws IOException {
         List<Long> all = new ArrayList<>();
         try (ChangelogFollower follower = ChangelogFollower.from(directory, version)) {
-            for (List<LogLine> some = follower.next(); !some.isEmpty(); some = follower.next()) {
-                all.addAll(versions(some));
+            for (List<ChangelogEntry> batch = follower.next(); !batch.isEmpty(); batch = follower.next()) {
+                all.addAll(versions(batch));
             }
         }
         return all;
     }
 
-    /** As changelog_rotate does. */
+    /** Rotates the changelogs in the same way as mfsmaster's {@code changelog_rotate}. */
     private void rotate() throws IOException {
         for (int number = 9; number >= 0; number--) {
             Path file = directory.resolve("changelog." + number + ".mfs");
@@ -174,8 +174,8 @@ final class ChangelogFollowerTest {
         }
     }
 
-    private static List<Long> versions(List<LogLine> lines) {
-        return lines.stream().map(LogLine::version).toList();
+    private static List<Long> versions(List<ChangelogEntry> entries) {
+        return entries.stream().map(ChangelogEntry::version).toList();
     }
 
     private static List<Long> range(long first, long last) {

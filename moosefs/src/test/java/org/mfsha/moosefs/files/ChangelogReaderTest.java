@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ChangelogReaderTest {
-    private static final long FIRST = 99_000; // Versions get a digit more on the way.
+    private static final long FIRST = 99_000; // The range includes both five-digit and six-digit versions.
     private static final long NEXT = 120_000;
 
     @TempDir
@@ -19,10 +19,10 @@ class ChangelogReaderTest {
     private Path file;
 
     @BeforeEach
-    void write() throws IOException {
+    void writeChangelog() throws IOException {
         var text = new StringBuilder();
         for (long version = FIRST; version < NEXT; version++) {
-            int length = version % 5_000 == 0 ? LogLine.MAX_TEXT_CHARS - 20 : (int) (version % 90);
+            int length = version % 5_000 == 0 ? ChangelogEntry.MAX_TEXT_CHARS - 20 : (int) (version % 90);
             text.append(version)
                     .append(": 1790000000|CREATE(")
                     .repeat('x', length)
@@ -32,7 +32,7 @@ class ChangelogReaderTest {
     }
 
     @Test
-    void aChangeIsFoundWithoutReadingWhatIsLongBeforeIt() throws IOException {
+    void seeksToShortlyBeforeRequestedVersion() throws IOException {
         for (long version = FIRST; version < NEXT; version += 997) {
             try (ChangelogReader reader = ChangelogReader.open(file, version)) {
                 long first = reader.next().orElseThrow().version();
@@ -46,7 +46,7 @@ class ChangelogReaderTest {
     }
 
     @Test
-    void whatIsBeforeTheFileOrAfterItIsReadFromItsNearerEnd() throws IOException {
+    void seeksToNearestEndOfFileWhenVersionIsOutOfRange() throws IOException {
         try (ChangelogReader reader = ChangelogReader.open(file, 5)) {
             assertThat(reader.next().orElseThrow().version()).isEqualTo(FIRST);
         }

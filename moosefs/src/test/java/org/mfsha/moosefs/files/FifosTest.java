@@ -15,15 +15,16 @@ final class FifosTest {
 
     @Test
     @Timeout(30)
-    void nobodyWaitsForWhatNeverComesOutOfAFifo() throws Exception {
+    void rejectsFifoInsteadOfBlockingOnIt() throws Exception {
         Path fifo = directory.resolve("changelog.0.mfs");
         new ProcessBuilder("mkfifo", fifo.toString()).start().waitFor();
 
         assertThatThrownBy(() -> ChangelogReader.open(fifo))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining(fifo + ": is a fifo");
-        assertThatThrownBy(() -> BaseFile.open(fifo)).hasMessageContaining("is a fifo");
-        assertThatThrownBy(() -> Journal.open(fifo, 1)).hasMessageContaining("is a fifo");
-        assertThatThrownBy(() -> BaseFile.open(directory.resolve("missing"))).isInstanceOf(NoSuchFileException.class);
+                .hasMessageContaining(fifo + " is a FIFO");
+        assertThatThrownBy(() -> MetadataFile.open(fifo)).hasMessageContaining("is a FIFO");
+        assertThatThrownBy(() -> ChangelogFile.open(fifo, 1)).hasMessageContaining("is a FIFO");
+        assertThatThrownBy(() -> MetadataFile.open(directory.resolve("missing")))
+                .isInstanceOf(NoSuchFileException.class);
     }
 }

@@ -40,7 +40,7 @@ final class FramerTest implements Framer.Sink {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 7, 9, 4_096, 200_000})
-    void reproducesTheInputWhereverItIsSplit(int pieceBytes) throws Exception {
+    void reproducesTheInputWhereverItIsSplit(int fragmentBytes) throws Exception {
         var input = ByteBuffer.allocate(200_000);
         new Random(1).nextBytes(input.array());
         int[] lengths = {0, 13, Framer.MAX_BUFFERED_BYTES, Framer.MAX_BUFFERED_BYTES + 1, 100_000, 0};
@@ -50,8 +50,8 @@ final class FramerTest implements Framer.Sink {
         }
         input.flip();
 
-        for (int at = 0; at < input.limit(); at += pieceBytes) {
-            framer.feed(input.slice(at, Math.min(pieceBytes, input.limit() - at)));
+        for (int offset = 0; offset < input.limit(); offset += fragmentBytes) {
+            framer.feed(input.slice(offset, Math.min(fragmentBytes, input.limit() - offset)));
             assertThat(framer.bufferedBytes()).isLessThanOrEqualTo(Framer.MAX_BUFFERED_BYTES);
         }
 

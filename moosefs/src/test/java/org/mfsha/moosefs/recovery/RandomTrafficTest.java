@@ -13,7 +13,7 @@ import org.mfsha.moosefs.recovery.Scenario.Mount;
 import org.mfsha.moosefs.wire.Packet;
 import org.mfsha.moosefs.wire.ProtocolException;
 
-/** Runs the policy against random traffic with random interleavings. A failure names its seed. */
+/** Runs {@link RecoveryPolicy} against random traffic with random interleavings. A failure reports its seed. */
 final class RandomTrafficTest {
     private static final int FILES = 3;
     private static final int THREADS = 4;
@@ -47,7 +47,7 @@ final class RandomTrafficTest {
         }
     }
 
-    /** Mostly small bytes and one id, so that replies match requests. */
+    /** Returns a random payload of mostly small bytes with a fixed request id, so that replies match requests. */
     private static byte[] payload(Random random) {
         byte[] payload = new byte[random.nextInt(90)];
         for (int i = 3; i < payload.length; i++) {
@@ -56,7 +56,10 @@ final class RandomTrafficTest {
         return payload;
     }
 
-    /** Three mounts whose threads read, write and make directories, and a master whose chunks register one by one. */
+    /**
+     * Simulates three mounts whose threads read, write and create directories, and a master whose chunks register one
+     * by one.
+     */
     private static final class Run {
         final Random random;
         final Scenario scenario = new Scenario(Map.of());
@@ -105,7 +108,7 @@ final class RandomTrafficTest {
                         .as("requests in flight at the handover")
                         .isEmpty();
                 assertThat(executions.get(mount))
-                        .as("executed, and resent after the handover")
+                        .as("requests that were executed and would be resent after the handover")
                         .isEmpty();
             }
         }
@@ -120,7 +123,10 @@ final class RandomTrafficTest {
                     if (newRequests && !unanswered.get(mount).containsKey(id)) {
                         send(
                                 mount,
-                                List.of(Wire.read(id, file), Wire.write(id, file), Wire.other(418, id))
+                                List.of(
+                                                ClientPackets.read(id, file),
+                                                ClientPackets.write(id, file),
+                                                ClientPackets.other(418, id))
                                         .get(random.nextInt(3)));
                     }
                 }
@@ -140,7 +146,7 @@ final class RandomTrafficTest {
 
         void send(Mount mount, Packet request) {
             unanswered.get(mount).put(Messages.id(request), request);
-            mount.sends(request);
+            mount.clientSends(request);
         }
 
         Packet execute(Mount mount, Packet request) {
@@ -153,12 +159,16 @@ final class RandomTrafficTest {
                         .as("a request for a locked chunk reached the master")
                         .isFalse();
                 if (file > registeredFiles) {
-                    return type == 432 ? Wire.located(type, id, file, 0) : Wire.status(type, id, 45);
+                    return type == 432
+                            ? ClientPackets.chunkLocationReply(type, id, file, 0)
+                            : ClientPackets.status(type, id, 45);
                 }
             }
             executions.get(mount).merge(id, 1, Integer::sum);
             locked[file] = type == 434 || (locked[file] && type != 436);
-            return type == 432 || type == 434 ? Wire.located(type, id, file, 2) : Wire.status(type, id, 0);
+            return type == 432 || type == 434
+                    ? ClientPackets.chunkLocationReply(type, id, file, 2)
+                    : ClientPackets.status(type, id, 0);
         }
 
         void receiveReplies(Mount mount) {
@@ -170,7 +180,7 @@ final class RandomTrafficTest {
                 assertThat(executions.get(mount).remove(id)).isOne();
                 answered++;
                 if (request.type() == 434) {
-                    send(mount, Wire.end(id, (int) Messages.inode(request), Messages.inode(request)));
+                    send(mount, ClientPackets.writeEnd(id, (int) Messages.inode(request), Messages.inode(request)));
                 }
             }
         }

@@ -20,7 +20,11 @@ final class RegistrationTest {
                 new Registration.Expectation(count, Set.of(lostHost), Duration.ofSeconds(6), Duration.ofMinutes(1)), 0);
     }
 
-    /** @param servers one character for each of 10.0.0.0, 10.0.0.1, ...: + connected, - absent, m absent for maintenance */
+    /**
+     * Feeds one poll result to the registration and returns the resulting progress.
+     *
+     * @param servers one character for each of 10.0.0.0, 10.0.0.1, ...: + connected, - absent, m absent for maintenance
+     */
     private Progress sample(long millis, String servers, long copies, boolean registering) {
         var list = IntStream.range(0, servers.length())
                 .mapToObj(i -> new Chunkserver(
@@ -36,7 +40,7 @@ final class RegistrationTest {
     }
 
     @Test
-    void advancesWithWhatTheMasterReportsHoweverLongItTakes() {
+    void followsProgressReportedByMasterWithoutTimingOut() {
         assertThat(sample(100, "---", 0, false))
                 .returns(false, Progress::writable)
                 .returns(false, Progress::finished);
@@ -80,7 +84,7 @@ final class RegistrationTest {
     }
 
     @Test
-    void givesUpAnAbsentChunkserverFirstForWritesAndThenForReplication() {
+    void stopsWaitingForAbsentChunkserverFirstForWritesThenForReplication() {
         sample(20_000, "++-", 600, true);
 
         assertThat(sample(25_990, "++-", 660, false).writable()).isFalse();
@@ -91,12 +95,12 @@ final class RegistrationTest {
     }
 
     @Test
-    void keepsWritesWaitingWhileNoChunkserverHasFoundTheMaster() {
+    void keepsWritesWaitingWhileNoChunkserverIsConnected() {
         assertThat(sample(20_000, "---", 0, false).writable()).isFalse();
     }
 
     @Test
-    void expectsAllListedChunkserversWhenThePreviousLeadersAreUnknown() {
+    void expectsAllListedChunkserversWhenPreviousLeadersCountIsUnknown() {
         registration = expecting(0);
 
         assertThat(sample(1_000, "+-m", 0, false))
@@ -107,7 +111,7 @@ final class RegistrationTest {
     }
 
     @Test
-    void endsOnTimeoutsWhenTheMastersRepliesCannotBeDecoded() {
+    void fallsBackToTimeoutsWhenMasterRepliesCannotBeDecoded() {
         assertThat(registration.progress(nanos(6_000)))
                 .returns(true, Progress::writable)
                 .returns(false, Progress::finished);

@@ -16,7 +16,7 @@ import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
 import org.mfsha.moosefs.wire.Packet;
 import org.mfsha.moosefs.wire.ProtocolException;
 
-/** Drives a {@link RecoveryPolicy} on virtual time. The test plays the clients and the master. */
+/** Drives a {@link RecoveryPolicy} on virtual time. The test acts as both the clients and the master. */
 final class Scenario {
     static final Registration.Progress NO_CHUNKSERVER = Registration.Progress.NONE;
     static final Registration.Progress CONNECTED = progress(false, false);
@@ -26,7 +26,7 @@ final class Scenario {
     final RecoveryPolicy policy;
     Registration.Progress registration = REGISTERING;
 
-    /** Starts close to the overflow of a long, which a monotonic clock may reach. */
+    /** Virtual time in nanoseconds. Starts close to the overflow of a long, which a monotonic clock may reach. */
     long now = Long.MAX_VALUE - Duration.ofHours(1).toNanos();
 
     /** @param openers the sessions that have each inode open */
@@ -34,8 +34,8 @@ final class Scenario {
         this(inherited(openers, Map.of(), writes), true, Duration.ofMillis(600));
     }
 
-    Scenario(InheritedState inherited, boolean complete, Duration outage) {
-        policy = new RecoveryPolicy(inherited, complete, outage, now);
+    Scenario(InheritedState inherited, boolean changelogComplete, Duration outage) {
+        policy = new RecoveryPolicy(inherited, changelogComplete, outage, now);
         advance(0);
     }
 
@@ -57,14 +57,14 @@ final class Scenario {
         return new Registration.Progress(2, 2, 1, 2, Optional.empty(), true, spaceKnown, finished, finished);
     }
 
-    /** Lets time pass, with a tick every 10 ms and one at the end. */
+    /** Advances virtual time, with a tick every 10 ms and one at the end. */
     void advance(long millis) {
-        long left = millis;
+        long remaining = millis;
         do {
-            now += Duration.ofMillis(Math.min(10, left)).toNanos();
+            now += Duration.ofMillis(Math.min(10, remaining)).toNanos();
             policy.tick(registration, now);
-            left -= 10;
-        } while (left > 0);
+            remaining -= 10;
+        } while (remaining > 0);
     }
 
     void registration(Registration.Progress progress) {
@@ -74,12 +74,12 @@ final class Scenario {
 
     Mount reconnect(long session) {
         var mount = new Mount();
-        mount.passes(Wire.reconnect(session, Wire.VERSION_4_59_2));
-        mount.gets(Wire.reconnected(0));
+        mount.assertForwarded(ClientPackets.reconnect(session, ClientPackets.VERSION_4_59_2));
+        mount.assertDelivered(ClientPackets.reconnectReply(0));
         return mount;
     }
 
-    /** One proxied connection. */
+    /** A proxied client connection that records the packets sent to each side. */
     final class Mount implements Client.Endpoint {
         final Client client = policy.open(this, now);
         final List<Packet> toMaster = new ArrayList<>();
@@ -93,7 +93,9 @@ final class Scenario {
 
         @Override
         public void toClient(Packet packet) {
-            assertThat(handedOver).as("a message after the handover").isFalse();
+            assertThat(handedOver)
+                    .as("message sent to the client after the handover")
+                    .isFalse();
             toClient.add(packet);
         }
 
@@ -102,7 +104,7 @@ final class Scenario {
             handedOver = true;
         }
 
-        void sends(Packet request) {
+        void clientSends(Packet request) {
             try {
                 policy.onRequest(client, request, now);
             } catch (ProtocolException e) {
@@ -114,29 +116,29 @@ final class Scenario {
             policy.onReply(client, reply, now);
         }
 
-        /** The request reaches the master immediately and unchanged. */
-        void passes(Packet request) {
-            sends(request);
-            masterReceived(request);
+        /** Sends the request and asserts that it reaches the master immediately and unchanged. */
+        void assertForwarded(Packet request) {
+            clientSends(request);
+            assertMasterReceived(request);
         }
 
-        void isDelayed(Packet request) {
-            sends(request);
-            masterReceived();
+        void assertDelayed(Packet request) {
+            clientSends(request);
+            assertMasterReceived();
         }
 
-        /** The reply reaches the client immediately and unchanged. */
-        void gets(Packet reply) {
+        /** Sends the reply from the master and asserts that it reaches the client immediately and unchanged. */
+        void assertDelivered(Packet reply) {
             masterSends(reply);
-            clientReceived(reply);
+            assertClientReceived(reply);
         }
 
-        /** Asserts what the master has received since the last call. */
-        void masterReceived(Packet... expected) {
+        /** Asserts that the master has received exactly these packets since the last call. */
+        void assertMasterReceived(Packet... expected) {
             assertReceived(toMaster, expected);
         }
 
-        void clientReceived(Packet... expected) {
+        void assertClientReceived(Packet... expected) {
             assertReceived(toClient, expected);
         }
 

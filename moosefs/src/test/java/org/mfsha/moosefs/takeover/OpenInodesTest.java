@@ -13,7 +13,7 @@ class OpenInodesTest {
     private record Pair(long session, long inode) {}
 
     @Test
-    void itHoldsWhatASetOfPairsWould() {
+    void matchesReferenceSetAfterRandomOperations() {
         var random = new Random(4);
         var inodes = new OpenInodes();
         Set<Pair> pairs = new HashSet<>();
@@ -21,9 +21,9 @@ class OpenInodesTest {
         for (int i = 0; i < 200_000; i++) {
             var pair = new Pair(firstSession + random.nextInt(20), 1 + random.nextInt(2_000));
             if (random.nextInt(10_000) == 0) {
-                long gone = firstSession++;
-                inodes.sessionGone(gone);
-                pairs.removeIf(held -> held.session() == gone);
+                long removedSession = firstSession++;
+                inodes.removeSession(removedSession);
+                pairs.removeIf(held -> held.session() == removedSession);
             } else if (random.nextInt(100) < 60) {
                 inodes.open(pair.session(), pair.inode());
                 pairs.add(pair);
@@ -33,42 +33,45 @@ class OpenInodesTest {
             }
         }
         for (long inode = 1; inode <= 2_000; inode++) {
-            long wanted = inode;
+            long currentInode = inode;
             assertThat(inodes.sessionsHolding(inode)).isEqualTo((int)
-                    pairs.stream().filter(pair -> pair.inode() == wanted).count());
+                    pairs.stream().filter(pair -> pair.inode() == currentInode).count());
         }
     }
 
-    /** Millions of open files in a heap that a table of objects would fill with half a million, until it gives up in time. */
-    static final class Many {
-        private Many() {}
+    /**
+     * Opens millions of files until the table reports that it is full, in a heap that a table of objects would exhaust
+     * at half a million.
+     */
+    static final class ManyOpenFiles {
+        private ManyOpenFiles() {}
 
         public static void main(String[] arguments) {
             var inodes = new OpenInodes();
             for (long inode = 1; inode <= 3_000_000; inode++) {
                 inodes.open(1 + inode % 100, inode);
             }
-            boolean known = inodes.sessionsHolding(2_999_999) == 1;
-            long more = 3_000_001;
-            while (inodes.open(1, more)) {
-                more++;
+            boolean tracked = inodes.sessionsHolding(2_999_999) == 1;
+            long nextInode = 3_000_001;
+            while (inodes.open(1, nextInode)) {
+                nextInode++;
             }
-            System.exit(known && more == 4_000_001 ? 0 : 1);
+            System.exit(tracked && nextInode == 4_000_001 ? 0 : 1);
         }
     }
 
     @Test
-    void millionsOfOpenFilesNeedLittleMemory() throws Exception {
+    void tracksMillionsOfOpenFilesInSmallHeap() throws Exception {
         Path java = Path.of(System.getProperty("java.home"), "bin", "java");
-        Process small = new ProcessBuilder(List.of(
+        Process smallHeapJvm = new ProcessBuilder(List.of(
                         java.toString(),
                         "-Xmx128m",
                         "-cp",
                         System.getProperty("java.class.path"),
-                        Many.class.getName()))
+                        ManyOpenFiles.class.getName()))
                 .inheritIO()
                 .start();
 
-        assertThat(small.waitFor()).isZero();
+        assertThat(smallHeapJvm.waitFor()).isZero();
     }
 }

@@ -15,176 +15,192 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.moosefs.compare.BaseComparison;
-import org.mfsha.moosefs.files.BaseFile;
+import org.mfsha.moosefs.compare.MetadataComparison;
+import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.ChangelogReader;
-import org.mfsha.moosefs.files.Image;
-import org.mfsha.moosefs.files.ImageAssembler;
-import org.mfsha.moosefs.files.ImageSource;
-import org.mfsha.moosefs.files.Journal;
-import org.mfsha.moosefs.files.LogLine;
+import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.files.ReplicaDir;
+import org.mfsha.moosefs.files.ReplicaDirAssembler;
+import org.mfsha.moosefs.files.ReplicaDirSource;
 import org.mfsha.moosefs.testing.OfflineRestore;
 import org.mfsha.moosefs.testing.RealMaster;
 
-/** Inode numbers that a lost master may have given out, before an unmodified mfsmaster. */
+/**
+ * Tests against an unmodified mfsmaster that the takeover entries reserve the inode numbers that a failed leader may
+ * have allocated.
+ */
 @Tag("moosefs")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RealMasterInodesTest {
-    private static final int LOST = 20;
+    private static final int LOST_FILES = 20;
     private static final long REUSE_DELAY_SECONDS = 86_400;
 
-    /** A killed master's directory. */
-    private Path killed;
+    /** Data directory of a killed mfsmaster. */
+    private Path killedMasterData;
 
-    /** Its standby has the changes below this version only. */
-    private long end;
+    /** The standby has only the entries below this version. */
+    private long standbyNextVersion;
 
-    private final List<Long> lostNumbers = new ArrayList<>();
+    private final List<Long> lostInodes = new ArrayList<>();
 
     @TempDir
     Path directory;
 
     @BeforeAll
-    void killAMaster(@TempDir Path home) throws Exception {
-        try (RealMaster master = RealMaster.fresh(home)) {
+    void runAndKillMaster(@TempDir Path home) throws Exception {
+        try (RealMaster master = RealMaster.startFresh(home)) {
             master.stop();
             master.start();
             Path mount = master.mount();
-            live(mount);
-            end = lastVersion(master) + 1;
-            for (int i = 0; i < LOST; i++) {
+            runWorkload(mount);
+            standbyNextVersion = lastVersion(master) + 1;
+            for (int i = 0; i < LOST_FILES; i++) {
                 Path file = Files.createFile(mount.resolve("lost" + i));
-                lostNumbers.add((Long) Files.getAttribute(file, "unix:ino"));
+                lostInodes.add((Long) Files.getAttribute(file, "unix:ino"));
             }
             master.kill();
             master.unmount(mount);
-            killed = master.data();
+            killedMasterData = master.data();
         }
     }
 
     @Test
-    void aNewFileDoesNotGetTheNumberOfOneThatWasLost() throws Exception {
-        Image image = imageWithoutTheLastFiles();
-        appendTakeoverLines(image, Instant.now().getEpochSecond());
-        Path followers = copy(image);
-        BaseFile saved;
-        try (RealMaster promoted = RealMaster.on(directory.resolve("promoted"), image.directory())) {
+    void newFilesDoNotReuseInodesOfLostFiles() throws Exception {
+        ReplicaDir replica = replicaWithoutLastFiles();
+        appendTakeoverEntries(replica, Instant.now().getEpochSecond());
+        Path standbyData = copyCheckpoint(replica);
+        MetadataFile saved;
+        try (RealMaster promoted = RealMaster.startOn(directory.resolve("promoted"), replica.directory())) {
             Path mount = promoted.mount();
-            for (int i = 0; i < LOST; i++) {
+            for (int i = 0; i < LOST_FILES; i++) {
                 Path file = Files.createFile(mount.resolve("new" + i));
-                assertThat((Long) Files.getAttribute(file, "unix:ino")).isNotIn(lostNumbers);
+                assertThat((Long) Files.getAttribute(file, "unix:ino")).isNotIn(lostInodes);
             }
             assertThat(mount).isDirectoryNotContaining("glob:**.mfsha*");
             promoted.unmount(mount);
             promoted.stop();
-            saved = BaseFile.open(image.directory().resolve("metadata.mfs"));
+            saved = MetadataFile.open(replica.directory().resolve("metadata.mfs"));
         }
-        copyChangelogs(image.directory(), followers);
-        assertThat(BaseComparison.of(saved, OfflineRestore.in(followers)).divergences())
+        copyChangelogs(replica.directory(), standbyData);
+        assertThat(MetadataComparison.of(saved, OfflineRestore.run(standbyData)).divergences())
                 .isEmpty();
     }
 
     @Test
-    void withoutTheTakeoverLinesItDoes() throws Exception {
-        Image image = imageWithoutTheLastFiles();
-        try (RealMaster promoted = RealMaster.on(directory.resolve("promoted"), image.directory())) {
+    void newFileReusesInodeOfLostFileWithoutTakeoverEntries() throws Exception {
+        ReplicaDir replica = replicaWithoutLastFiles();
+        try (RealMaster promoted = RealMaster.startOn(directory.resolve("promoted"), replica.directory())) {
             Path file = Files.createFile(promoted.mount().resolve("new"));
-            assertThat((Long) Files.getAttribute(file, "unix:ino")).isIn(lostNumbers);
+            assertThat((Long) Files.getAttribute(file, "unix:ino")).isIn(lostInodes);
         }
     }
 
-    /** Had a number that is expected to be free been taken, or the other way round, the replay would end. */
+    /** The replay would abort if an inode that is expected to be free were allocated, or vice versa. */
     @Test
-    void theFreeNumbersAreKnownAlsoWhenThoseOfRemovedFilesAreFreeAgain() throws Exception {
-        Image first = imageWithoutTheLastFiles();
-        BaseFile base = OfflineRestore.in(first.directory());
+    void reservesCorrectInodesAfterInodesOfRemovedFilesAreReleased() throws Exception {
+        ReplicaDir first = replicaWithoutLastFiles();
+        MetadataFile checkpoint = OfflineRestore.run(first.directory());
         List<Long> removed = new ArrayList<>();
-        new TolerantReader().read(base, "FREE", record -> removed.add(record.value("free inode")));
+        new TolerantReader().read(checkpoint, "FREE", record -> removed.add(record.value("free inode")));
         assertThat(removed).hasSizeGreaterThan(10);
         Path later = Files.createDirectory(directory.resolve("later"));
-        Files.copy(base.path(), later.resolve(Image.BASE_NAME));
-        Files.createFile(later.resolve(Image.CHANGELOG_NAME));
-        Image image = new Image(later, base.version(), base.version(), base.metadataId(), List.of());
+        Files.copy(checkpoint.path(), later.resolve(ReplicaDir.CHECKPOINT_NAME));
+        Files.createFile(later.resolve(ReplicaDir.CHANGELOG_NAME));
+        ReplicaDir replica =
+                new ReplicaDir(later, checkpoint.version(), checkpoint.version(), checkpoint.metadataId(), List.of());
         long dayAfter = Instant.now().getEpochSecond() + REUSE_DELAY_SECONDS + 100;
-        try (Journal journal = Journal.open(image.changelog(), image.baseVersion())) {
-            long combined = removed.stream().reduce(0L, (a, b) -> a ^ b);
-            long least = removed.stream().min(Long::compare).orElseThrow();
-            for (String change : List.of(
-                    "FREEINODES(" + REUSE_DELAY_SECONDS + "):" + removed.size() + ",0," + combined,
-                    "CREATE(1,again,1,420,18,0,0,0):" + least)) {
-                journal.append(new LogLine(journal.nextVersion(), dayAfter + "|" + change));
+        try (ChangelogFile changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion())) {
+            long checksum = removed.stream().reduce(0L, (a, b) -> a ^ b);
+            long lowest = removed.stream().min(Long::compare).orElseThrow();
+            for (String operation : List.of(
+                    "FREEINODES(" + REUSE_DELAY_SECONDS + "):" + removed.size() + ",0," + checksum,
+                    "CREATE(1,again,1,420,18,0,0,0):" + lowest)) {
+                changelog.append(new ChangelogEntry(changelog.nextVersion(), dayAfter + "|" + operation));
             }
         }
 
-        List<LogLine> lines = appendTakeoverLines(image, dayAfter);
+        List<ChangelogEntry> entries = appendTakeoverEntries(replica, dayAfter);
 
         long second = removed.stream().sorted().skip(1).findFirst().orElseThrow();
-        assertThat(lines).extracting(LogLine::text).anyMatch(text -> text.endsWith(",2,448,0,0,0,0):" + second));
-        assertThat(OfflineRestore.in(later).version()).isEqualTo(lines.getLast().version() + 1);
+        assertThat(entries)
+                .extracting(ChangelogEntry::text)
+                .anyMatch(text -> text.endsWith(",2,448,0,0,0,0):" + second));
+        assertThat(OfflineRestore.run(later).version())
+                .isEqualTo(entries.getLast().version() + 1);
     }
 
-    /** With numbers set aside the replay would end: what cannot be removed is not what the lines say. */
+    /**
+     * An inode reservation would abort the replay, because its entries record the removal of files that cannot be
+     * removed.
+     */
     @Test
-    void mfsmasterAcceptsTheTakeoverLinesAlsoWhereNewFilesAreProtectedFromRemoval() throws Exception {
-        Image image = imageWithoutTheLastFiles();
-        assumeTrue(BaseFile.open(image.base()).section("PATT").isPresent(), "a MooseFS without patterns");
+    void mfsmasterAcceptsTakeoverEntriesWhenNewFilesAreUndeletable() throws Exception {
+        ReplicaDir replica = replicaWithoutLastFiles();
+        assumeTrue(
+                MetadataFile.open(replica.checkpoint()).section("PATT").isPresent(),
+                "the installed MooseFS version does not support patterns");
         long now = Instant.now().getEpochSecond();
-        TakeoverLines follower;
-        try (Journal journal = Journal.open(image.changelog(), image.baseVersion())) {
+        TakeoverEntries planner;
+        try (ChangelogFile changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion())) {
             String pattern = "|PATADD(*,4294967295,4294967295,128,4,0,0,32,0)"; // EATTR_UNDELETABLE
-            journal.append(new LogLine(journal.nextVersion(), now + pattern));
-            follower = follow(image);
-            journal.appendAll(
-                    follower.at(follower.nextVersion(), now, true, false).lines());
-            assertThat(OfflineRestore.in(image.directory()).version()).isEqualTo(journal.nextVersion());
+            changelog.append(new ChangelogEntry(changelog.nextVersion(), now + pattern));
+            planner = plannerFor(replica);
+            changelog.appendAll(
+                    planner.plan(planner.nextVersion(), now, true, false).entries());
+            assertThat(OfflineRestore.run(replica.directory()).version()).isEqualTo(changelog.nextVersion());
         }
     }
 
-    private static TakeoverLines follow(Image image) throws IOException {
-        TakeoverLines follower =
-                TakeoverLines.from(BaseFile.open(image.base()), Instant.now().getEpochSecond());
-        try (ChangelogReader reader = ChangelogReader.open(image.changelog())) {
-            for (var line = reader.next(); line.isPresent(); line = reader.next()) {
-                follower.accept(line.get());
+    private static TakeoverEntries plannerFor(ReplicaDir replica) throws IOException {
+        TakeoverEntries planner = TakeoverEntries.from(
+                MetadataFile.open(replica.checkpoint()), Instant.now().getEpochSecond());
+        try (ChangelogReader reader = ChangelogReader.open(replica.changelog())) {
+            for (var entry = reader.next(); entry.isPresent(); entry = reader.next()) {
+                planner.accept(entry.get());
             }
         }
-        return follower;
+        return planner;
     }
 
-    private List<LogLine> appendTakeoverLines(Image image, long seconds) throws IOException {
-        TakeoverLines follower = follow(image);
-        TakeoverLines.Plan plan = follower.at(follower.nextVersion(), seconds, true, false);
-        assertThat(plan.numbersAreSafe()).isTrue();
-        try (Journal journal = Journal.open(image.changelog(), image.baseVersion())) {
-            for (LogLine line : plan.lines()) {
-                journal.append(line);
+    private List<ChangelogEntry> appendTakeoverEntries(ReplicaDir replica, long seconds) throws IOException {
+        TakeoverEntries planner = plannerFor(replica);
+        TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), seconds, true, false);
+        assertThat(plan.idsAreSafe()).isTrue();
+        try (ChangelogFile changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion())) {
+            for (ChangelogEntry entry : plan.entries()) {
+                changelog.append(entry);
             }
         }
-        return plan.lines();
+        return plan.entries();
     }
 
-    /** What the standby of a lost master has: the last files are missing. */
-    private Image imageWithoutTheLastFiles() throws IOException {
-        return ImageAssembler.assemble(ImageSource.scan(killed), directory.resolve("image"), OptionalLong.of(end));
+    /** Builds the replica of the failed leader's standby, which lacks the most recently created files. */
+    private ReplicaDir replicaWithoutLastFiles() throws IOException {
+        return ReplicaDirAssembler.assemble(
+                ReplicaDirSource.scan(killedMasterData),
+                directory.resolve("image"),
+                OptionalLong.of(standbyNextVersion));
     }
 
-    /** All ways in which numbers are taken and given back. */
-    private static void live(Path mount) throws Exception {
+    /** Runs all kinds of operations that allocate and release inodes. */
+    private static void runWorkload(Path mount) throws Exception {
         Path top = Files.createDirectory(mount.resolve("top"));
         for (int i = 0; i < 30; i++) {
             Files.createFile(top.resolve("file" + i));
             Files.createSymbolicLink(top.resolve("symlink" + i), Path.of("file" + i));
             Files.delete(Files.createDirectory(top.resolve("directory" + i)));
         }
-        snapshot("mfsmakesnapshot", top.toString(), mount.resolve("copy").toString());
+        runSnapshotTool("mfsmakesnapshot", top.toString(), mount.resolve("copy").toString());
         Files.createFile(top.resolve("file30"));
         Files.delete(top.resolve("symlink3"));
-        snapshot("mfsmakesnapshot", "-o", top + "/", mount.resolve("copy").toString());
-        snapshot("mfsrmsnapshot", mount.resolve("copy").toString());
+        runSnapshotTool(
+                "mfsmakesnapshot", "-o", top + "/", mount.resolve("copy").toString());
+        runSnapshotTool("mfsrmsnapshot", mount.resolve("copy").toString());
         Files.createFile(mount.resolve("after"));
     }
 
-    private static void snapshot(String... command) throws Exception {
+    private static void runSnapshotTool(String... command) throws Exception {
         Process tool = new ProcessBuilder(command).redirectErrorStream(true).start();
         String output = new String(tool.getInputStream().readAllBytes(), java.nio.charset.StandardCharsets.UTF_8);
         assertThat(tool.waitFor()).as(output).isZero();
@@ -192,9 +208,9 @@ class RealMasterInodesTest {
 
     private static long lastVersion(RealMaster master) throws IOException {
         long last = 0;
-        try (ChangelogReader reader = ChangelogReader.open(master.data().resolve(Image.CHANGELOG_NAME))) {
-            for (var line = reader.next(); line.isPresent(); line = reader.next()) {
-                last = line.get().version();
+        try (ChangelogReader reader = ChangelogReader.open(master.data().resolve(ReplicaDir.CHANGELOG_NAME))) {
+            for (var entry = reader.next(); entry.isPresent(); entry = reader.next()) {
+                last = entry.get().version();
             }
         }
         return last;
@@ -209,9 +225,9 @@ class RealMasterInodesTest {
         }
     }
 
-    private Path copy(Image image) throws IOException {
+    private Path copyCheckpoint(ReplicaDir replica) throws IOException {
         Path copy = Files.createDirectory(directory.resolve("follower"));
-        Files.copy(image.base(), copy.resolve(Image.BASE_NAME));
+        Files.copy(replica.checkpoint(), copy.resolve(ReplicaDir.CHECKPOINT_NAME));
         return copy;
     }
 }

@@ -21,28 +21,31 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.moosefs.config.MasterPorts;
-import org.mfsha.moosefs.files.BaseFile;
+import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.ChangelogReader;
-import org.mfsha.moosefs.files.Image;
-import org.mfsha.moosefs.files.ImageAssembler;
-import org.mfsha.moosefs.files.ImageSource;
-import org.mfsha.moosefs.files.Journal;
-import org.mfsha.moosefs.files.LogLine;
+import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.files.ReplicaDir;
+import org.mfsha.moosefs.files.ReplicaDirAssembler;
+import org.mfsha.moosefs.files.ReplicaDirSource;
 import org.mfsha.moosefs.testing.RealMaster;
 
-/** What we read, write and append is put before an unmodified mfsmaster. */
+/** Tests the files that mfsha reads, writes and appends to during a takeover against an unmodified mfsmaster. */
 @Tag("moosefs")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RealMasterTakeoverTest {
-    /** A killed master's directory: a base of version 2 and the lines of a mount that made 100 directories and a file. */
-    private Path killed;
+    /**
+     * Data directory of a killed mfsmaster: a checkpoint at version 2 and the changelog of a mount that created 100
+     * directories and a file.
+     */
+    private Path killedMasterData;
 
     @TempDir
     Path directory;
 
     @BeforeAll
-    void killAMaster(@TempDir Path home) throws Exception {
-        try (RealMaster master = RealMaster.fresh(home)) {
+    void runAndKillMaster(@TempDir Path home) throws Exception {
+        try (RealMaster master = RealMaster.startFresh(home)) {
             master.stop();
             master.start();
             Path mount = master.mount();
@@ -52,36 +55,38 @@ class RealMasterTakeoverTest {
             Files.createFile(mount.resolve("file"));
             master.kill();
             master.unmount(mount);
-            killed = master.data();
+            killedMasterData = master.data();
         }
     }
 
     @Test
-    void aBrandNewInstallationGetsACompleteBaseByStartingAndStoppingMfsmasterOnce() throws Exception {
-        try (RealMaster master = RealMaster.fresh(directory)) {
+    void startingAndStoppingNewInstallationWritesCompleteCheckpoint() throws Exception {
+        try (RealMaster master = RealMaster.startFresh(directory)) {
             master.stop();
-            BaseFile base = BaseFile.open(master.data().resolve("metadata.mfs"));
-            assertThat(base.version()).isEqualTo(2);
-            assertThat(base.metadataId()).isNotZero();
-            assertThat(base.sections())
-                    .extracting(BaseFile.Section::name)
+            MetadataFile checkpoint = MetadataFile.open(master.data().resolve("metadata.mfs"));
+            assertThat(checkpoint.version()).isEqualTo(2);
+            assertThat(checkpoint.metadataId()).isNotZero();
+            assertThat(checkpoint.sections())
+                    .extracting(MetadataFile.Section::name)
                     .contains("SESS", "NODE", "EDGE", "OPEN", "CSDB", "CHNK");
         }
     }
 
     @Test
-    void aKilledMastersDirectoryBecomesAnImageWhoseTakeoverLinesMfsmasterAccepts() throws Exception {
-        Image image = imageOfAKilledMaster();
-        try (Journal journal = Journal.open(image.changelog(), image.baseVersion())) {
-            TakeoverLines follower = follow(image);
-            TakeoverLines.Plan plan =
-                    follower.at(journal.nextVersion(), Instant.now().getEpochSecond(), false, false);
-            assertThat(plan.lines()).extracting(LogLine::text).anyMatch(text -> text.contains("SESDISCONNECTED("));
-            for (LogLine line : plan.lines()) {
-                journal.append(line);
+    void mfsmasterAcceptsReplicaOfKilledMasterWithTakeoverEntries() throws Exception {
+        ReplicaDir replica = replicaOfKilledMaster();
+        try (ChangelogFile changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion())) {
+            TakeoverEntries planner = plannerFor(replica);
+            TakeoverEntries.Plan plan =
+                    planner.plan(changelog.nextVersion(), Instant.now().getEpochSecond(), false, false);
+            assertThat(plan.entries())
+                    .extracting(ChangelogEntry::text)
+                    .anyMatch(text -> text.contains("SESDISCONNECTED("));
+            for (ChangelogEntry entry : plan.entries()) {
+                changelog.append(entry);
             }
         }
-        try (RealMaster promoted = RealMaster.on(directory.resolve("promoted"), image.directory())) {
+        try (RealMaster promoted = RealMaster.startOn(directory.resolve("promoted"), replica.directory())) {
             Path mount = promoted.mount();
             assertThat(mount.resolve("d99")).isDirectory();
             assertThat(mount.resolve("file")).isRegularFile();
@@ -90,12 +95,12 @@ class RealMasterTakeoverTest {
     }
 
     @Test
-    void locksOfUnfinishedWritesAreGoneAfterTheTakeoverLines() throws Exception {
+    void takeoverEntriesReleaseLocksOfUnfinishedWrites() throws Exception {
         assertThat(locksAfterRestore(true)).isEmpty();
     }
 
     @Test
-    void withoutTheTakeoverLinesTheLocksOfUnfinishedWritesStay() throws Exception {
+    void locksOfUnfinishedWritesRemainWithoutTakeoverEntries() throws Exception {
         assertThat(locksAfterRestore(false)).containsKeys(1L, 2L);
     }
 
@@ -107,107 +112,116 @@ class RealMasterTakeoverTest {
     }
 
     @Test
-    void unlockingAnUnknownChunkIsFatalToTheReplay() throws Exception {
-        Image image = imageOfAKilledMaster();
-        try (Journal journal = Journal.open(image.changelog(), image.baseVersion())) {
-            journal.append(new LogLine(journal.nextVersion(), "4000000000|UNLOCK(12345)"));
+    void unlockingUnknownChunkAbortsReplay() throws Exception {
+        ReplicaDir replica = replicaOfKilledMaster();
+        try (ChangelogFile changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion())) {
+            changelog.append(new ChangelogEntry(changelog.nextVersion(), "4000000000|UNLOCK(12345)"));
         }
-        assertThatThrownBy(() -> RealMaster.on(directory.resolve("promoted"), image.directory()))
+        assertThatThrownBy(() -> RealMaster.startOn(directory.resolve("promoted"), replica.directory()))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("No such chunk");
     }
 
-    /** A client that wrote to a chunk made by the lost master tells its successor, which logs that unseen. */
+    /**
+     * A client that wrote to a chunk created by the failed leader reports the end of the write to the new leader, which
+     * logs the unlock without checking that the chunk exists.
+     */
     @Test
-    void unlockingAChunkThatOnlyTheLostMasterKnewIsHarmlessWhenItsIdIsSetAside() throws Exception {
-        Image image = imageOfAKilledMaster();
+    void unlockingLostChunkDoesNotAbortReplayWhenItsIdIsReserved() throws Exception {
+        ReplicaDir replica = replicaOfKilledMaster();
         long now = Instant.now().getEpochSecond();
-        try (Journal journal = Journal.open(image.changelog(), image.baseVersion())) {
-            for (LogLine line :
-                    follow(image).at(journal.nextVersion(), now, true, false).lines()) {
-                journal.append(line);
+        try (ChangelogFile changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion())) {
+            for (ChangelogEntry entry : plannerFor(replica)
+                    .plan(changelog.nextVersion(), now, true, false)
+                    .entries()) {
+                changelog.append(entry);
             }
-            journal.append(new LogLine(journal.nextVersion(), now + "|UNLOCK(1)"));
-            journal.append(new LogLine(journal.nextVersion(), now + "|UNLOCK(1000)"));
+            changelog.append(new ChangelogEntry(changelog.nextVersion(), now + "|UNLOCK(1)"));
+            changelog.append(new ChangelogEntry(changelog.nextVersion(), now + "|UNLOCK(1000)"));
         }
-        try (RealMaster promoted = RealMaster.on(directory.resolve("promoted"), image.directory())) {
+        try (RealMaster promoted = RealMaster.startOn(directory.resolve("promoted"), replica.directory())) {
             assertThat(promoted.mount().resolve("file")).isRegularFile();
             promoted.stop();
         }
         List<Long> nextChunk = new ArrayList<>();
-        new TolerantReader().read(BaseFile.open(image.directory().resolve("metadata.mfs")), "CHNK", (record, head) -> {
-            nextChunk.add(record.value("next chunk"));
-            return false;
-        });
+        new TolerantReader()
+                .read(MetadataFile.open(replica.directory().resolve("metadata.mfs")), "CHNK", (record, isHeader) -> {
+                    nextChunk.add(record.value("next chunk"));
+                    return false;
+                });
         assertThat(nextChunk).containsExactly(1001L);
     }
 
     @Test
-    void aSecondLineOfOneVersionSilentlyEndsTheReplaySoAJournalMustNeverHoldOne() throws Exception {
-        Image image = imageOfAKilledMaster();
-        long version = image.nextVersion();
+    void mfsmasterStopsReplayAtDuplicateVersionAndStartsAnyway() throws Exception {
+        ReplicaDir replica = replicaOfKilledMaster();
+        long version = replica.nextVersion();
         Files.writeString(
-                image.changelog(),
+                replica.changelog(),
                 version + ": placeholder\n" + version + ": 1|CREATE(1,late,2,511,18,0,0,0):103\n",
                 StandardOpenOption.APPEND);
-        try (RealMaster promoted = RealMaster.on(directory.resolve("promoted"), image.directory())) {
+        try (RealMaster promoted = RealMaster.startOn(directory.resolve("promoted"), replica.directory())) {
             assertThat(promoted.mount().resolve("late")).doesNotExist();
             assertThat(promoted.log()).content().contains("found garbage at the end of file");
         }
     }
 
     @Test
-    void aMasterThatCannotListenSavesAllItsMetadataBeforeItExitsSoTheImageIsSpent() throws Exception {
-        Image image = imageOfAKilledMaster();
-        String host = RealMaster.freeHost();
-        try (ServerSocket taken = new ServerSocket(MasterPorts.USUAL.clients(), 50, InetAddress.getByName(host))) {
-            assertThat(taken.isBound()).isTrue();
-            assertThatThrownBy(() -> RealMaster.on(directory.resolve("promoted"), image.directory(), host))
+    void mfsmasterThatCannotListenSavesMetadataAndMakesReplicaUnusable() throws Exception {
+        ReplicaDir replica = replicaOfKilledMaster();
+        String host = RealMaster.randomLoopbackAddress();
+        try (ServerSocket conflictingListener =
+                new ServerSocket(MasterPorts.DEFAULT.clients(), 50, InetAddress.getByName(host))) {
+            assertThat(conflictingListener.isBound()).isTrue();
+            assertThatThrownBy(() -> RealMaster.startOn(directory.resolve("promoted"), replica.directory(), host))
                     .hasMessageContaining("can't listen on");
         }
-        BaseFile saved = BaseFile.open(image.directory().resolve("metadata.mfs"));
-        assertThat(saved.version()).isEqualTo(image.nextVersion());
-        assertThat(image.changelog()).doesNotExist();
+        MetadataFile saved = MetadataFile.open(replica.directory().resolve("metadata.mfs"));
+        assertThat(saved.version()).isEqualTo(replica.nextVersion());
+        assertThat(replica.changelog()).doesNotExist();
     }
 
     @Test
-    void anEmptyChangelogIsSkippedAndTheMasterServesTheBase() throws Exception {
+    void mfsmasterStartsFromCheckpointWhenChangelogIsEmpty() throws Exception {
         Path data = Files.createDirectory(directory.resolve("image"));
-        try (RealMaster master = RealMaster.fresh(directory)) {
+        try (RealMaster master = RealMaster.startFresh(directory)) {
             master.stop();
-            Files.copy(master.data().resolve("metadata.mfs"), data.resolve(Image.BASE_NAME));
+            Files.copy(master.data().resolve("metadata.mfs"), data.resolve(ReplicaDir.CHECKPOINT_NAME));
         }
-        Files.createFile(data.resolve(Image.CHANGELOG_NAME));
-        try (RealMaster again = RealMaster.on(directory.resolve("again"), data)) {
-            assertThat(again.log()).exists();
+        Files.createFile(data.resolve(ReplicaDir.CHANGELOG_NAME));
+        try (RealMaster restarted = RealMaster.startOn(directory.resolve("again"), data)) {
+            assertThat(restarted.log()).exists();
         }
     }
 
-    /** Until when chunks are locked; MooseFS 4 saves also locks that are over. */
-    private Map<Long, Long> locksAfterRestore(boolean withTakeoverLines, String... before) throws Exception {
-        Image image = imageOfAKilledMaster();
+    /**
+     * Returns the expiry time of each chunk lock after a restore. Expired locks, which MooseFS 4 also saves, are
+     * omitted.
+     */
+    private Map<Long, Long> locksAfterRestore(boolean withTakeoverEntries, String... before) throws Exception {
+        ReplicaDir replica = replicaOfKilledMaster();
         long now = Instant.now().getEpochSecond();
-        try (Journal journal = Journal.open(image.changelog(), image.baseVersion())) {
-            for (String change : before) {
-                journal.append(new LogLine(journal.nextVersion(), now + "|" + change));
+        try (ChangelogFile changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion())) {
+            for (String operation : before) {
+                changelog.append(new ChangelogEntry(changelog.nextVersion(), now + "|" + operation));
             }
-            long inode = 102; // the file: the root is 1, directories d0 to d99 are 2 to 101
-            journal.append(new LogLine(journal.nextVersion(), now + "|WRITE(" + inode + ",0,1,1):1"));
-            journal.append(new LogLine(journal.nextVersion(), now + "|WRITE(" + inode + ",1,1,1):2"));
-            journal.append(new LogLine(journal.nextVersion(), now + "|UNLOCK(2)"));
-            journal.append(new LogLine(journal.nextVersion(), now + "|TRUNC(" + inode + ",1):2"));
-            TakeoverLines follower = follow(image);
-            for (LogLine line :
-                    follower.at(journal.nextVersion(), now, false, false).lines()) {
-                if (withTakeoverLines) {
-                    journal.append(line);
+            long inode = 102; // the file; the root is inode 1, and directories d0 to d99 are inodes 2 to 101
+            changelog.append(new ChangelogEntry(changelog.nextVersion(), now + "|WRITE(" + inode + ",0,1,1):1"));
+            changelog.append(new ChangelogEntry(changelog.nextVersion(), now + "|WRITE(" + inode + ",1,1,1):2"));
+            changelog.append(new ChangelogEntry(changelog.nextVersion(), now + "|UNLOCK(2)"));
+            changelog.append(new ChangelogEntry(changelog.nextVersion(), now + "|TRUNC(" + inode + ",1):2"));
+            TakeoverEntries planner = plannerFor(replica);
+            for (ChangelogEntry entry :
+                    planner.plan(changelog.nextVersion(), now, false, false).entries()) {
+                if (withTakeoverEntries) {
+                    changelog.append(entry);
                 }
             }
         }
-        try (RealMaster promoted = RealMaster.on(directory.resolve("promoted"), image.directory())) {
+        try (RealMaster promoted = RealMaster.startOn(directory.resolve("promoted"), replica.directory())) {
             promoted.stop();
         }
-        BaseFile saved = BaseFile.open(image.directory().resolve("metadata.mfs"));
+        MetadataFile saved = MetadataFile.open(replica.directory().resolve("metadata.mfs"));
         Map<Long, Long> locks = new TreeMap<>();
         List<Long> sessions = new ArrayList<>();
         var reader = new TolerantReader();
@@ -218,26 +232,27 @@ class RealMasterTakeoverTest {
         });
         reader.read(saved, "SESS", record -> sessions.add(record.value("session")));
         assertThat(sessions).isNotEmpty();
-        assertThat(reader.notUnderstood()).isEmpty();
+        assertThat(reader.unrecognized()).isEmpty();
         return locks;
     }
 
-    private Image imageOfAKilledMaster() throws IOException {
-        return ImageAssembler.assemble(ImageSource.scan(killed), directory.resolve("image"), OptionalLong.empty());
+    private ReplicaDir replicaOfKilledMaster() throws IOException {
+        return ReplicaDirAssembler.assemble(
+                ReplicaDirSource.scan(killedMasterData), directory.resolve("image"), OptionalLong.empty());
     }
 
-    private static TakeoverLines follow(Image image) throws IOException {
-        TakeoverLines follower =
-                TakeoverLines.from(BaseFile.open(image.base()), Instant.now().getEpochSecond());
-        List<LogLine> lines = new ArrayList<>();
-        try (ChangelogReader reader = ChangelogReader.open(image.changelog())) {
-            for (var line = reader.next(); line.isPresent(); line = reader.next()) {
-                lines.add(line.get());
+    private static TakeoverEntries plannerFor(ReplicaDir replica) throws IOException {
+        TakeoverEntries planner = TakeoverEntries.from(
+                MetadataFile.open(replica.checkpoint()), Instant.now().getEpochSecond());
+        List<ChangelogEntry> entries = new ArrayList<>();
+        try (ChangelogReader reader = ChangelogReader.open(replica.changelog())) {
+            for (var entry = reader.next(); entry.isPresent(); entry = reader.next()) {
+                entries.add(entry.get());
             }
         }
-        for (LogLine line : lines) {
-            follower.accept(line);
+        for (ChangelogEntry entry : entries) {
+            planner.accept(entry);
         }
-        return follower;
+        return planner;
     }
 }

@@ -12,13 +12,13 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.moosefs.files.BaseFile;
-import org.mfsha.moosefs.files.Journal;
-import org.mfsha.moosefs.files.LogLine;
-import org.mfsha.moosefs.testing.TestBases;
+import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.ChangelogFile;
+import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.testing.TestMetadataFiles;
 
 final class ReplayFilterTest {
-    private static final String ALL = "0,18446744073709551615";
+    private static final String WHOLE_FILE = "0,18446744073709551615";
 
     @TempDir
     private Path directory;
@@ -26,28 +26,31 @@ final class ReplayFilterTest {
     private ReplayFilter filter;
     private long version = 10;
 
-    /** Sessions 1 and 2 exist, and owner 7 of session 1 has an exclusive flock on inode 9. */
+    /**
+     * Loads a checkpoint in which sessions 1 and 2 exist, and owner 7 of session 1 holds an exclusive flock on inode 9.
+     */
     @BeforeEach
-    void loadBase() throws IOException {
+    void loadCheckpoint() throws IOException {
         byte[] flocks = ByteBuffer.allocate(34)
                 .putInt(9)
                 .putLong(7)
                 .putInt(1)
                 .put((byte) 1)
                 .array();
-        Path base = TestBases.write(
+        Path checkpoint = TestMetadataFiles.write(
                 directory.resolve("metadata.mfs.back"),
                 version,
                 1,
-                Map.of("SESS 1.5", TestBases.sessions(1, 2), "FLCK 1.0", flocks));
-        filter = ReplayFilter.from(BaseFile.open(base), line -> line.text().contains("POISON"));
+                Map.of("SESS 1.5", TestMetadataFiles.sessions(1, 2), "FLCK 1.0", flocks));
+        filter = ReplayFilter.from(
+                MetadataFile.open(checkpoint), entry -> entry.text().contains("POISON"));
     }
 
-    /** Returns the entries that are masked. */
+    /** Feeds the operations to the filter and returns those that it masks. */
     private List<String> masked(String... operations) {
         List<String> masked = new ArrayList<>();
         for (String operation : operations) {
-            if (!filter.accept(new LogLine(version++, "1000|" + operation))) {
+            if (!filter.accept(new ChangelogEntry(version++, "1000|" + operation))) {
                 masked.add(operation);
             }
         }
@@ -56,7 +59,7 @@ final class ReplayFilterTest {
 
     private String[] corrections() {
         return filter.corrections(version, 1000).stream()
-                .map(line -> line.text().substring("1000|".length()))
+                .map(entry -> entry.text().substring("1000|".length()))
                 .toArray(String[]::new);
     }
 
@@ -74,7 +77,7 @@ final class ReplayFilterTest {
                         "POSIXLOCK(5,1,1,R,0,10,3)",
                         "POSIXLOCK(5,2,1,R,5,10,4)",
                         "RELEASE(1,5)",
-                        "POSIXLOCK(5,2,1,W," + ALL + ",4)"))
+                        "POSIXLOCK(5,2,1,W," + WHOLE_FILE + ",4)"))
                 .isEmpty();
         assertThat(corrections()).isEmpty();
     }
@@ -111,9 +114,9 @@ final class ReplayFilterTest {
     }
 
     @Test
-    void masksAPosixLockThatIsLoggedBeforeTheEndOfThePreviousHolder() {
+    void masksPosixLockThatIsLoggedBeforePreviousHoldersSessionIsDeleted() {
         assertThat(masked(
-                        "POSIXLOCK(5,1,1,W," + ALL + ",3)",
+                        "POSIXLOCK(5,1,1,W," + WHOLE_FILE + ",3)",
                         "POSIXLOCK(5,2,1,W,0,100,4)",
                         "SESDEL(1)",
                         "POSIXLOCK(5,2,1,U,0,10,4)"))
@@ -123,7 +126,7 @@ final class ReplayFilterTest {
     }
 
     @Test
-    void masksTheEndOfASessionThatTheBaseLacks() {
+    void masksDisconnectionAndDeletionOfSessionMissingFromCheckpoint() {
         assertThat(masked("SESDISCONNECTED(3)", "SESDEL(3)", "SESADD(#1,1,0):4", "SESDEL(4)", "SESDEL(2)"))
                 .containsExactly("SESDISCONNECTED(3)", "SESDEL(3)");
     }
@@ -189,24 +192,24 @@ final class ReplayFilterTest {
                 directory.resolve("changelog.0.mfs"), "10: 1|FLOCK(9,2,8,R)\n11: 1|ACCESS(1)\n12: 1|POISON(1)\n");
         List<String> replayed = new ArrayList<>();
 
-        filter.applyTo(changelog, line -> replayed.add(line.text()));
+        filter.applyTo(changelog, entry -> replayed.add(entry.text()));
 
         assertThat(changelog).hasContent("10: 1|IDLE()#FLOCK(9,2,8,R)\n11: 1|ACCESS(1)\n12: 1|IDLE()#POISON(1)\n");
         assertThat(replayed).containsExactly("1|IDLE()", "1|ACCESS(1)", "1|IDLE()");
-        try (Journal journal = Journal.open(changelog, 10)) {
-            assertThat(journal.append(new LogLine(10, "1|FLOCK(9,2,8,R)")))
-                    .isInstanceOf(Journal.Outcome.Duplicate.class);
+        try (ChangelogFile journal = ChangelogFile.open(changelog, 10)) {
+            assertThat(journal.append(new ChangelogEntry(10, "1|FLOCK(9,2,8,R)")))
+                    .isInstanceOf(ChangelogFile.AppendResult.Duplicate.class);
         }
     }
 
     @Test
-    void padsTheGroupsOfASnapshotInTheFileButNotForItsReaders() throws IOException {
+    void padsGroupIdsOfSnapshotEntryInFileButNotForItsReaders() throws IOException {
         String entry = "1|SNAPSHOT(4,2,[12],9,72,1002,[1002,0,5],18):6,0,0,0,0,1";
         Path changelog = Files.writeString(directory.resolve("changelog.0.mfs"), "10: " + entry + "\n");
 
         filter.applyTo(changelog, _ -> {});
 
         assertThat(changelog).hasContent("10: 1|SNAPSHOT(4,2,[12],9,72,1002,[01002,0,05],18):6,0,0,0,0,1");
-        assertThat(LogLine.split(Files.readString(changelog).strip())).isEqualTo(new LogLine(10, entry));
+        assertThat(ChangelogEntry.split(Files.readString(changelog).strip())).isEqualTo(new ChangelogEntry(10, entry));
     }
 }

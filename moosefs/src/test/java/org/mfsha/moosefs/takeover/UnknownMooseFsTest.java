@@ -21,140 +21,153 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.mfsha.moosefs.compare.BaseComparison;
-import org.mfsha.moosefs.compare.Comparison;
-import org.mfsha.moosefs.files.BaseFile;
-import org.mfsha.moosefs.files.Image;
-import org.mfsha.moosefs.files.ImageAssembler;
-import org.mfsha.moosefs.files.ImageSource;
-import org.mfsha.moosefs.files.LogLine;
-import org.mfsha.moosefs.testing.SmallWorld;
-import org.mfsha.moosefs.testing.TestBases;
+import org.mfsha.moosefs.compare.ComparisonResult;
+import org.mfsha.moosefs.compare.MetadataComparison;
+import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.files.ReplicaDir;
+import org.mfsha.moosefs.files.ReplicaDirAssembler;
+import org.mfsha.moosefs.files.ReplicaDirSource;
+import org.mfsha.moosefs.testing.SampleFileSystem;
+import org.mfsha.moosefs.testing.TestMetadataFiles;
 
-/** A MooseFS that is newer than this program, made of the one that is here. */
+/**
+ * Tests compatibility with a future MooseFS version, simulated by altering the operation names and section layouts of
+ * the installed one.
+ */
 @Tag("moosefs")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class UnknownMooseFsTest {
-    private SmallWorld world;
+    private SampleFileSystem fileSystem;
 
-    /** Ends with a write that has not ended. */
-    private List<LogLine> history;
+    /** The changelog entries. The last one starts a write that is never finished. */
+    private List<ChangelogEntry> history;
 
     private Path directory;
 
     @BeforeAll
-    void makeAWorld(@TempDir Path temporary) throws Exception {
+    void createFileSystem(@TempDir Path temporary) throws Exception {
         directory = temporary;
-        world = SmallWorld.in(temporary);
-        history = world.linesAnd(
+        fileSystem = SampleFileSystem.create(temporary);
+        history = fileSystem.entriesWith(
                 "SESADD(#77,1,8,0000,0,0,999,999,1,9,0,4294967295,0x00000000,2130706433,/mnt/c):3",
                 "SESDEL(3)",
                 "CHUNKADD(10,1,1800001000)",
                 "WRITE(3,2,1,0):11");
     }
 
-    /** mfsmaster knows what the change does, and ends where a takeover line is wrong. */
+    /** mfsmaster replays the original operation, and aborts if a takeover entry is invalid. */
     @ParameterizedTest
     @ValueSource(strings = {"SESADD", "SESDEL", "CREATE", "SNAPSHOT", "ACQUIRE", "WRITE", "UNLOCK", "CHUNKADD"})
-    void whicheverChangeIsNotUnderstoodMfsmasterAcceptsTheTakeoverLines(String unknown) throws Exception {
-        assumeTrue(history.stream().anyMatch(line -> line.operation().equals(Optional.of(unknown))), "another MooseFS");
-        TakeoverLines follower = follow(unknown::equals);
+    void mfsmasterAcceptsTakeoverEntriesWhenOneOperationIsUnknown(String unknown) throws Exception {
+        assumeTrue(
+                history.stream().anyMatch(entry -> entry.operation().equals(Optional.of(unknown))),
+                "the operation does not occur with the installed MooseFS version");
+        TakeoverEntries planner = plannerWithUnknown(unknown::equals);
 
-        assertThat(follower.notUnderstood()).containsExactly("change " + renamed(unknown));
-        assertThat(restoredWith(unknown, follower).version()).isEqualTo(follower.nextVersion());
+        assertThat(planner.unrecognized()).containsExactly("changelog operation " + renamed(unknown));
+        assertThat(restoredWith(unknown, planner).version()).isEqualTo(planner.nextVersion());
     }
 
     @Test
-    void whenNoChangeIsUnderstoodMfsmasterAcceptsTheTakeoverLines() throws Exception {
-        TakeoverLines follower = follow(_ -> true);
+    void mfsmasterAcceptsTakeoverEntriesWhenAllOperationsAreUnknown() throws Exception {
+        TakeoverEntries planner = plannerWithUnknown(_ -> true);
 
-        assertThat(follower.notUnderstood()).hasSizeGreaterThan(5);
-        assertThat(restoredWith("all", follower).version()).isEqualTo(follower.nextVersion());
+        assertThat(planner.unrecognized()).hasSizeGreaterThan(5);
+        assertThat(restoredWith("all", planner).version()).isEqualTo(planner.nextVersion());
     }
 
     @Test
-    void metadataInLayoutsThatAreNotKnownBecomesAnImageAndAStandbyFollowsIt() throws Exception {
+    void buildsReplicaAndPlansTakeoverFromMetadataWithUnknownLayouts() throws Exception {
         Path source = Files.createDirectory(directory.resolve("source"));
-        newer(world.saved("saved"), source.resolve("metadata.mfs"), (byte) 1);
-        BaseFile base = BaseFile.open(source.resolve("metadata.mfs"));
-        long version = base.version();
+        withNewerLayouts(fileSystem.saved("saved"), source.resolve("metadata.mfs"), (byte) 1);
+        MetadataFile checkpoint = MetadataFile.open(source.resolve("metadata.mfs"));
+        long version = checkpoint.version();
         Files.writeString(
                 source.resolve("changelog.0.mfs"),
                 version + ": 1800000001|WORM_SEAL[3;forever]\n" + (version + 1)
                         + ": 1800000002|SESADD(#77,1,8,0000,0,0,999,999,0xFFFF,0,1,0x0,1,{new},/mnt/c):7\n");
 
-        Image image =
-                ImageAssembler.assemble(ImageSource.scan(source), directory.resolve("image"), OptionalLong.empty());
-        assertThat(image.nextVersion()).isEqualTo(version + 2);
+        ReplicaDir replica = ReplicaDirAssembler.assemble(
+                ReplicaDirSource.scan(source), directory.resolve("image"), OptionalLong.empty());
+        assertThat(replica.nextVersion()).isEqualTo(version + 2);
 
-        TakeoverLines follower = TakeoverLines.from(BaseFile.open(image.base()), SmallWorld.NOW);
-        for (String line : Files.readAllLines(image.changelog())) {
-            follower.accept(LogLine.split(line));
+        TakeoverEntries planner = TakeoverEntries.from(MetadataFile.open(replica.checkpoint()), SampleFileSystem.NOW);
+        for (String line : Files.readAllLines(replica.changelog())) {
+            planner.accept(ChangelogEntry.split(line));
         }
-        TakeoverLines.Plan plan = follower.at(version + 2, SmallWorld.NOW + 3, true, false);
-        assertThat(plan.lines()).extracting(LogLine::text).containsExactly("1800000003|SESDISCONNECTED(7)");
-        assertThat(plan.numbersAreSafe()).isFalse();
-        assertThat(follower.notUnderstood())
-                .contains("change without a name")
+        TakeoverEntries.Plan plan = planner.plan(version + 2, SampleFileSystem.NOW + 3, true, false);
+        assertThat(plan.entries()).extracting(ChangelogEntry::text).containsExactly("1800000003|SESDISCONNECTED(7)");
+        assertThat(plan.idsAreSafe()).isFalse();
+        assertThat(planner.unrecognized())
+                .contains("changelog operation without a name")
                 .anyMatch(name -> name.matches("section SESS 1\\.1\\d"))
                 .hasSizeBetween(5, 7);
     }
 
     @Test
-    void aComparisonLeavesOutWhatItDoesNotKnowAndSaysSo() throws Exception {
-        BaseFile saved = world.saved("compared");
-        BaseFile leader = newer(saved, directory.resolve("leader"), (byte) 1);
-        BaseFile here = newer(saved, directory.resolve("here"), (byte) 2);
+    void comparisonSkipsAndReportsSectionsWithUnknownLayout() throws Exception {
+        MetadataFile saved = fileSystem.saved("compared");
+        MetadataFile leader = withNewerLayouts(saved, directory.resolve("leader"), (byte) 1);
+        MetadataFile local = withNewerLayouts(saved, directory.resolve("here"), (byte) 2);
 
-        Comparison comparison = BaseComparison.of(leader, here);
+        ComparisonResult comparison = MetadataComparison.of(leader, local);
 
         assertThat(comparison.isEqual()).isTrue();
         assertThat(comparison.sections()).isEmpty();
-        assertThat(comparison.leftOut()).hasSize(saved.sections().size() + 1).contains("WORM (layout 1.0)");
+        assertThat(comparison.skipped()).hasSize(saved.sections().size() + 1).contains("WORM (layout 1.0)");
     }
 
-    private TakeoverLines follow(Predicate<String> unknown) throws IOException {
-        TakeoverLines follower = TakeoverLines.from(world.base(), SmallWorld.NOW);
-        for (LogLine line : history) {
-            String operation = line.operation().orElseThrow();
-            follower.accept(
+    private TakeoverEntries plannerWithUnknown(Predicate<String> unknown) throws IOException {
+        TakeoverEntries planner = TakeoverEntries.from(fileSystem.checkpoint(), SampleFileSystem.NOW);
+        for (ChangelogEntry entry : history) {
+            String operation = entry.operation().orElseThrow();
+            planner.accept(
                     unknown.test(operation)
-                            ? new LogLine(line.version(), line.text().replaceFirst(operation, renamed(operation)))
-                            : line);
+                            ? new ChangelogEntry(
+                                    entry.version(), entry.text().replaceFirst(operation, renamed(operation)))
+                            : entry);
         }
-        return follower;
+        return planner;
     }
 
-    private BaseFile restoredWith(String name, TakeoverLines follower) throws Exception {
-        List<LogLine> lines = new ArrayList<>(history);
-        for (LogLine line : follower.at(follower.nextVersion(), SmallWorld.NOW + 1, true, false)
-                .lines()) {
-            lines.add(line);
-            follower.accept(line);
+    private MetadataFile restoredWith(String name, TakeoverEntries planner) throws Exception {
+        List<ChangelogEntry> entries = new ArrayList<>(history);
+        for (ChangelogEntry entry : planner.plan(planner.nextVersion(), SampleFileSystem.NOW + 1, true, false)
+                .entries()) {
+            entries.add(entry);
+            planner.accept(entry);
         }
-        return world.restored("without-" + name, lines);
+        return fileSystem.replay("without-" + name, entries);
     }
 
-    /** The first letters tell what a change is about. */
+    /**
+     * Returns an unknown operation name. It keeps the first three letters, which indicate what the operation applies
+     * to.
+     */
     private static String renamed(String operation) {
         return operation.substring(0, 3) + "_NEW" + operation.substring(3);
     }
 
-    /** The same metadata with one more section, and every record of the others longer, in a later layout. */
-    private static BaseFile newer(BaseFile base, Path file, byte more) throws IOException {
+    /**
+     * Writes a copy of the metadata in which every section has a later layout version and longer records, and one
+     * section is added.
+     */
+    private static MetadataFile withNewerLayouts(MetadataFile checkpoint, Path file, byte filler) throws IOException {
         Map<String, byte[]> sections = new LinkedHashMap<>();
-        for (BaseFile.Section section : base.sections()) {
-            try (InputStream in = base.open(section)) {
+        for (MetadataFile.Section section : checkpoint.sections()) {
+            try (InputStream in = checkpoint.open(section)) {
                 byte[] content = in.readAllBytes();
                 byte[] longer = new byte[content.length * 2];
                 for (int i = 0; i < content.length; i++) {
                     longer[2 * i] = content[i];
-                    longer[2 * i + 1] = more;
+                    longer[2 * i + 1] = filler;
                 }
                 sections.put(section.name() + " 1.>", longer);
             }
         }
-        sections.put("WORM 1.0", new byte[] {more});
-        return BaseFile.open(TestBases.write(file, base.version(), base.metadataId(), sections));
+        sections.put("WORM 1.0", new byte[] {filler});
+        return MetadataFile.open(
+                TestMetadataFiles.write(file, checkpoint.version(), checkpoint.metadataId(), sections));
     }
 }

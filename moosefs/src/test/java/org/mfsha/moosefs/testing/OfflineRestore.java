@@ -6,17 +6,20 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
-import org.mfsha.moosefs.files.BaseFile;
+import org.mfsha.moosefs.files.MetadataFile;
 
-/** {@code mfsmaster restore}: loads, applies the changelogs, saves, ends; without any network. */
+/**
+ * Runs {@code mfsmaster restore}, which loads a checkpoint, replays the changelogs, saves the result and exits without
+ * using the network.
+ */
 public final class OfflineRestore {
     private static final Path BINARY =
             Path.of(System.getenv().getOrDefault("MFSHA_MOOSEFS", "/"), "usr/sbin/mfsmaster");
 
     private OfflineRestore() {}
 
-    /** Restores what is in the directory and tells where it was saved. */
-    public static BaseFile in(Path directory) throws IOException, InterruptedException {
+    /** Restores the metadata in the directory and returns the saved file. */
+    public static MetadataFile run(Path directory) throws IOException, InterruptedException {
         assumeTrue(Files.isExecutable(BINARY), "mfsmaster is not installed");
         Path home = directory.toAbsolutePath().getParent();
         Path configuration = home.resolve(directory.getFileName() + ".cfg");
@@ -28,11 +31,11 @@ public final class OfflineRestore {
                 .start();
         if (!restore.waitFor(2, TimeUnit.MINUTES)) {
             restore.destroyForcibly();
-            throw new IOException("mfsmaster restore does not end");
+            throw new IOException("mfsmaster restore did not finish within 2 minutes");
         }
         if (restore.exitValue() != 0) {
             throw new IOException("mfsmaster restore failed:\n" + Files.readString(log));
         }
-        return BaseFile.open(directory.resolve("metadata.mfs"));
+        return MetadataFile.open(directory.resolve("metadata.mfs"));
     }
 }

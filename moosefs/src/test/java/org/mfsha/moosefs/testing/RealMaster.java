@@ -14,7 +14,10 @@ import java.util.concurrent.TimeUnit;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.wire.MasterProbe;
 
-/** An unmodified mfsmaster at a loopback address of its own, where nobody else draws its ports, and with its own directory. */
+/**
+ * Runs an unmodified mfsmaster with its own data directory, on its own loopback address so that its ports do not
+ * conflict with other processes.
+ */
 public final class RealMaster implements AutoCloseable {
     private static final Path BINARY =
             Path.of(System.getenv().getOrDefault("MFSHA_MOOSEFS", "/"), "usr/sbin/mfsmaster");
@@ -31,20 +34,20 @@ public final class RealMaster implements AutoCloseable {
         this.host = host;
     }
 
-    /** A brand-new installation below {@code home}. */
-    public static RealMaster fresh(Path home) throws IOException, InterruptedException {
+    /** Starts mfsmaster on a new, empty installation under {@code home}. */
+    public static RealMaster startFresh(Path home) throws IOException, InterruptedException {
         Path data = Files.createDirectories(home.resolve("data"));
         Files.writeString(data.resolve("metadata.mfs"), "MFSM NEW");
-        return on(home, data);
+        return startOn(home, data);
     }
 
-    /** A master that restores what is in {@code data}. */
-    public static RealMaster on(Path home, Path data) throws IOException, InterruptedException {
-        return on(home, data, freeHost());
+    /** Starts an mfsmaster that restores the metadata in {@code data}. */
+    public static RealMaster startOn(Path home, Path data) throws IOException, InterruptedException {
+        return startOn(home, data, randomLoopbackAddress());
     }
 
-    /** The same at a given address of this machine. */
-    public static RealMaster on(Path home, Path data, String host) throws IOException, InterruptedException {
+    /** Starts an mfsmaster that restores the metadata in {@code data} and listens on the given local address. */
+    public static RealMaster startOn(Path home, Path data, String host) throws IOException, InterruptedException {
         assumeTrue(Files.isExecutable(BINARY), "mfsmaster is not installed");
         Files.createDirectories(home);
         RealMaster master = new RealMaster(home, data, host);
@@ -88,27 +91,27 @@ public final class RealMaster implements AutoCloseable {
     }
 
     public InetSocketAddress metaloggers() {
-        return new InetSocketAddress(host, MasterPorts.USUAL.metaloggers());
+        return new InetSocketAddress(host, MasterPorts.DEFAULT.metaloggers());
     }
 
     public InetSocketAddress clients() {
-        return new InetSocketAddress(host, MasterPorts.USUAL.clients());
+        return new InetSocketAddress(host, MasterPorts.DEFAULT.clients());
     }
 
-    /** Mounts the file system below {@code home}; unmounted by {@link #close}. */
+    /** Mounts the file system under {@code home} and returns the mount point. {@link #close} unmounts it. */
     public Path mount() throws IOException {
-        Path point = Files.createDirectories(home.resolve("mnt" + mounts.size()));
-        mounts.add(point);
-        run("timeout", "20", "mfsmount", "-H", host, point.toString());
-        return point;
+        Path mountPoint = Files.createDirectories(home.resolve("mnt" + mounts.size()));
+        mounts.add(mountPoint);
+        run("timeout", "20", "mfsmount", "-H", host, mountPoint.toString());
+        return mountPoint;
     }
 
-    public void unmount(Path point) throws IOException {
-        mounts.remove(point);
-        run("timeout", "20", "umount", "-l", point.toString());
+    public void unmount(Path mountPoint) throws IOException {
+        mounts.remove(mountPoint);
+        run("timeout", "20", "umount", "-l", mountPoint.toString());
     }
 
-    /** Stops it properly, so that it saves its metadata. */
+    /** Stops mfsmaster gracefully, so that it saves its metadata. */
     public void stop() throws InterruptedException {
         process.destroy();
         if (!process.waitFor(2, TimeUnit.MINUTES)) {
@@ -128,8 +131,8 @@ public final class RealMaster implements AutoCloseable {
     @Override
     public void close() throws IOException {
         try {
-            for (Path point : List.copyOf(mounts)) {
-                unmount(point);
+            for (Path mountPoint : List.copyOf(mounts)) {
+                unmount(mountPoint);
             }
         } finally {
             kill();
@@ -150,19 +153,19 @@ public final class RealMaster implements AutoCloseable {
             """.formatted(data, home, host, host, host);
     }
 
-    /** Runs a program to its good end. */
+    /** Runs a command and throws an exception if its exit status is not zero. */
     public static void run(String... command) throws IOException {
         Process tool = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .start();
         if (tool.onExit().join().exitValue() != 0) {
-            throw new IOException("failed: " + String.join(" ", command));
+            throw new IOException("command failed: " + String.join(" ", command));
         }
     }
 
-    /** An address of loopback that nobody uses but by a chance of one in millions. */
-    public static String freeHost() {
+    /** Returns a random loopback address. The chance that it is already in use is one in millions. */
+    public static String randomLoopbackAddress() {
         var random = ThreadLocalRandom.current();
         return "127." + random.nextInt(1, 255) + "." + random.nextInt(1, 255) + "." + random.nextInt(1, 255);
     }

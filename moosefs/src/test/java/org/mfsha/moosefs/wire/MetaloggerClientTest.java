@@ -11,81 +11,82 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.mfsha.moosefs.files.LogLine;
+import org.mfsha.moosefs.files.ChangelogEntry;
 
 class MetaloggerClientTest {
-    private static final Duration LONG = Duration.ofSeconds(10);
+    private static final Duration LONG_TIMEOUT = Duration.ofSeconds(10);
 
     @ParameterizedTest
     @ValueSource(strings = {"", "no end", "two\0ends\0", "line\nend\0", "\r\0"})
-    void aChangeWhoseTextIsNotOneLineIsRefused(String text) throws Exception {
+    void rejectsEntryThatIsNotOneNulTerminatedLine(String text) throws Exception {
         try (FakeMaster master = new FakeMaster((_, out) -> {
-                    change(out, 5, text);
-                    Thread.sleep(LONG);
+                    writeEntry(out, 5, text);
+                    Thread.sleep(LONG_TIMEOUT);
                 });
                 MetaloggerClient client = MetaloggerClient.connect(master.address())) {
-            assertThatThrownBy(() -> client.next(LONG))
+            assertThatThrownBy(() -> client.next(LONG_TIMEOUT))
                     .isInstanceOf(ProtocolException.class)
-                    .hasMessageContaining("change from");
+                    .hasMessageContaining("changelog entry from");
         }
     }
 
     @Test
-    void whatALaterMooseFsTellsBesidesItsChangesIsIgnored() throws Exception {
+    void ignoresUnknownPacketsFromNewerMooseFs() throws Exception {
         try (FakeMaster master = new FakeMaster((_, out) -> {
-                    FakeMaster.packet(out, 999, new byte[3]);
-                    FakeMaster.packet(out, Packet.METACHANGES_LOG, new byte[] {0x77, 1});
-                    change(out, 5, "1|IDLE()\0");
-                    Thread.sleep(LONG);
+                    FakeMaster.writePacket(out, 999, new byte[3]);
+                    FakeMaster.writePacket(out, Packet.METACHANGES_LOG, new byte[] {0x77, 1});
+                    writeEntry(out, 5, "1|IDLE()\0");
+                    Thread.sleep(LONG_TIMEOUT);
                 });
                 MetaloggerClient client = MetaloggerClient.connect(master.address())) {
-            assertThat(client.next(LONG)).contains(new MetaloggerEvent.Change(new LogLine(5, "1|IDLE()")));
+            assertThat(client.next(LONG_TIMEOUT))
+                    .contains(new MetaloggerEvent.NewEntry(new ChangelogEntry(5, "1|IDLE()")));
         }
     }
 
     @Test
-    void afterAResumeABarrierWaitsUntilHeldBackGroupsHaveCome() throws Exception {
+    void barrierAfterResumeWaitsForAllBatchesOfOldEntries() throws Exception {
         try (FakeMaster master = new FakeMaster((in, out) -> {
-                    FakeMaster.take(in); // register
-                    byte[] probe = FakeMaster.take(in);
-                    byte[] barrier = FakeMaster.take(in);
+                    FakeMaster.readPacket(in); // register
+                    byte[] probe = FakeMaster.readPacket(in);
+                    byte[] barrier = FakeMaster.readPacket(in);
                     DataOutputStream buffered = new DataOutputStream(new java.io.BufferedOutputStream(out, 1 << 16));
                     for (int version = 1; version <= 10_000; version++) {
-                        change(buffered, version, "1|IDLE()\0");
+                        writeEntry(buffered, version, "1|IDLE()\0");
                     }
-                    FakeMaster.packet(buffered, Packet.VERSION, version(probe));
-                    FakeMaster.packet(buffered, Packet.VERSION, version(barrier));
-                    change(buffered, 10_001, "1|IDLE()\0");
+                    FakeMaster.writePacket(buffered, Packet.VERSION, versionReply(probe));
+                    FakeMaster.writePacket(buffered, Packet.VERSION, versionReply(barrier));
+                    writeEntry(buffered, 10_001, "1|IDLE()\0");
                     buffered.flush();
-                    FakeMaster.packet(out, Packet.VERSION, version(FakeMaster.take(in)));
-                    FakeMaster.packet(out, Packet.VERSION, version(FakeMaster.take(in)));
-                    Thread.sleep(LONG);
+                    FakeMaster.writePacket(out, Packet.VERSION, versionReply(FakeMaster.readPacket(in)));
+                    FakeMaster.writePacket(out, Packet.VERSION, versionReply(FakeMaster.readPacket(in)));
+                    Thread.sleep(LONG_TIMEOUT);
                 });
                 MetaloggerClient client = MetaloggerClient.connect(master.address())) {
             client.registerResume(1);
             long id = client.barrier();
-            long changes = 0;
-            MetaloggerEvent event = client.next(LONG).orElseThrow();
-            while (event instanceof MetaloggerEvent.Change) {
-                changes++;
-                event = client.next(LONG).orElseThrow();
+            long entryCount = 0;
+            MetaloggerEvent event = client.next(LONG_TIMEOUT).orElseThrow();
+            while (event instanceof MetaloggerEvent.NewEntry) {
+                entryCount++;
+                event = client.next(LONG_TIMEOUT).orElseThrow();
             }
             assertThat(event).isEqualTo(new MetaloggerEvent.Barrier(id));
-            assertThat(changes).isEqualTo(10_001);
+            assertThat(entryCount).isEqualTo(10_001);
         }
     }
 
-    private static byte[] version(byte[] probe) {
+    private static byte[] versionReply(byte[] probe) {
         return ByteBuffer.allocate(8).put(probe).putInt(0x000300EA).array();
     }
 
-    private static void change(DataOutputStream out, long version, String text) throws IOException {
+    private static void writeEntry(DataOutputStream out, long version, String text) throws IOException {
         byte[] bytes = text.getBytes(StandardCharsets.ISO_8859_1);
         byte[] payload = ByteBuffer.allocate(9 + bytes.length)
                 .put((byte) 0xFF)
                 .putLong(version)
                 .put(bytes)
                 .array();
-        FakeMaster.packet(out, Packet.METACHANGES_LOG, payload);
+        FakeMaster.writePacket(out, Packet.METACHANGES_LOG, payload);
     }
 }

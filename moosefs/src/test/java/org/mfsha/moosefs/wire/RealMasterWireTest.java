@@ -16,78 +16,82 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.moosefs.files.BaseFile;
-import org.mfsha.moosefs.files.LogLine;
+import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.testing.RealMaster;
 
 @Tag("moosefs")
 class RealMasterWireTest {
-    private static final Duration LONG = Duration.ofSeconds(60);
+    private static final Duration LONG_TIMEOUT = Duration.ofSeconds(60);
 
     @TempDir
     Path directory;
 
     @Test
-    void aBarrierComesAfterEveryChangeAcknowledgedBeforeItAndLinesAreTheMastersOwn() throws Exception {
-        try (RealMaster master = RealMaster.fresh(directory);
+    void barrierFollowsAllAcknowledgedEntriesAndEntriesMatchMastersChangelog() throws Exception {
+        try (RealMaster master = RealMaster.startFresh(directory);
                 MetaloggerClient client = MetaloggerClient.connect(master.metaloggers())) {
             client.registerFresh();
             Path mount = master.mount();
-            List<LogLine> lines = new ArrayList<>();
+            List<ChangelogEntry> entries = new ArrayList<>();
             for (int round = 0; round < 20; round++) {
                 for (int i = 0; i < 50; i++) {
                     Files.createDirectory(mount.resolve("d" + round + "-" + i));
                 }
-                lines.addAll(linesUntil(client, client.barrier()));
+                entries.addAll(entriesUntil(client, client.barrier()));
                 String last = ",d" + round + "-49,";
-                assertThat(lines).anyMatch(line -> line.text().contains("CREATE(1" + last));
+                assertThat(entries).anyMatch(entry -> entry.text().contains("CREATE(1" + last));
             }
             String file = Files.readString(master.data().resolve("changelog.0.mfs"));
             StringBuilder received = new StringBuilder();
-            lines.forEach(line -> received.append(line.version() + ": " + line.text() + "\n"));
-            assertThat(file).contains(received); // SETMETAID came before we registered
+            entries.forEach(entry -> received.append(entry.version() + ": " + entry.text() + "\n"));
+            assertThat(file).contains(received); // The file also contains SETMETAID, which was logged before the client
+            // registered.
         }
     }
 
     @Test
-    void aResumedConnectionGetsTheOldChangesFromTheWantedVersionOn() throws Exception {
-        try (RealMaster master = RealMaster.fresh(directory)) {
+    void resumedConnectionReceivesOldEntriesStartingAtRequestedVersion() throws Exception {
+        try (RealMaster master = RealMaster.startFresh(directory)) {
             Path mount = master.mount();
             for (int i = 0; i < 100; i++) {
                 Files.createDirectory(mount.resolve("d" + i));
             }
             try (MetaloggerClient client = MetaloggerClient.connect(master.metaloggers())) {
                 client.registerResume(5);
-                List<LogLine> lines = linesUntil(client, client.barrier());
-                assertThat(lines.getFirst().version()).isEqualTo(5);
-                assertThat(lines).hasSizeGreaterThanOrEqualTo(97);
+                List<ChangelogEntry> entries = entriesUntil(client, client.barrier());
+                assertThat(entries.getFirst().version()).isEqualTo(5);
+                assertThat(entries).hasSizeGreaterThanOrEqualTo(97);
             }
         }
     }
 
     @Test
-    void aBarrierAfterALongResumeComesBehindAllGroupsOfOldChanges() throws Exception {
-        try (RealMaster master = RealMaster.fresh(directory)) {
+    void barrierAfterLongResumeFollowsAllBatchesOfOldEntries() throws Exception {
+        try (RealMaster master = RealMaster.startFresh(directory)) {
             Path mount = master.mount();
-            makeDirectories(mount, 12_000); // more than one group of 10,000 changes
-            long made = versionOf(master);
+            createDirectories(mount, 12_000); // more than one batch of 10,000 entries
+            long masterVersion = versionOf(master);
             try (MetaloggerClient client = MetaloggerClient.connect(master.metaloggers())) {
                 client.registerResume(1);
-                List<LogLine> lines = linesUntil(client, client.barrier());
-                assertThat(lines.getFirst().version()).isEqualTo(1);
-                assertThat(lines.getLast().version()).isGreaterThanOrEqualTo(made - 1);
+                List<ChangelogEntry> entries = entriesUntil(client, client.barrier());
+                assertThat(entries.getFirst().version()).isEqualTo(1);
+                assertThat(entries.getLast().version()).isGreaterThanOrEqualTo(masterVersion - 1);
             }
         }
     }
 
-    /** With a connection of its own: mfsmaster ends one that was silent for ten seconds. */
+    /**
+     * Queries the metadata version over a new connection, because mfsmaster closes a connection that has been idle for
+     * ten seconds.
+     */
     private static long versionOf(RealMaster master) throws IOException {
-        try (MasterProbe probe = MasterProbe.connect(master.clients(), LONG)) {
+        try (MasterProbe probe = MasterProbe.connect(master.clients(), LONG_TIMEOUT)) {
             return probe.info().metaVersion();
         }
     }
 
-    private static void makeDirectories(Path mount, int count) throws InterruptedException {
+    private static void createDirectories(Path mount, int count) throws InterruptedException {
         AtomicInteger next = new AtomicInteger();
         List<Thread> threads = new ArrayList<>();
         for (int i = 0; i < 8; i++) {
@@ -103,11 +107,11 @@ class RealMasterWireTest {
     }
 
     @Test
-    void aNewMasterHasNeverSavedAndAfterAStopItsBaseCanBeDownloaded() throws Exception {
-        try (RealMaster master = RealMaster.fresh(directory)) {
+    void downloadReportsNeverSavedForNewMasterAndSucceedsAfterRestart() throws Exception {
+        try (RealMaster master = RealMaster.startFresh(directory)) {
             Path first = Files.createDirectory(directory.resolve("first"));
-            assertThat(BaseDownload.into(first, master.metaloggers(), LONG))
-                    .isEqualTo(new BaseDownload.Result.NeverSaved());
+            assertThat(CheckpointDownload.into(first, master.metaloggers(), LONG_TIMEOUT))
+                    .isEqualTo(new CheckpointDownload.Result.NeverSaved());
             assertThat(first).isEmptyDirectory();
 
             master.stop();
@@ -115,10 +119,10 @@ class RealMasterWireTest {
             Path mount = master.mount();
             Files.createDirectory(mount.resolve("after"));
             Path second = Files.createDirectory(directory.resolve("second"));
-            BaseDownload.Result result = BaseDownload.into(second, master.metaloggers(), LONG);
-            assertThat(result).isInstanceOfSatisfying(BaseDownload.Result.Complete.class, complete -> {
-                assertThat(complete.base().version()).isEqualTo(2);
-                assertThat(complete.base().metadataId()).isNotZero();
+            CheckpointDownload.Result result = CheckpointDownload.into(second, master.metaloggers(), LONG_TIMEOUT);
+            assertThat(result).isInstanceOfSatisfying(CheckpointDownload.Result.Complete.class, complete -> {
+                assertThat(complete.checkpoint().version()).isEqualTo(2);
+                assertThat(complete.checkpoint().metadataId()).isNotZero();
             });
             assertThat(second.resolve("changelog.0.mfs")).content().contains("CREATE(1,after,");
             assertThat(second).isDirectoryNotContaining("glob:**.part");
@@ -126,24 +130,26 @@ class RealMasterWireTest {
     }
 
     @Test
-    void whatTheMasterSavedLastCanBeLookedAtAndDownloadedWithoutItsChangelogs() throws Exception {
-        try (RealMaster master = RealMaster.fresh(directory)) {
-            assertThat(BaseDownload.look(master.metaloggers(), LONG)).isEmpty();
+    void probesAndDownloadsLatestCheckpointWithoutChangelogs() throws Exception {
+        try (RealMaster master = RealMaster.startFresh(directory)) {
+            assertThat(CheckpointDownload.probe(master.metaloggers(), LONG_TIMEOUT))
+                    .isEmpty();
 
             master.stop();
             master.start();
             Path target = Files.createDirectory(directory.resolve("target"));
-            BaseFile base = BaseDownload.baseInto(target, master.metaloggers(), LONG);
-            assertThat(BaseDownload.look(master.metaloggers(), LONG))
-                    .contains(new BaseDownload.Saved(base.version(), base.metadataId(), base.sizeBytes()));
-            assertThat(target.toFile().list()).containsExactly(BaseDownload.BASE_NAME);
+            MetadataFile checkpoint = CheckpointDownload.checkpointInto(target, master.metaloggers(), LONG_TIMEOUT);
+            assertThat(CheckpointDownload.probe(master.metaloggers(), LONG_TIMEOUT))
+                    .contains(new CheckpointDownload.CheckpointInfo(
+                            checkpoint.version(), checkpoint.metadataId(), checkpoint.sizeBytes()));
+            assertThat(target.toFile().list()).containsExactly(CheckpointDownload.CHECKPOINT_NAME);
         }
     }
 
     @Test
-    void theProbeTellsVersionPositionClientsAndChunkservers() throws Exception {
-        try (RealMaster master = RealMaster.fresh(directory);
-                MasterProbe probe = MasterProbe.connect(master.clients(), LONG)) {
+    void probeReportsMooseFsVersionMetadataVersionClientsAndChunkservers() throws Exception {
+        try (RealMaster master = RealMaster.startFresh(directory);
+                MasterProbe probe = MasterProbe.connect(master.clients(), LONG_TIMEOUT)) {
             assertThat(probe.version().major()).isGreaterThanOrEqualTo(3);
             long before = probe.info().metaVersion();
             Path mount = master.mount();
@@ -159,8 +165,8 @@ class RealMasterWireTest {
     }
 
     @Test
-    void aFrozenMasterStillAcceptsConnectionsButDoesNotAnswerTheProbe() throws Exception {
-        try (RealMaster master = RealMaster.fresh(directory)) {
+    void frozenMasterAcceptsConnectionButProbeTimesOut() throws Exception {
+        try (RealMaster master = RealMaster.startFresh(directory)) {
             master.signal("STOP");
             try (MasterProbe probe = MasterProbe.connect(master.clients(), Duration.ofMillis(300))) {
                 assertThatThrownBy(probe::version).isInstanceOf(SocketTimeoutException.class);
@@ -171,22 +177,22 @@ class RealMasterWireTest {
     }
 
     @Test
-    void aDownloadFromNobodyLeavesNothingBehind() throws IOException {
-        assertThatThrownBy(() -> BaseDownload.into(
+    void downloadFromClosedPortFailsAndLeavesNoFiles() throws IOException {
+        assertThatThrownBy(() -> CheckpointDownload.into(
                         directory, new InetSocketAddress(InetAddress.getLoopbackAddress(), 1), Duration.ofSeconds(2)))
                 .isInstanceOf(IOException.class);
         assertThat(directory).isEmptyDirectory();
     }
 
-    private static List<LogLine> linesUntil(MetaloggerClient client, long barrier) throws IOException {
-        List<LogLine> lines = new ArrayList<>();
+    private static List<ChangelogEntry> entriesUntil(MetaloggerClient client, long barrier) throws IOException {
+        List<ChangelogEntry> entries = new ArrayList<>();
         while (true) {
-            MetaloggerEvent event = client.next(LONG).orElseThrow();
+            MetaloggerEvent event = client.next(LONG_TIMEOUT).orElseThrow();
             switch (event) {
-                case MetaloggerEvent.Change change -> lines.add(change.line());
+                case MetaloggerEvent.NewEntry newEntry -> entries.add(newEntry.entry());
                 case MetaloggerEvent.Barrier(long id)
                 when id == barrier -> {
-                    return lines;
+                    return entries;
                 }
                 default -> throw new AssertionError("unexpected " + event);
             }

@@ -13,45 +13,43 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
-/** mfsha(8). */
+/** Generates the manual page mfsha(8) from picocli's command model. */
 public final class CommandsPage {
-    /** So wide that no synopsis is broken into lines. */
-    private static final int WHOLE = 1_000;
+    /** A usage width large enough to keep every synopsis on one line. */
+    private static final int UNWRAPPED_WIDTH = 1_000;
 
-    private static final Pattern EXPLAINED = Pattern.compile("  (\\S+) +(.*)");
+    private static final Pattern FOOTER_COMMAND = Pattern.compile("  (\\S+) +(.*)");
 
     private CommandsPage() {}
 
     /**
-     * Writes the page.
+     * Returns the page in troff format.
      *
-     * @param root the command {@code mfsha}
+     * @param root the top-level {@code mfsha} command
      */
-    public static String of(CommandSpec root, Edition edition) {
-        Page page = new TroffPage("mfsha", 8, edition, "automatic failover of the MooseFS master")
+    public static String render(CommandSpec root, ManFooter footer) {
+        Page page = new TroffPage("mfsha", 8, footer, "automatic failover of the MooseFS master")
                 .section("SYNOPSIS")
                 .paragraph("`mfsha` COMMAND [OPTIONS]")
                 .section("DESCRIPTION")
                 .paragraph(
-                        "mfsha keeps a MooseFS file system served when its master is lost. An agent, `mfsha run`, runs on"
-                                + " every node. The agents elect a leader, whose mfsmaster serves at a shared address. Every other"
-                                + " candidate has a standby: an mfsmaster that has loaded the metadata and follows every change.");
+                        "mfsha keeps a MooseFS file system available when its master fails. An agent (`mfsha run`) runs on every node. The agents elect a leader, whose mfsmaster serves clients at a virtual IP. Every other candidate (a node that can run mfsmaster) runs a hot standby: an mfsmaster that has loaded the metadata and continuously replays the leader's changelog.");
         describe(root, page);
         return page.section("SEE ALSO")
-                .paragraph("mfsha.cfg(5), mfsmaster(8), mfsmaster.cfg(5), and the guide in /usr/share/doc/mfsha/docs:"
-                        + " quick-start.md, trouble.md, tasks.md, reference.md")
+                .paragraph(
+                        "mfsha.cfg(5), mfsmaster(8), mfsmaster.cfg(5), and the documentation in /usr/share/doc/mfsha/docs:"
+                                + " quick-start.md, how-to/troubleshooting.md, how-to/operations.md, reference/manual.md")
                 .toString();
     }
 
-    /** Adds the commands, their exit statuses and mfsha's files. */
+    /** Appends the sections on commands, exit statuses and files to the page. */
     public static void describe(CommandSpec root, Page page) {
         page.section("COMMANDS")
                 .paragraph(
-                        "All of them need root. They read /etc/mfs/mfsha.cfg, or the file that `-c FILE` names. Every one"
-                                + " explains itself with `--help`.");
-        visible(root).forEach(command -> describeOne(command, page));
-        page.subsection("For the hooks of an external elector");
-        forElectors(root).forEach((name, meaning) -> page.item("mfsha " + name, meaning));
+                        "All commands must be run as root. They read /etc/mfs/mfsha.cfg, or the file given with `-c FILE`. Every command accepts `--help`.");
+        visibleSubcommands(root).forEach(command -> describeCommand(command, page));
+        page.subsection("Commands for the hooks of an external failover manager");
+        externalElectionCommands(root).forEach((name, description) -> page.item("mfsha " + name, description));
         page.section("EXIT STATUS");
         root.usageMessage().exitCodeList().forEach(page::item);
         describeFiles(page);
@@ -59,42 +57,49 @@ public final class CommandsPage {
 
     private static void describeFiles(Page page) {
         page.section("FILES")
-                .item("/etc/mfs/mfsha.cfg", "the configuration")
+                .item("/etc/mfs/mfsha.cfg", "configuration file")
                 .item(
                         "/etc/mfs/mfsha.key",
-                        "the cluster's key, the same on every node; who has it can speak as any node")
-                .item("/etc/mfs/mfsha.d", "your hooks")
-                .item(
-                        "/usr/share/mfsha",
-                        "hooks that come with mfsha: for MooseFS's monitor, for ucarp and for keepalived")
+                        "cluster key, identical on every node; anyone who has it can impersonate any node")
+                .item("/etc/mfs/mfsha.d", "hooks installed by the operator")
+                .item("/usr/share/mfsha", "hooks shipped with mfsha, for the MooseFS web monitor, ucarp and keepalived")
                 .item(
                         "/var/lib/mfsha",
-                        "`DATA_PATH`: everything that mfsha writes. It belongs to this node at this time: do"
-                                + " not copy it to another node, and do not restore it from a backup or a snapshot")
-                .item("DATA_PATH/ballot, in-sync, electorate, session", "what this node has promised to the others")
-                .item("DATA_PATH/maintenance", "there while `mfsha maintenance` keeps this node from leading")
+                        "`DATA_PATH`, which contains all state that mfsha writes; it is valid only for this node and only in its current state, so do not copy it to another node or restore it from a backup or snapshot")
                 .item(
-                        "DATA_PATH/images/N",
-                        "an image: metadata and changes as MooseFS's own files. The newest is in use")
-                .item("DATA_PATH/journals", "the leader's second copy of the changes that its mfsmaster makes")
-                .item("DATA_PATH/archive", "former metadata and all changes, for `mfsha restore`")
-                .item("DATA_PATH/history.jsonl, lost", "takeovers, and the changes that were lost with them")
+                        "DATA_PATH/voter-state, in-sync, election-settings, session",
+                        "persistent election state, including the promises that this node has made to other nodes")
+                .item("DATA_PATH/maintenance", "exists while this node is in maintenance mode (`mfsha maintenance`)")
+                .item(
+                        "DATA_PATH/replicas/N",
+                        "a replica directory, with a metadata checkpoint and changelog in MooseFS format; the newest one is in use")
+                .item(
+                        "DATA_PATH/leader-log",
+                        "leader log, the leader's second copy of the changelog that its mfsmaster writes")
+                .item(
+                        "DATA_PATH/archive",
+                        "archived metadata checkpoints and all changelog entries, used by `mfsha restore`")
+                .item("DATA_PATH/history.jsonl, lost", "takeover history, and the changes lost in each takeover")
                 .item(
                         "DATA_PATH/moosefs-config, moosefs-config-version",
-                        "the MooseFS configuration that `mfsha apply` has distributed, and the latest version known to exist")
-                .item("DATA_PATH/skipped-entries", "the changelog entries that this node's standby skips")
+                        "MooseFS configuration distributed by `mfsha apply`, and the latest configuration version known to exist")
+                .item(
+                        "DATA_PATH/skipped-entries",
+                        "changelog entries that this node's standby skips (`mfsha skip-entry`)")
                 .item("DATA_PATH/verifications.jsonl", "results of `mfsha verify`")
                 .item(
                         "DATA_PATH/run",
-                        "`mfsmaster-N.cfg` is the configuration that the mfsmaster of image N got,"
-                                + " `mfsmaster-N.log` is what it printed");
+                        "configuration (`mfsmaster-N.cfg`) and output (`mfsmaster-N.log`) of the mfsmaster that runs on replica N");
     }
 
-    /** What the launcher has another program do is no subcommand: only the help's last lines tell of it. */
-    static Map<String, String> forElectors(CommandSpec root) {
+    /**
+     * Returns the commands for external failover managers, mapped to their descriptions. They are parsed from the help
+     * footer, because the launcher passes them to another program and picocli has no subcommands for them.
+     */
+    static Map<String, String> externalElectionCommands(CommandSpec root) {
         Map<String, String> commands = new LinkedHashMap<>();
         for (String line : root.usageMessage().footer()) {
-            Matcher command = EXPLAINED.matcher(line);
+            Matcher command = FOOTER_COMMAND.matcher(line);
             if (command.matches()) {
                 commands.put(command.group(1), command.group(2));
             }
@@ -102,26 +107,26 @@ public final class CommandsPage {
         return commands;
     }
 
-    /** The commands below one that are for people. */
-    static Stream<CommandSpec> visible(CommandSpec parent) {
+    /** Returns the subcommands that are not hidden. */
+    static Stream<CommandSpec> visibleSubcommands(CommandSpec parent) {
         return parent.subcommands().values().stream()
                 .map(CommandLine::getCommandSpec)
                 .filter(command -> !command.usageMessage().hidden());
     }
 
-    /** Without {@code --help}, which every command has. */
+    /** Returns the visible options of a command, except {@code --help}, which every command has. */
     static List<OptionSpec> options(CommandSpec command) {
         return command.options().stream()
                 .filter(option -> !option.hidden() && !option.usageHelp())
                 .toList();
     }
 
-    private static void describeOne(CommandSpec command, Page page) {
-        if (visible(command).findAny().isPresent()) {
-            visible(command).forEach(below -> describeOne(below, page));
+    private static void describeCommand(CommandSpec command, Page page) {
+        if (visibleSubcommands(command).findAny().isPresent()) {
+            visibleSubcommands(command).forEach(subcommand -> describeCommand(subcommand, page));
             return;
         }
-        command.usageMessage().width(WHOLE);
+        command.usageMessage().width(UNWRAPPED_WIDTH);
         String synopsis = new Help(command, Help.defaultColorScheme(Help.Ansi.OFF))
                 .synopsis(0)
                 .replace(" [-h]", "")
@@ -139,7 +144,7 @@ public final class CommandsPage {
         }
         for (OptionSpec option : options(command)) {
             if (option.longestName().equals("--config")) {
-                continue; // The same everywhere, and told once.
+                continue; // Common to all commands and documented once.
             }
             String names = String.join(", ", option.names());
             String value = option.arity().max() > 0 ? " " + option.paramLabel() : "";
@@ -147,7 +152,7 @@ public final class CommandsPage {
         }
     }
 
-    /** An empty line ends one. */
+    /** Joins the lines into paragraphs, which are separated by empty lines. */
     private static List<String> paragraphs(String... lines) {
         return Stream.of(String.join("\n", lines).split("\n\n", -1))
                 .map(paragraph ->

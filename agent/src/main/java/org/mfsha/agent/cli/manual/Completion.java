@@ -6,18 +6,20 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** Completion for bash: of commands, of options after a {@code -}, and of files everywhere else. */
+/**
+ * Generates the bash completion script, which completes commands, options after a {@code -}, and file names otherwise.
+ */
 public final class Completion {
     private Completion() {}
 
     /**
-     * Writes the script.
+     * Returns the text of the script.
      *
-     * @param root the command {@code mfsha}
+     * @param root the top-level {@code mfsha} command
      */
-    public static String of(CommandSpec root) {
+    public static String render(CommandSpec root) {
         List<String> lines = new ArrayList<>();
-        add(root, CommandsPage.forElectors(root).keySet().stream(), lines);
+        add(root, CommandsPage.externalElectionCommands(root).keySet().stream(), lines);
         return """
             # Completes mfsha's commands and options in bash.
             _mfsha() {
@@ -34,15 +36,15 @@ public final class Completion {
             """.formatted(String.join("", lines));
     }
 
-    private static void add(CommandSpec command, Stream<String> more, List<String> lines) {
+    private static void add(CommandSpec command, Stream<String> extraWords, List<String> lines) {
         List<String> words = Stream.of(
-                        CommandsPage.visible(command).map(CommandSpec::name),
-                        more,
+                        CommandsPage.visibleSubcommands(command).map(CommandSpec::name),
+                        extraWords,
                         CommandsPage.options(command).stream().map(OptionSpec::longestName),
                         Stream.of("--help"))
-                .flatMap(some -> some)
+                .flatMap(stream -> stream)
                 .toList();
         lines.add("        ['" + command.qualifiedName() + "']='" + String.join(" ", words) + "'\n");
-        CommandsPage.visible(command).forEach(below -> add(below, Stream.empty(), lines));
+        CommandsPage.visibleSubcommands(command).forEach(subcommand -> add(subcommand, Stream.empty(), lines));
     }
 }

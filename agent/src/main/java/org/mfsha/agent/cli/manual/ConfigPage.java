@@ -6,8 +6,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * mfsha.cfg(5), from the commented example that is installed as the configuration. The example consists of blocks between empty
- * lines: a heading in a frame, or what a key means and the key with its default.
+ * Generates the manual page mfsha.cfg(5) from the commented sample configuration that the package installs. The sample
+ * consists of blocks separated by empty lines. A block is a framed heading, a plain paragraph, or the description of a
+ * key followed by the key with its default value.
  */
 public final class ConfigPage {
     private static final Pattern KEY = Pattern.compile("# ([A-Z_]+ = .*)");
@@ -16,17 +17,17 @@ public final class ConfigPage {
     private ConfigPage() {}
 
     /**
-     * Writes the page.
+     * Returns the page in troff format.
      *
-     * @param example text of {@code mfsha.cfg.dist}
+     * @param example the contents of {@code mfsha.cfg.dist}
      */
-    public static String of(String example, Edition edition) {
-        Page page = new TroffPage("mfsha.cfg", 5, edition, "configuration of mfsha(8)");
+    public static String render(String example, ManFooter footer) {
+        Page page = new TroffPage("mfsha.cfg", 5, footer, "configuration of mfsha(8)");
         describe(example, page);
         return page.section("SEE ALSO").paragraph("mfsha(8), mfsmaster.cfg(5)").toString();
     }
 
-    /** Adds every key with its meaning. */
+    /** Appends every configuration key and its description to the page. */
     public static void describe(String example, Page page) {
         page.section("CONFIGURATION");
         for (String block : example.strip().split("\n{2,}", -1)) {
@@ -36,14 +37,14 @@ public final class ConfigPage {
             if (heading.matches()) {
                 page.subsection(heading.group(1));
             } else if (key.matches()) {
-                page.item(key.group(1), joined(lines.subList(0, lines.size() - 1)));
+                page.item(key.group(1), joinCommentLines(lines.subList(0, lines.size() - 1)));
             } else {
-                page.paragraph(joined(lines));
+                page.paragraph(joinCommentLines(lines));
             }
         }
     }
 
-    private static String joined(List<String> comment) {
+    private static String joinCommentLines(List<String> comment) {
         return comment.stream().map(line -> line.replaceFirst("^# ?", "")).collect(Collectors.joining(" "));
     }
 }

@@ -1,16 +1,19 @@
 package org.mfsha.agent.cli.manual;
 
-/** A manual that grows from top to bottom. In its texts a command stands between {@code `}. Not thread-safe. */
+/**
+ * Builds a manual page by appending sections, paragraphs and items. In the text, commands are enclosed in backticks.
+ * Not thread-safe.
+ */
 public interface Page {
-    /** Begins a part of the page. */
+    /** Starts a section. */
     Page section(String title);
 
-    /** Begins a part of a section. */
+    /** Starts a subsection of the current section. */
     Page subsection(String title);
 
-    /** Adds a text. */
-    Page paragraph(String words);
+    /** Appends a paragraph. */
+    Page paragraph(String content);
 
-    /** Explains a word: an option, a key, a file. */
-    Page item(String word, String meaning);
+    /** Appends a term, such as an option, a configuration key or a file, with its description. */
+    Page item(String term, String description);
 }

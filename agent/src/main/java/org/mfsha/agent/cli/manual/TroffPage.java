@@ -2,64 +2,67 @@ package org.mfsha.agent.cli.manual;
 
 import java.util.Locale;
 
-/** In the language of groff_man(7). */
+/** Renders a manual page with the groff_man(7) macros. */
 final class TroffPage implements Page {
     private final StringBuilder text = new StringBuilder();
 
     /**
-     * Begins one.
+     * Starts a page with its title line and NAME section.
      *
-     * @param purpose what apropos(1) shows, without a full stop
+     * @param purpose the one-line summary that apropos(1) shows, without a full stop
      */
-    TroffPage(String name, int section, Edition edition, String purpose) {
-        // Not justified: a synopsis may have words as long as a line.
+    TroffPage(String name, int section, ManFooter footer, String purpose) {
+        // Turn off justification, because a synopsis may contain words as long as a line.
         text.append(".TH \"%s\" %d \"%s\" \"mfsha %s\"\n.ad l\n"
                 .formatted(
-                        escaped(name.toUpperCase(Locale.ROOT)),
+                        escape(name.toUpperCase(Locale.ROOT)),
                         section,
-                        escaped(edition.date()),
-                        escaped(edition.version())));
+                        escape(footer.date()),
+                        escape(footer.version())));
         section("NAME");
-        text.append(escaped(name)).append(" \\- ").append(escaped(purpose)).append('\n');
+        text.append(escape(name)).append(" \\- ").append(escape(purpose)).append('\n');
     }
 
     @Override
     public Page section(String title) {
-        text.append(".SH \"").append(escaped(title)).append("\"\n");
+        text.append(".SH \"").append(escape(title)).append("\"\n");
         return this;
     }
 
     @Override
     public Page subsection(String title) {
-        text.append(".SS \"").append(escaped(title)).append("\"\n");
+        text.append(".SS \"").append(escape(title)).append("\"\n");
         return this;
     }
 
     @Override
-    public Page paragraph(String words) {
-        text.append(".PP\n").append(withCommandsInBold(words)).append('\n');
+    public Page paragraph(String content) {
+        text.append(".PP\n").append(withCommandsInBold(content)).append('\n');
         return this;
     }
 
     @Override
-    public Page item(String word, String meaning) {
-        text.append(".TP\n\\fB").append(escaped(word)).append("\\fR\n");
-        text.append(withCommandsInBold(meaning)).append('\n');
+    public Page item(String term, String description) {
+        text.append(".TP\n\\fB").append(escape(term)).append("\\fR\n");
+        text.append(withCommandsInBold(description)).append('\n');
         return this;
     }
 
-    private static String withCommandsInBold(String words) {
+    private static String withCommandsInBold(String content) {
         StringBuilder line = new StringBuilder();
         boolean command = false;
-        for (String part : words.split("`", -1)) {
-            line.append(command ? "\\fB" + escaped(part) + "\\fR" : escaped(part));
+        for (String part : content.split("`", -1)) {
+            line.append(command ? "\\fB" + escape(part) + "\\fR" : escape(part));
             command = !command;
         }
         return line.toString();
     }
 
-    /** Text in which nothing is a command of troff, and a minus is one that a reader can copy. */
-    static String escaped(String plain) {
+    /**
+     * Escapes text so that troff interprets none of it, and so that hyphens and quotes can be copied from the rendered
+     * page.
+     */
+    static String escape(String plain) {
         String safe = plain.replace("\\", "\\e")
                 .replace("-", "\\-")
                 .replace("'", "\\(aq")

@@ -1,7 +1,7 @@
 /**
- * Manual pages and completion, made from what the program itself knows: commands and options from picocli's model, keys of the
- * configuration from {@code mfsha.cfg.dist}, which a test holds to {@link org.mfsha.agent.config}. The package's build asks for
- * them, so they are always those of the version that is installed. {@code docs/reference.md} is made of the same, and a test says
- * when it is out of date.
+ * Generates the manual pages and the bash completion script. Commands and options come from picocli's model.
+ * Configuration keys come from {@code mfsha.cfg.dist}, which a test checks against {@link org.mfsha.agent.config}. The
+ * package build runs the generator, so the pages always match the installed version. {@code docs/reference/manual.md}
+ * is generated from the same sources, and a test fails if it is out of date.
  */
 package org.mfsha.agent.cli.manual;

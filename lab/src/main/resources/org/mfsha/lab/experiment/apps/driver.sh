@@ -5,7 +5,7 @@
 # The application's script defines the following. The functions run in DIR and fail at the first command that fails.
 #   UNITS          the amount of work in one step
 #   prepare        creates the data
-#   step N         does one step of work (N = 1, 2, ...); prints what verify needs to know about it, on one line
+#   step N         does one step of work (N = 1, 2, ...); prints one line of data for verify
 #   verify         checks the data against STATE/done.*; its last line of output is shown in the table
 #   start, finish  optional: run before the first and after the last step
 #

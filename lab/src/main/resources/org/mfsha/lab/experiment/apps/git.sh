@@ -1,6 +1,6 @@
 # A git repository and its work tree on MooseFS. See driver.sh.
 UNITS=1
-unset "${!GIT_@}" # set when make is started by git, and would name another repository
+unset "${!GIT_@}" # if git started make, these variables refer to another repository
 export GIT_CONFIG_GLOBAL=/dev/null GIT_CONFIG_NOSYSTEM=1 GIT_DIR=.git
 
 prepare() {

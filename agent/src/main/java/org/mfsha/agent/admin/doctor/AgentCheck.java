@@ -1,0 +1,51 @@
+package org.mfsha.agent.admin.doctor;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.mfsha.agent.cluster.status.Status;
+
+/**
+ * Checks that the local agent responds, and reports a missing leader and the problems listed in the agent's status.
+ *
+ * @param status the agent's status, or empty if the agent does not respond
+ * @param error the error from the status request, or an empty string if the request succeeded
+ * @param hasRunBefore whether an agent on this node has ever taken part in an election
+ */
+public record AgentCheck(Optional<Status> status, String error, boolean hasRunBefore) implements Check {
+    @Override
+    public String subject() {
+        return status.flatMap(Status::leader).map(leader -> "leader " + leader).orElse("agent");
+    }
+
+    @Override
+    public List<Finding> findings() {
+        return status.map(AgentCheck::problems).orElseGet(() -> List.of(notResponding()));
+    }
+
+    private Finding notResponding() {
+        return hasRunBefore
+                ? Finding.critical("the agent on this node does not respond", error, "run `systemctl status mfsha`")
+                : Finding.note(
+                        "the agent has not run on this node yet",
+                        "the clocks, keys and settings of the other nodes can only be checked while the agents are running",
+                        "fix all critical findings, then run `systemctl enable --now mfsha`");
+    }
+
+    private static List<Finding> problems(Status status) {
+        List<Finding> findings = new ArrayList<>();
+        status.noLeaderReason().ifPresent(reason -> {
+            boolean beforeFirstLeader = status.epoch() == 0;
+            findings.add(new Finding(
+                    beforeFirstLeader ? Severity.WARNING : Severity.CRITICAL,
+                    beforeFirstLeader ? "the cluster has no leader yet" : "the cluster has no leader",
+                    reason,
+                    ""));
+        });
+        for (String problem : status.problems()) {
+            boolean critical = problem.equals(Status.NO_STANDBY);
+            findings.add(new Finding(critical ? Severity.CRITICAL : Severity.WARNING, problem, "", ""));
+        }
+        return findings;
+    }
+}

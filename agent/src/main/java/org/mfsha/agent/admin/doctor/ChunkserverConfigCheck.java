@@ -1,0 +1,95 @@
+package org.mfsha.agent.admin.doctor;
+
+import java.net.Inet4Address;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.moosefs.config.MasterConfigFile;
+
+/**
+ * Checks that a chunkserver or metalogger on this host is configured to find a new leader, and to reconnect quickly.
+ * The configuration on other hosts cannot be checked.
+ *
+ * @param cfg the configuration file of the chunkserver or metalogger
+ * @param delay its {@code MASTER_RECONNECTION_DELAY} in seconds, if set
+ * @param host its {@code MASTER_HOST}
+ * @param resolved the address to which {@code host} resolves on this host
+ * @param virtualIp the virtual IP, if it is configured on this node
+ * @param hasStableSourceAddress whether it connects to mfsmaster from a fixed source address, even while this host is the leader
+ */
+public record ChunkserverConfigCheck(
+        Path cfg,
+        Optional<String> delay,
+        String host,
+        Optional<Inet4Address> resolved,
+        Optional<Inet4Address> virtualIp,
+        boolean hasStableSourceAddress)
+        implements Check {
+    private static final String DELAY_KEY = "MASTER_RECONNECTION_DELAY";
+    private static final String DEFAULT_DELAY_SECONDS = "5";
+
+    /**
+     * Creates the check from a parsed configuration file.
+     *
+     * @param file the content of {@code cfg}; chunkservers and metaloggers use the same syntax as mfsmaster
+     */
+    static ChunkserverConfigCheck of(
+            Path cfg, MasterConfigFile file, NameResolver resolver, Optional<VirtualIpConfig> virtualIp) {
+        String host = file.value("MASTER_HOST").orElse(NameResolutionCheck.DEFAULT_MASTER_HOST);
+        // If the destination is a local address outside this host's subnets, as a routed virtual IP is, the kernel also
+        // uses it as the source address.
+        boolean hasStableSourceAddress =
+                virtualIp.filter(VirtualIpConfig::isRouted).isEmpty()
+                        || file.value("BIND_HOST")
+                                .filter(address -> !address.equals("*"))
+                                .isPresent();
+        return new ChunkserverConfigCheck(
+                cfg,
+                file.value(DELAY_KEY),
+                host,
+                resolver.resolve(host),
+                virtualIp.map(VirtualIpConfig::address),
+                hasStableSourceAddress);
+    }
+
+    @Override
+    public String subject() {
+        return cfg.toString();
+    }
+
+    @Override
+    public List<Finding> findings() {
+        List<Finding> findings = new ArrayList<>();
+        String reload = cfg.getFileName().toString().replace(".cfg", "") + " reload";
+        // The default host name, mfsmaster, has a separate check.
+        if (virtualIp.isPresent()
+                && !resolved.equals(virtualIp)
+                && !host.equals(NameResolutionCheck.DEFAULT_MASTER_HOST)) {
+            findings.add(Finding.critical(
+                    cfg + " has MASTER_HOST = " + host + ", which does not resolve to the virtual IP "
+                            + virtualIp.get().getHostAddress(),
+                    "this service cannot find the leader",
+                    "set MASTER_HOST to the virtual IP, or remove the line if "
+                            + NameResolutionCheck.DEFAULT_MASTER_HOST + " resolves to the virtual IP, then run `"
+                            + reload + "`"));
+        }
+        String seconds = delay.orElse(DEFAULT_DELAY_SECONDS);
+        if (!seconds.equals("1")) {
+            findings.add(Finding.warning(
+                    cfg + " has "
+                            + (delay.isEmpty() ? "no " + DELAY_KEY + ", so the delay defaults to " : DELAY_KEY + " = ")
+                            + seconds + " seconds",
+                    "after a takeover this service takes up to that long to reconnect, and data stored only on it is unavailable until then",
+                    "set " + DELAY_KEY + " = 1 on every chunkserver and metalogger, then run `" + reload + "`"));
+        }
+        if (!hasStableSourceAddress) {
+            findings.add(Finding.critical(
+                    cfg + " does not set BIND_HOST",
+                    "while this host is the leader, this service connects from the virtual IP, so the next leader sees it under a different address",
+                    "set BIND_HOST in that file to this host's own address, then restart the service"));
+        }
+        return List.copyOf(findings);
+    }
+}

@@ -1,0 +1,115 @@
+package org.mfsha.agent.admin.doctor;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.mfsha.agent.cluster.rpc.ControlClient;
+import org.mfsha.agent.cluster.rpc.ControlException;
+import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.agent.cluster.status.Status;
+import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.config.Node;
+import org.mfsha.moosefs.wire.MooseVersion;
+
+/**
+ * Builds the checks that need a running agent. Queries the local agent for the cluster status and for the MooseFS
+ * settings of each candidate.
+ */
+public final class ClusterChecks {
+    /** The name of the operation that returns a candidate's MooseFS settings. Its argument is {@code node}. */
+    public static final String SETTINGS = "settings";
+
+    private final ControlClient agent;
+    private final Optional<Status> status;
+    private final String error;
+
+    private ClusterChecks(ControlClient agent, Optional<Status> status, String error) {
+        this.agent = agent;
+        this.status = status;
+        this.error = error;
+    }
+
+    /** Requests the agent's status. If the agent does not respond, the error is recorded instead of thrown. */
+    public static ClusterChecks of(ControlClient agent) {
+        try {
+            return new ClusterChecks(
+                    agent, Optional.of(RecordJson.read(Status.class, agent.request("status", Map.of()))), "");
+        } catch (ControlException | IllegalArgumentException e) {
+            return new ClusterChecks(agent, Optional.empty(), String.valueOf(e.getMessage()));
+        }
+    }
+
+    /**
+     * Returns the state of the local agent.
+     *
+     * @param hasRunBefore whether an agent on this node has ever taken part in an election
+     */
+    public AgentState agentState(boolean hasRunBefore) {
+        return new AgentState(
+                status.isPresent(),
+                status.flatMap(Status::leader).equals(status.map(Status::node)) && status.isPresent(),
+                status.map(current -> current.epoch() == 0).orElse(!hasRunBefore));
+    }
+
+    /**
+     * Returns the check of the agent's status and, if the agent responds, the checks that compare the candidates.
+     *
+     * @param hasRunBefore whether an agent on this node has ever taken part in an election
+     */
+    public List<Check> checks(ClusterConfig cluster, boolean hasRunBefore) {
+        List<Check> checks = new ArrayList<>();
+        checks.add(new AgentCheck(status, error, hasRunBefore));
+        if (status.isPresent()) {
+            compareCandidates(cluster, checks);
+        }
+        return List.copyOf(checks);
+    }
+
+    private void compareCandidates(ClusterConfig cluster, List<Check> checks) {
+        Map<String, NodeFiles> filesByNode = new LinkedHashMap<>();
+        for (Node candidate : cluster.candidates()) {
+            if (!isReachable(candidate)) {
+                continue; // The agent's status already reports unreachable nodes.
+            }
+            try {
+                filesByNode.put(candidate.name(), settings(agent, candidate.name()));
+            } catch (ControlException e) {
+                checks.add(new CheckFailed("the MooseFS settings of " + candidate.name(), e.getMessage()));
+            }
+        }
+        String localNode = cluster.self().name();
+        String reference = status.flatMap(Status::leader)
+                .filter(filesByNode::containsKey)
+                .or(() -> filesByNode.keySet().stream().findFirst())
+                .orElse("");
+        filesByNode.forEach((name, files) -> {
+            if (!name.equals(reference)) {
+                checks.add(new DriftCheck(localNode, filesByNode.get(reference), files));
+            }
+        });
+        Map<String, MooseVersion> installed = new HashMap<>();
+        filesByNode.forEach((name, files) ->
+                MooseVersion.parse(files.version()).ifPresent(version -> installed.put(name, version)));
+        Status current = status.orElseThrow();
+        checks.add(VersionsCheck.of(current.leader(), current.nodes(), installed));
+    }
+
+    private boolean isReachable(Node node) {
+        return status.stream()
+                .flatMap(current -> current.nodes().stream())
+                .anyMatch(nodeStatus -> nodeStatus.name().equals(node.name()) && nodeStatus.reachable());
+    }
+
+    /**
+     * Requests the MooseFS settings of one candidate through the local agent.
+     *
+     * @throws ControlException if the local agent or the candidate's agent does not respond
+     */
+    public static NodeFiles settings(ControlClient agent, String node) throws ControlException {
+        Object reply = agent.request(SETTINGS, Map.of("node", node));
+        return NodeFiles.fromMap(reply instanceof Map<?, ?> map ? map : Map.of());
+    }
+}

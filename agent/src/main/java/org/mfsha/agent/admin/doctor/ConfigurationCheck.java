@@ -1,0 +1,44 @@
+package org.mfsha.agent.admin.doctor;
+
+import java.util.List;
+import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Problem;
+
+/**
+ * Reports the errors and warnings found by validating {@code mfsha.cfg} against itself and against this host.
+ *
+ * @param problems the errors, which prevent the agent from starting, and the warnings
+ * @param electionSummary a description of the number of voters and of how many of them may fail
+ */
+public record ConfigurationCheck(List<Problem> problems, String electionSummary) implements Check {
+    public ConfigurationCheck {
+        problems = List.copyOf(problems);
+    }
+
+    /** Creates the check for a configuration that was read without errors. */
+    static ConfigurationCheck of(Config config) {
+        ClusterConfig cluster = config.cluster();
+        int voters = cluster.nodes().size();
+        String electionSummary = cluster.isExternal()
+                ? "external election"
+                : voters + " voters, " + (voters - cluster.quorumSize()) + " may fail";
+        return new ConfigurationCheck(config.warnings(), electionSummary);
+    }
+
+    @Override
+    public String subject() {
+        return "configuration (" + electionSummary + ")";
+    }
+
+    @Override
+    public List<Finding> findings() {
+        return problems.stream()
+                .map(problem -> new Finding(
+                        problem.critical() ? Severity.CRITICAL : Severity.WARNING,
+                        problem.location() + ": " + problem.message(),
+                        "",
+                        problem.remedy()))
+                .toList();
+    }
+}

@@ -1,0 +1,38 @@
+package org.mfsha.agent.admin.doctor;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.util.List;
+
+/**
+ * Checks that other users cannot access mfsha's data directory, whose metadata contains the names of all files in
+ * MooseFS. The agent removes such access when it starts.
+ *
+ * @param dataPath the data directory
+ * @param worldAccessible whether other users can enter the directory
+ */
+record DataPathCheck(Path dataPath, boolean worldAccessible) implements Check {
+    static DataPathCheck of(Path dataPath) throws IOException {
+        return new DataPathCheck(
+                dataPath,
+                Files.exists(dataPath)
+                        && Files.getPosixFilePermissions(dataPath).contains(PosixFilePermission.OTHERS_EXECUTE));
+    }
+
+    @Override
+    public String subject() {
+        return dataPath.toString();
+    }
+
+    @Override
+    public List<Finding> findings() {
+        return worldAccessible
+                ? List.of(Finding.warning(
+                        dataPath + " is accessible to all users of this host",
+                        "they can read the names of all files stored in MooseFS",
+                        "chmod o= " + dataPath))
+                : List.of();
+    }
+}

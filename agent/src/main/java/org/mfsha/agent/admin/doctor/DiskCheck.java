@@ -1,0 +1,56 @@
+package org.mfsha.agent.admin.doctor;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.mfsha.agent.config.ByteSize;
+
+/**
+ * Checks that the data directory has enough free space for replicas, verification and the archive.
+ *
+ * @param dataPath the data directory
+ * @param freeBytes the usable free space in that directory
+ * @param metadataBytes the size of the largest metadata file on this host, or 0 if there is none
+ * @param archiveBytes the current size of the archive
+ * @param archiveMaxBytes the configured maximum size of the archive
+ */
+public record DiskCheck(Path dataPath, long freeBytes, long metadataBytes, long archiveBytes, long archiveMaxBytes)
+        implements Check {
+    /**
+     * The number of metadata copies needed in addition to the current replica: one for its replacement, and the two
+     * that a verification downloads and rebuilds.
+     */
+    private static final int COPIES = 3;
+
+    private static final long SPARE_BYTES = 256L << 20;
+
+    @Override
+    public String subject() {
+        return "disk (" + ByteSize.format(freeBytes) + " free)";
+    }
+
+    @Override
+    public List<Finding> findings() {
+        List<Finding> findings = new ArrayList<>();
+        String free = "only " + ByteSize.format(freeBytes) + " of disk space is free in " + dataPath;
+        long needed = COPIES * metadataBytes + SPARE_BYTES;
+        long growth = Math.max(0, archiveMaxBytes - archiveBytes);
+        if (freeBytes < needed) {
+            findings.add(Finding.critical(
+                    free,
+                    "with " + ByteSize.format(metadataBytes)
+                            + " of metadata, rebuilding or verifying a replica temporarily needs "
+                            + ByteSize.format(needed),
+                    "free up disk space, or move DATA_PATH to a larger disk"));
+        } else if (freeBytes < needed + growth) {
+            findings.add(Finding.warning(
+                    free,
+                    "the archive can still grow by " + ByteSize.format(growth) + " before its oldest files are deleted",
+                    "set ARCHIVE_MAX_SIZE = "
+                            + ByteSize.format(Math.max(64L << 20, freeBytes - needed) / 2)
+                                    .replace(" ", "")
+                            + " or less in mfsha.cfg"));
+        }
+        return List.copyOf(findings);
+    }
+}

@@ -1,0 +1,100 @@
+package org.mfsha.agent.admin.doctor;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.mfsha.agent.cluster.status.RecordJson;
+
+/**
+ * The combined result of all doctor checks: the findings, most severe first, and the checks that passed. Immutable.
+ *
+ * @param findings the findings, without duplicates
+ * @param passed the subjects of the checks that had no findings
+ */
+public record DoctorReport(List<Finding> findings, List<String> passed) {
+    private static final String MARGIN = " ".repeat(10);
+    private static final int WIDTH = 100;
+
+    public DoctorReport {
+        findings = List.copyOf(findings);
+        passed = List.copyOf(passed);
+    }
+
+    /** Evaluates the given checks and combines their findings. */
+    public static DoctorReport of(List<Check> checks) {
+        List<Finding> findings = new ArrayList<>();
+        List<String> passed = new ArrayList<>();
+        Set<String> reported = new HashSet<>();
+        for (Check check : checks) {
+            List<Finding> found = check.findings();
+            if (found.isEmpty() && !passed.contains(check.subject())) {
+                passed.add(check.subject());
+            }
+            found.stream().filter(finding -> reported.add(finding.toMessage())).forEach(findings::add);
+        }
+        findings.sort(Comparator.comparing(Finding::severity));
+        return new DoctorReport(findings, passed);
+    }
+
+    /** Returns the highest severity among the findings, or empty if there are no findings. */
+    public Optional<Severity> worst() {
+        return findings.stream().map(Finding::severity).findFirst();
+    }
+
+    /** Formats the report for the terminal. */
+    public String text() {
+        StringBuilder text = new StringBuilder();
+        for (Finding finding : findings) {
+            text.append(String.format(Locale.ROOT, "%-9s ", finding.severity()));
+            appendWrapped(text, finding.summary());
+            for (String line : finding.detail().lines().toList()) {
+                text.append(MARGIN);
+                appendWrapped(text, line);
+            }
+            if (!finding.remedy().isEmpty()) {
+                text.append(MARGIN)
+                        .append("-> ")
+                        .append(finding.remedy())
+                        .append('\n'); // not wrapped, so it can be copied
+            }
+            text.append('\n');
+        }
+        if (!passed.isEmpty()) {
+            text.append("Passed:   ");
+            appendWrapped(text, String.join(", ", passed));
+        }
+        return text.toString();
+    }
+
+    /** Appends a line that starts at the margin, wrapping it at {@link #WIDTH} columns. */
+    private static void appendWrapped(StringBuilder text, String line) {
+        int column = 0;
+        for (String word : line.split(" ", -1)) {
+            if (column > 0 && column + word.length() > WIDTH) {
+                text.append('\n').append(MARGIN);
+                column = 0;
+            } else if (column > 0) {
+                text.append(' ');
+                column++;
+            }
+            text.append(word);
+            column += word.length();
+        }
+        text.append('\n');
+    }
+
+    /** Returns the report as a map for JSON output. */
+    public Map<String, Object> toMap() {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("worst", worst().map(RecordJson::label).orElse("none"));
+        map.put("findings", findings.stream().map(RecordJson::toMap).toList());
+        map.put("passed", passed);
+        return map;
+    }
+}

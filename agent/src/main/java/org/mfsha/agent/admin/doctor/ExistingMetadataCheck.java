@@ -1,0 +1,90 @@
+package org.mfsha.agent.admin.doctor;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.stream.Stream;
+import org.mfsha.agent.config.MasterConfig;
+import org.mfsha.agent.master.InstallationFiles;
+import org.mfsha.agent.master.SaveRequest;
+
+/**
+ * Checks the existing MooseFS metadata on this node before the cluster's first election. Only the first candidate may
+ * bring metadata or a running mfsmaster into the cluster.
+ *
+ * @param dataPath MooseFS's own data directory
+ * @param firstCandidate whether this node is the first candidate
+ * @param hasSavedMetadata whether the directory contains a saved metadata file
+ * @param masterRunning whether an unmanaged mfsmaster is running in the directory
+ * @param supportsSaveRequest whether that mfsmaster can save its metadata on request
+ * @param now the current time
+ */
+public record ExistingMetadataCheck(
+        Path dataPath,
+        boolean firstCandidate,
+        boolean hasSavedMetadata,
+        boolean masterRunning,
+        boolean supportsSaveRequest,
+        Instant now)
+        implements Check {
+    static ExistingMetadataCheck of(MasterConfig master, boolean firstCandidate, boolean masterRunning)
+            throws IOException {
+        return new ExistingMetadataCheck(
+                master.dataPath(),
+                firstCandidate,
+                hasMetadata(master.dataPath()),
+                masterRunning,
+                new SaveRequest(master.program()).isSupported(),
+                Instant.now());
+    }
+
+    private static boolean hasMetadata(Path directory) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            return false;
+        }
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.anyMatch(InstallationFiles::isSavedMetadata);
+        }
+    }
+
+    @Override
+    public String subject() {
+        if (firstCandidate) {
+            return masterRunning
+                    ? "an mfsmaster to adopt"
+                    : hasSavedMetadata ? "metadata to adopt" : "a new file system";
+        }
+        return "no existing metadata";
+    }
+
+    @Override
+    public List<Finding> findings() {
+        if (!firstCandidate && masterRunning) {
+            return List.of(
+                    Finding.critical(
+                            "an unmanaged mfsmaster is running on this node, which is not the first candidate",
+                            "only the first candidate can adopt a running mfsmaster, and this node does not vote while that process is running",
+                            "list this node first in CANDIDATES on every node, or stop this mfsmaster if it is not the file system's current master"));
+        }
+        if (!firstCandidate && hasSavedMetadata) {
+            return List.of(Finding.critical(
+                    "MooseFS metadata exists in " + dataPath + " on this node, which is not the first candidate",
+                    "an outdated copy could become the cluster's metadata",
+                    "mv " + dataPath + " " + dataPath + ".aside && install -d -o mfs -g mfs " + dataPath));
+        }
+        if (masterRunning && !hasSavedMetadata && !supportsSaveRequest) {
+            // mfsmaster saves its metadata on the hour (metadata.c, meta_dostoreall, 3.0.117).
+            Instant hour = now.truncatedTo(ChronoUnit.HOURS).plus(1, ChronoUnit.HOURS);
+            return List.of(Finding.note(
+                    "the unmanaged mfsmaster on this node has never saved its metadata",
+                    "mfsha cannot replicate from it until the first save, which is due in "
+                            + (Duration.between(now, hour).toMinutes() + 1) + " min, on the hour",
+                    ""));
+        }
+        return List.of();
+    }
+}

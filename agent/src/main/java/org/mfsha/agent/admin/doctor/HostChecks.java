@@ -1,0 +1,322 @@
+package org.mfsha.agent.admin.doctor;
+
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Node;
+import org.mfsha.agent.config.NodeKind;
+import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.agent.master.InstallationFiles;
+import org.mfsha.agent.master.MasterProcess;
+import org.mfsha.agent.master.MasterProgram;
+import org.mfsha.agent.master.MemoryRequirement;
+import org.mfsha.linux.net.Listeners;
+import org.mfsha.linux.net.TcpConnections;
+import org.mfsha.moosefs.config.MasterConfigFile;
+import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.files.ReplicaDir;
+import org.mfsha.moosefs.layout.MinClientVersion;
+import org.mfsha.moosefs.wire.MasterProbe;
+import org.mfsha.moosefs.wire.ProtocolException;
+
+/**
+ * Collects the facts about this host for the doctor checks. Modifies nothing, except that {@link KernelCheck} briefly
+ * creates a temporary file.
+ */
+public final class HostChecks {
+    private static final Path ROOT = Path.of("/");
+    private static final Path PROC = Path.of("/proc");
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
+
+    private final Config config;
+    private final AgentState agentState;
+    private final NameResolver resolver;
+    private final List<Check> checks = new ArrayList<>();
+
+    /** Collects the facts for one check, which may fail with an I/O error. */
+    private interface CheckSupplier {
+        Check check() throws IOException;
+    }
+
+    private HostChecks(Config config, AgentState agentState, NameResolver resolver) {
+        this.config = config;
+        this.agentState = agentState;
+        this.resolver = resolver;
+    }
+
+    /** Collects the facts for all checks that apply to this host. */
+    public static List<Check> of(Config config, AgentState agentState) {
+        var hostChecks = new HostChecks(config, agentState, NameResolver.ofThisHost());
+        hostChecks.collect();
+        return List.copyOf(hostChecks.checks);
+    }
+
+    private void collect() {
+        if (!"root".equals(System.getProperty("user.name"))) {
+            checks.add(new CheckFailed(
+                    "this host completely", "some checks require root privileges; run this command as root"));
+        }
+        Node self = config.cluster().self();
+        checks.add(ConfigurationCheck.of(config));
+        checks.add(KeyCheck.of(config.local().keyFile()));
+        if (self.kind() == NodeKind.CANDIDATE) {
+            collectCandidateChecks();
+        }
+        tryCheck("voter state", () -> VoterStateCheck.of(config.local().dataPath()));
+        if (!agentState.isRunning()) {
+            tryCheck("ports", this::ports);
+        }
+        Optional<Inet4Address> virtualIp = config.virtualIp().map(VirtualIpConfig::address);
+        if (UnitsCheck.instanceName(config.source().file()).isEmpty()) {
+            virtualIp.ifPresent(address -> checks.add(
+                    new NameResolutionCheck(resolver.resolve(NameResolutionCheck.DEFAULT_MASTER_HOST), address)));
+        }
+        virtualIp.flatMap(this::serving).ifPresent(checks::add);
+        boolean isNew = !agentState.isRunning() && agentState.beforeFirstLeader();
+        tryCheck("systemd", () -> {
+            UnitsCheck units = UnitsCheck.of(
+                    ROOT,
+                    config.source().file(),
+                    config.master().cfg(),
+                    config.local().dataPath());
+            return isNew ? units.beforeFirstStart() : units;
+        });
+        for (String name : List.of("mfschunkserver.cfg", "mfsmetalogger.cfg")) {
+            Path cfg = config.master().cfg().resolveSibling(name);
+            if (Files.exists(cfg)) {
+                tryCheck(
+                        cfg.toString(),
+                        () -> ChunkserverConfigCheck.of(cfg, MasterConfigFile.read(cfg), resolver, config.virtualIp()));
+            }
+        }
+    }
+
+    /**
+     * Collects the checks that apply only to candidates. docs/quick-start.md lists the first subjects in this order.
+     */
+    private void collectCandidateChecks() {
+        Path cfg = config.master().cfg();
+        tryCheck("kernel", () -> KernelCheck.ofThisHost(config.local().dataPath()));
+        checks.add(MasterConfigCheck.of(config.master(), config.cluster().self().masterAddress()));
+        tryCheck("exports", () -> ExportsCheck.of(cfg));
+        String self = config.cluster().self().name();
+        tryCheck(
+                "mfsmaster",
+                () -> VersionsCheck.ofHost(
+                        self, MasterProgram.version(config.master().program())));
+        config.virtualIp()
+                .map(VirtualIpConfig::address)
+                .ifPresent(virtualIp -> tryCheck("network configuration", () -> BootAddressCheck.of(ROOT, virtualIp)));
+        checkOldestClient();
+        tryCheck("disk", this::disk);
+        checks.add(EmergencySavesCheck.of(ROOT, cfg));
+        tryCheck("DATA_PATH", () -> DataPathCheck.of(config.local().dataPath()));
+        tryCheck("clock", () -> ClockCheck.of(ROOT));
+        tryCheck("memory", this::memory);
+        config.virtualIp().ifPresent(this::checkContainerMounts);
+        if (agentState.beforeFirstLeader()) {
+            checkStrandedPeers();
+        }
+        if (!agentState.isRunning() && agentState.beforeFirstLeader()) {
+            boolean first = config.cluster()
+                    .candidates()
+                    .getFirst()
+                    .equals(config.cluster().self());
+            tryCheck(
+                    "metadata",
+                    () -> ExistingMetadataCheck.of(
+                            config.master(), first, unmanagedMasterPid().isPresent()));
+        }
+    }
+
+    private void checkContainerMounts(VirtualIpConfig virtualIp) {
+        try {
+            ContainerExportsCheck.of(config, virtualIp).ifPresent(checks::add);
+        } catch (IOException e) {
+            checks.add(new CheckFailed("mounts in containers", String.valueOf(e.getMessage())));
+        }
+    }
+
+    private void checkOldestClient() {
+        try {
+            for (Path replica : replicaDirectories()) {
+                Path checkpoint = replica.resolve(ReplicaDir.CHECKPOINT_NAME);
+                if (Files.exists(checkpoint)) {
+                    MinClientVersion.of(MetadataFile.open(checkpoint))
+                            .ifPresent(oldest -> checks.add(new OldestClientCheck(oldest)));
+                    return;
+                }
+            }
+        } catch (IOException e) {
+            checks.add(new CheckFailed("the metadata", String.valueOf(e.getMessage())));
+        }
+    }
+
+    private void tryCheck(String subject, CheckSupplier supplier) {
+        try {
+            checks.add(supplier.check());
+        } catch (IOException e) {
+            checks.add(new CheckFailed(subject, String.valueOf(e.getMessage())));
+        }
+    }
+
+    /**
+     * Queries the mfsmaster at the virtual IP. Returns empty if none responds, because the agent's status reports the
+     * reason.
+     */
+    private Optional<Check> serving(Inet4Address virtualIp) {
+        try (MasterProbe master = MasterProbe.connect(
+                new InetSocketAddress(virtualIp, config.master().ports().clients()), PROBE_TIMEOUT)) {
+            return Optional.of(new ServingCheck(
+                    master.info(), master.chunkservers(), master.chunkProgress().endangeredChunks(), master.clients()));
+        } catch (ProtocolException e) {
+            return Optional.of(new CheckFailed("the status of the serving mfsmaster", e.getMessage()));
+        } catch (IOException _) {
+            return Optional.empty();
+        }
+    }
+
+    private Check ports() throws IOException {
+        boolean candidate = config.cluster().self().kind() == NodeKind.CANDIDATE;
+        int agentPort = config.cluster().agentPort();
+        Set<Integer> ports = new TreeSet<>(Set.of(agentPort));
+        if (candidate) {
+            // The mfsmaster of another file system may use the same ports on a different address.
+            Inet4Address virtualIp = config.virtualIp().orElseThrow().address();
+            ports.addAll(TcpConnections.listening(config.master().ports().all(), virtualIp));
+            ports.addAll(TcpConnections.listening(Set.of(config.master().ports().metaloggers())));
+        }
+        return new PortsCheck(Listeners.on(ports), agentPort, candidate ? unmanagedMasterPid() : OptionalLong.empty());
+    }
+
+    /**
+     * Returns the PID of the unmanaged mfsmaster, if any. Must not be called while the agent is running, because the
+     * agent holds the same lock to keep other masters from starting.
+     */
+    private OptionalLong unmanagedMasterPid() throws IOException {
+        return pid(MasterProcess.find(config.master().dataPath()));
+    }
+
+    private static OptionalLong pid(Optional<MasterProcess> master) {
+        return master.map(found -> OptionalLong.of(found.pid())).orElseGet(OptionalLong::empty);
+    }
+
+    private Check memory() throws IOException {
+        OptionalLong running = managedMasterPid();
+        if (running.isEmpty() && !agentState.isRunning()) {
+            running = unmanagedMasterPid();
+        }
+        // The memory requirement is unknown if no mfsmaster is running.
+        return MemoryCheck.of(
+                running.isPresent()
+                        ? MemoryRequirement.forSecondMaster(running.getAsLong(), PROC)
+                        : new MemoryRequirement(0, MemoryRequirement.available(PROC)),
+                PROC);
+    }
+
+    /** Returns the PID of the mfsmaster that mfsha runs on this host, if any. */
+    private OptionalLong managedMasterPid() throws IOException {
+        for (Path replica : replicaDirectories()) {
+            OptionalLong master = pid(MasterProcess.find(replica));
+            if (master.isPresent()) {
+                return master;
+            }
+        }
+        return OptionalLong.empty();
+    }
+
+    /** Adds the check only if it finds stranded peers, because most hosts have no unmanaged mfsmaster. */
+    private void checkStrandedPeers() {
+        try {
+            StrandedPeersCheck check = StrandedPeersCheck.of(
+                    config.master().ports(), config.virtualIp().orElseThrow().address());
+            if (!check.peers().isEmpty()) {
+                checks.add(check);
+            }
+        } catch (IOException e) {
+            checks.add(new CheckFailed("connections to the unmanaged mfsmaster", String.valueOf(e.getMessage())));
+        }
+    }
+
+    private Check disk() throws IOException {
+        Path dataPath = config.local().dataPath();
+        long metadata = 0;
+        for (Path directory : Stream.concat(Stream.of(config.master().dataPath()), replicaDirectories().stream())
+                .toList()) {
+            metadata = Math.max(metadata, largestMetadataSize(directory));
+        }
+        return new DiskCheck(
+                dataPath,
+                Files.getFileStore(nearestExistingDirectory(dataPath)).getUsableSpace(),
+                metadata,
+                size(dataPath.resolve("archive")),
+                config.archive().maxBytes());
+    }
+
+    /** Returns the given directory if it exists, otherwise its nearest existing ancestor. */
+    static Path nearestExistingDirectory(Path directory) {
+        Path existing = directory.toAbsolutePath();
+        while (!Files.isDirectory(existing)) {
+            existing = existing.getParent();
+        }
+        return existing;
+    }
+
+    private List<Path> replicaDirectories() throws IOException {
+        Path parent = config.local().dataPath().resolve("replicas");
+        if (!Files.isDirectory(parent)) {
+            return List.of();
+        }
+        try (Stream<Path> found = Files.list(parent)) {
+            return found.filter(Files::isDirectory)
+                    .sorted(Comparator.reverseOrder())
+                    .toList();
+        }
+    }
+
+    private static long largestMetadataSize(Path directory) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            return 0;
+        }
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.filter(InstallationFiles::isSavedMetadata)
+                    .mapToLong(HostChecks::sizeOf)
+                    .max()
+                    .orElse(0);
+        }
+    }
+
+    private static long size(Path tree) throws IOException {
+        if (!Files.isDirectory(tree)) {
+            return 0;
+        }
+        try (Stream<Path> files = Files.walk(tree)) {
+            return files.filter(Files::isRegularFile)
+                    .mapToLong(HostChecks::sizeOf)
+                    .sum();
+        } catch (NoSuchFileException _) {
+            return 0; // A file was deleted during the walk; an exact size is not needed.
+        }
+    }
+
+    private static long sizeOf(Path file) {
+        try {
+            return Files.size(file);
+        } catch (IOException _) {
+            return 0; // The file was deleted after it was listed.
+        }
+    }
+}

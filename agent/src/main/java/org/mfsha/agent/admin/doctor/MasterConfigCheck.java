@@ -1,0 +1,77 @@
+package org.mfsha.agent.admin.doctor;
+
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.mfsha.agent.config.MasterConfig;
+import org.mfsha.moosefs.config.MasterConfigFile;
+import org.mfsha.moosefs.config.MasterPorts;
+import org.mfsha.moosefs.config.MetaloggerListenHost;
+
+/**
+ * Checks the operator's mfsmaster.cfg for settings that conflict with mfsha: changed ports, and a metalogger listen
+ * address that standbys cannot use.
+ *
+ * @param cfg the path of the file
+ * @param ports the mfsmaster ports that this node's agent uses
+ * @param nodeAddress the address at which other nodes reach this node
+ * @param file the parsed file, or empty if it could not be read
+ * @param readError the read error, or an empty string if the file was read
+ */
+public record MasterConfigCheck(
+        Path cfg, MasterPorts ports, Inet4Address nodeAddress, Optional<MasterConfigFile> file, String readError)
+        implements Check {
+    /** Reads the current content of the file. */
+    public static MasterConfigCheck of(MasterConfig master, Inet4Address nodeAddress) {
+        Path cfg = master.cfg();
+        try {
+            return new MasterConfigCheck(cfg, master.ports(), nodeAddress, Optional.of(MasterConfigFile.read(cfg)), "");
+        } catch (IOException e) {
+            return new MasterConfigCheck(
+                    cfg, master.ports(), nodeAddress, Optional.empty(), String.valueOf(e.getMessage()));
+        }
+    }
+
+    @Override
+    public String subject() {
+        return cfg.toString();
+    }
+
+    @Override
+    public List<Finding> findings() {
+        if (file.isEmpty()) {
+            return List.of(Finding.critical(
+                    "could not read " + cfg + " (" + readError + ")",
+                    "mfsmaster cannot be started without this file",
+                    ""));
+        }
+        List<Finding> findings = new ArrayList<>();
+        if (!configuredPorts(file.get()).equals(ports.toString())) {
+            findings.add(Finding.warning(
+                    "the ports in " + cfg + " have changed since the agent on this node was started",
+                    "the agent continues to use " + ports,
+                    "revert the change, or see \"Use other ports\" in /usr/share/doc/mfsha/docs/how-to/operations.md"));
+        }
+        MetaloggerListenHost metaloggers = MetaloggerListenHost.of(file.get(), nodeAddress);
+        if (!metaloggers.allowsReplication()) {
+            findings.add(
+                    Finding.warning(
+                            cfg + " has MATOML_LISTEN_HOST = " + metaloggers.configured(),
+                            "standbys cannot replicate from that address, so mfsmaster instead serves the metadata to standbys, and to any other host that connects, at "
+                                    + metaloggers.effective(),
+                            "set MATOML_LISTEN_HOST to the latter address, and allow only candidates and metaloggers to reach the port"));
+        }
+        return List.copyOf(findings);
+    }
+
+    private static String configuredPorts(MasterConfigFile file) {
+        try {
+            return MasterPorts.of(file).toString();
+        } catch (IllegalArgumentException e) {
+            return e.getMessage();
+        }
+    }
+}

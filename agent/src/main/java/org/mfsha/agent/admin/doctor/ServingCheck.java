@@ -1,0 +1,99 @@
+package org.mfsha.agent.admin.doctor;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.mfsha.moosefs.wire.ChunkserverList;
+import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
+import org.mfsha.moosefs.wire.ClientList;
+import org.mfsha.moosefs.wire.MasterInfo;
+import org.mfsha.moosefs.wire.MooseVersion;
+
+/**
+ * Checks the state reported by the mfsmaster at the virtual IP, whether or not mfsha manages it: metadata saves,
+ * disconnected chunkservers, endangered chunks, and the versions of chunkservers and clients.
+ */
+record ServingCheck(MasterInfo master, ChunkserverList chunkservers, long endangeredChunks, ClientList clients)
+        implements Check {
+    @Override
+    public String subject() {
+        long connected =
+                chunkservers.servers().stream().filter(Chunkserver::connected).count();
+        return connected + " of " + chunkservers.servers().size() + " chunkservers connected";
+    }
+
+    @Override
+    public List<Finding> findings() {
+        List<Finding> findings = new ArrayList<>();
+        if (master.savedInForeground()) {
+            findings.add(Finding.warning(
+                    "the serving mfsmaster could not save its metadata in the background",
+                    "all clients were blocked while it saved in the foreground, and will be blocked again at the next save",
+                    "add memory to its host, or allow memory overcommit there with `sysctl vm.overcommit_memory=1`"));
+        }
+        String missing = chunkservers.servers().stream()
+                .filter(server -> !server.connected() && !server.maintenance())
+                .map(Chunkserver::address)
+                .collect(Collectors.joining(", "));
+        if (!missing.isEmpty()) {
+            findings.add(Finding.warning(
+                    "some chunkservers are not connected: " + missing,
+                    "data stored only on these chunkservers cannot be read",
+                    "start them, and check that MASTER_HOST in their mfschunkserver.cfg resolves to the virtual IP"));
+        }
+        if (endangeredChunks > 0) {
+            findings.add(Finding.note(
+                    endangeredChunks + " chunks that should have several copies have only one",
+                    "clients that need these chunks will block or get errors if the chunkserver with the only copy is restarted or fails",
+                    "wait until MooseFS has replicated them before you restart a chunkserver"));
+        }
+        Set<String> newer = servers(version -> version.compareTo(master.version()) > 0);
+        if (!newer.isEmpty()) {
+            findings.add(Finding.warning(
+                    "some chunkservers are newer than mfsmaster " + master.version() + ": " + String.join(", ", newer),
+                    "MooseFS requires the masters to be upgraded before the chunkservers",
+                    "install the chunkservers' MooseFS version on all candidates"));
+        }
+        nextUpgradeStep().ifPresent(findings::add);
+        return List.copyOf(findings);
+    }
+
+    /** Returns a note on the next upgrade step after the masters: first the chunkservers, then the clients. */
+    private Optional<Finding> nextUpgradeStep() {
+        Set<String> servers = servers(this::isOlder);
+        Set<String> hosts = clients.clients().stream()
+                .filter(client -> isOlder(client.version()))
+                .map(client -> describe(client.address(), client.version()))
+                .collect(Collectors.toCollection(TreeSet::new));
+        if (servers.isEmpty() && hosts.isEmpty()) {
+            return Optional.empty();
+        }
+        boolean serversNext = !servers.isEmpty();
+        return Optional.of(Finding.note(
+                (serversNext ? "some chunkservers" : "some clients") + " are older than mfsmaster " + master.version()
+                        + ": " + String.join(", ", serversNext ? servers : hosts),
+                "they still work, but mfsmaster may not use features that they lack, such as erasure coding",
+                serversNext
+                        ? "upgrade them one at a time, each only when all other chunkservers are connected and every chunk has all its copies; then upgrade the clients"
+                        : "upgrade them when convenient"));
+    }
+
+    private boolean isOlder(MooseVersion version) {
+        return version.compareTo(master.version()) < 0;
+    }
+
+    private Set<String> servers(Predicate<MooseVersion> filter) {
+        return chunkservers.servers().stream()
+                .filter(server -> server.connected() && filter.test(server.version()))
+                .map(server -> describe(server.address(), server.version()))
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    private static String describe(String address, MooseVersion version) {
+        return address + " (" + version + ")";
+    }
+}

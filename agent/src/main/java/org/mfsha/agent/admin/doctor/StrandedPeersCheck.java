@@ -1,0 +1,66 @@
+package org.mfsha.agent.admin.doctor;
+
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.mfsha.linux.net.TcpConnections;
+import org.mfsha.linux.net.TcpConnections.Connection;
+import org.mfsha.moosefs.config.MasterPorts;
+
+/**
+ * Finds the clients and chunkservers that connect to an unmanaged mfsmaster on this host through an address other than
+ * the virtual IP. An mfsmaster started by mfsha accepts them only on the virtual IP, so they would hang after the
+ * adoption.
+ *
+ * @param peers one line per peer, such as {@code client 10.0.0.7 connects to 10.0.0.1}
+ */
+public record StrandedPeersCheck(List<String> peers, Inet4Address virtualIp) implements Check {
+    /** Copies the list. */
+    public StrandedPeersCheck {
+        peers = List.copyOf(peers);
+    }
+
+    /** Reads this host's TCP connections. A peer that is disconnected at this moment is not found. */
+    public static StrandedPeersCheck of(MasterPorts ports, Inet4Address virtualIp) throws IOException {
+        return of(TcpConnections.established(Path.of("/proc/thread-self"), _ -> true), ports, virtualIp);
+    }
+
+    static StrandedPeersCheck of(List<Connection> connections, MasterPorts ports, Inet4Address virtualIp) {
+        Map<Integer, String> kinds = Map.of(ports.clients(), "client", ports.chunkservers(), "chunkserver");
+        Map<String, Long> counts = connections.stream()
+                .filter(connection -> kinds.containsKey(connection.local().getPort())
+                        && !connection.local().getAddress().equals(virtualIp))
+                .collect(Collectors.groupingBy(
+                        connection -> kinds.get(connection.local().getPort()) + " "
+                                + connection.remote().getAddress().getHostAddress() + " connects to "
+                                + connection.local().getAddress().getHostAddress(),
+                        TreeMap::new,
+                        Collectors.counting()));
+        return new StrandedPeersCheck(
+                counts.entrySet().stream()
+                        .map(peer -> peer.getKey() + (peer.getValue() > 1 ? " (" + peer.getValue() + " times)" : ""))
+                        .toList(),
+                virtualIp);
+    }
+
+    @Override
+    public String subject() {
+        return "connections to the unmanaged mfsmaster";
+    }
+
+    @Override
+    public List<Finding> findings() {
+        return peers.isEmpty()
+                ? List.of()
+                : List.of(Finding.warning(
+                        "some clients or chunkservers do not use the virtual IP " + virtualIp.getHostAddress(),
+                        "they will hang after the adoption, because mfsmaster then listens only on the virtual IP:\n"
+                                + String.join("\n", peers),
+                        "remount these clients with -H " + virtualIp.getHostAddress()
+                                + ", and set MASTER_HOST on these chunkservers to the same address"));
+    }
+}

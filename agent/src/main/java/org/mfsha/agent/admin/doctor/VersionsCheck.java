@@ -1,0 +1,129 @@
+package org.mfsha.agent.admin.doctor;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.mfsha.agent.cluster.status.NodeStatus;
+import org.mfsha.moosefs.wire.MooseVersion;
+
+/**
+ * Checks the candidates' mfsmaster versions, and suggests the next step during a rolling upgrade. Standbys must be
+ * upgraded before the leader, because a newer mfsmaster can read the data of an older one but not vice versa.
+ *
+ * @param leader the name of the leader, if there is one
+ * @param running the version of the mfsmaster process on each candidate, where known; this includes the process that a
+ *     standby has loaded
+ * @param installed the version of the mfsmaster executable on each candidate, where known
+ */
+public record VersionsCheck(
+        Optional<String> leader, Map<String, MooseVersion> running, Map<String, MooseVersion> installed)
+        implements Check {
+    private static final MooseVersion OLDEST_TESTED = new MooseVersion(3, 0, 117);
+    private static final MooseVersion NEWEST_TESTED = new MooseVersion(4, 59, 2);
+
+    public VersionsCheck {
+        running = Map.copyOf(running);
+        installed = Map.copyOf(installed);
+    }
+
+    /** Creates the check for the whole cluster from the node statuses reported by a running agent. */
+    public static VersionsCheck of(
+            Optional<String> leader, List<NodeStatus> nodes, Map<String, MooseVersion> installed) {
+        Map<String, MooseVersion> running = new HashMap<>();
+        for (NodeStatus node : nodes) {
+            node.moosefsVersion().flatMap(MooseVersion::parse).ifPresent(version -> running.put(node.name(), version));
+        }
+        return new VersionsCheck(leader, running, installed);
+    }
+
+    /** Creates the check for the version installed on a single host. */
+    static VersionsCheck ofHost(String node, String versionOutput) {
+        return new VersionsCheck(
+                Optional.empty(),
+                Map.of(),
+                MooseVersion.parse(versionOutput)
+                        .map(version -> Map.of(node, version))
+                        .orElse(Map.of()));
+    }
+
+    @Override
+    public String subject() {
+        return installed.values().stream()
+                .max(MooseVersion::compareTo)
+                .map(version -> "MooseFS " + version)
+                .orElse("MooseFS");
+    }
+
+    @Override
+    public List<Finding> findings() {
+        List<Finding> findings = new ArrayList<>();
+        untested().ifPresent(findings::add);
+        leaderVersion()
+                .ifPresent(leaderVersion -> names(installed, version -> version.compareTo(leaderVersion) < 0)
+                        .ifPresent(older -> findings.add(Finding.critical(
+                                "MooseFS on " + older + " is older than version " + leaderVersion + " on the leader "
+                                        + leader.orElseThrow(),
+                                "an older mfsmaster cannot read the metadata of a newer one, so these nodes cannot take over",
+                                "install MooseFS " + leaderVersion
+                                        + " on these nodes; the agent loads the new version automatically"))));
+        if (findings.isEmpty()) {
+            nextStep().ifPresent(findings::add);
+        }
+        return List.copyOf(findings);
+    }
+
+    /** Returns the next upgrade step if a standby runs a newer version than the leader, otherwise empty. */
+    public Optional<Finding> nextStep() {
+        Optional<MooseVersion> newest = running.values().stream().max(MooseVersion::compareTo);
+        Optional<MooseVersion> leaderVersion = leaderVersion();
+        if (leaderVersion.isEmpty() || leaderVersion.equals(newest)) {
+            return Optional.empty();
+        }
+        String leaderName = leader.orElseThrow();
+        MooseVersion version = newest.orElseThrow();
+        String upgraded = names(running, version::equals).orElseThrow();
+        Map<String, MooseVersion> standbys = new TreeMap<>(running);
+        standbys.remove(leaderName);
+        Optional<String> remaining = names(standbys, other -> !other.equals(version));
+        return Optional.of(Finding.warning(
+                "MooseFS is being upgraded from " + leaderVersion.get() + " to " + version
+                        + ", which is already running on " + upgraded,
+                "the upgrade cannot be rolled back once an upgraded node becomes the leader, because older versions cannot read its metadata",
+                remaining
+                        .map(others -> "install " + version + " on " + others + " next")
+                        .orElse("run `mfsha switchover " + upgraded.split(",", 2)[0] + "`, then install " + version
+                                + " on " + leaderName)));
+    }
+
+    private Optional<MooseVersion> leaderVersion() {
+        return leader.map(running::get);
+    }
+
+    private Optional<Finding> untested() {
+        String untestedNodes = names(
+                        installed,
+                        version -> version.compareTo(OLDEST_TESTED) < 0 || version.compareTo(NEWEST_TESTED) > 0)
+                .orElse("");
+        return untestedNodes.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        Finding.note(
+                                subject() + " on " + untestedNodes + " has not been tested with this version of mfsha",
+                                "the tested MooseFS versions are " + OLDEST_TESTED + " to " + NEWEST_TESTED,
+                                "check for a newer mfsha release, and test this combination on a non-production cluster first"));
+    }
+
+    private static Optional<String> names(Map<String, MooseVersion> versions, Predicate<MooseVersion> filter) {
+        String names = new TreeMap<>(versions)
+                .entrySet().stream()
+                        .filter(entry -> filter.test(entry.getValue()))
+                        .map(Map.Entry::getKey)
+                        .collect(Collectors.joining(", "));
+        return names.isEmpty() ? Optional.empty() : Optional.of(names);
+    }
+}

@@ -1,0 +1,17 @@
+/**
+ * Implements {@code mfsha doctor}, which diagnoses problems on this host and in the cluster, both before and after the
+ * agent is started.
+ *
+ * <p>A {@link org.mfsha.agent.admin.doctor.Check} is a record of collected facts that derives findings from them. It
+ * sends no requests, so a test can construct it from fixed facts and assert on the findings.
+ * {@link org.mfsha.agent.admin.doctor.HostChecks} collects the facts about this host.
+ * {@link org.mfsha.agent.admin.doctor.ClusterChecks} collects the facts that only running agents can provide, including
+ * the files that must be identical on all candidates ({@link org.mfsha.agent.config.SettingsFile}). A
+ * {@link org.mfsha.agent.admin.doctor.DoctorReport} sorts the findings by severity. The agent runs some of the same
+ * checks at startup and for the problems shown by {@code mfsha status}.
+ *
+ * <p>To add a check, write the record and collect its facts in {@code HostChecks.collect}, or in
+ * {@code HostChecks.collectCandidateChecks} if it does not apply to witnesses. Also add an example to the test class
+ * {@code FindingExamples}, from which the reference documentation is generated.
+ */
+package org.mfsha.agent.admin.doctor;

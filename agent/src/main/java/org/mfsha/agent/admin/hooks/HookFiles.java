@@ -1,0 +1,126 @@
+package org.mfsha.agent.admin.hooks;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Finds the hooks under one directory, at paths of the form {@code TYPE/NAME}. The directory is scanned on every call.
+ * As with run-parts(8), a name consists of letters, digits, dashes and underscores, other files are ignored, and hooks
+ * run in name order. Thread-safe.
+ *
+ * <p>Hooks run as root, so permission to modify one is equivalent to root access. A file or directory that other users
+ * can modify is rejected.
+ */
+final class HookFiles {
+    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_-]+");
+
+    private final Path root;
+
+    HookFiles(Path root) {
+        this.root = root;
+    }
+
+    /**
+     * The hooks found for one type.
+     *
+     * @param hooks the hooks that may run, in order
+     * @param problems the reasons why other files were rejected, one sentence each
+     */
+    record ScanResult(List<Path> hooks, List<String> problems) {
+        ScanResult {
+            hooks = List.copyOf(hooks);
+            problems = List.copyOf(problems);
+        }
+    }
+
+    ScanResult scan(HookType type) {
+        Path directory = root.resolve(type.directory());
+        if (!Files.exists(directory)) {
+            return new ScanResult(List.of(), List.of());
+        }
+        List<Path> hooks = new ArrayList<>();
+        List<String> problems = new ArrayList<>();
+        try {
+            problems.addAll(permissionProblems(root));
+            problems.addAll(permissionProblems(directory));
+            boolean safe = problems.isEmpty();
+            for (Path file : listEntries(directory, Files::isRegularFile)) {
+                List<String> fileProblems = new ArrayList<>(permissionProblems(file));
+                if (!Files.isExecutable(file)) {
+                    fileProblems.add("hook " + file
+                            + " is not executable: run chmod 755 on it, or add a dot to its name to disable it");
+                }
+                problems.addAll(fileProblems);
+                if (safe && fileProblems.isEmpty()) {
+                    hooks.add(file);
+                }
+            }
+        } catch (IOException e) {
+            problems.add("could not read hook directory " + directory + ": " + e);
+        }
+        return new ScanResult(hooks, problems);
+    }
+
+    /** Returns the problems with the files and directories of all hook types. */
+    List<String> problems() {
+        Stream<String> perType = Stream.of(HookType.values())
+                .flatMap(type -> scan(type).problems().stream())
+                .distinct();
+        return Stream.concat(perType, unknownDirectories().stream()).toList();
+    }
+
+    /**
+     * Reports directories that match no hook type, because hooks in a misspelled directory would silently never run.
+     */
+    private List<String> unknownDirectories() {
+        List<String> names =
+                Stream.of(HookType.values()).map(HookType::directory).distinct().toList();
+        if (!Files.isDirectory(root)) {
+            return List.of();
+        }
+        try {
+            return listEntries(root, Files::isDirectory).stream()
+                    .filter(directory -> !names.contains(directory.getFileName().toString()))
+                    .map(directory ->
+                            "unknown hook directory " + directory + ": the valid names are " + String.join(", ", names))
+                    .toList();
+        } catch (IOException e) {
+            return List.of("could not read hook directory " + root + ": " + e);
+        }
+    }
+
+    private static List<Path> listEntries(Path directory, Predicate<Path> filter) throws IOException {
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.filter(entry ->
+                            NAME.matcher(entry.getFileName().toString()).matches())
+                    .filter(filter)
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    /**
+     * Checks the owner and permissions of a path. Follows symbolic links, because their target is the file that runs.
+     */
+    private static List<String> permissionProblems(Path path) throws IOException {
+        List<String> problems = new ArrayList<>();
+        Object owner = Files.getAttribute(path, "unix:uid");
+        if (!owner.equals(0) && !owner.equals(Files.getAttribute(Path.of("/proc/self"), "unix:uid"))) {
+            problems.add(path + " is ignored because it is owned by user " + owner + ": run chown root " + path);
+        }
+        Set<PosixFilePermission> permissions = Files.getPosixFilePermissions(path);
+        if (permissions.contains(PosixFilePermission.GROUP_WRITE)
+                || permissions.contains(PosixFilePermission.OTHERS_WRITE)) {
+            problems.add(path + " is ignored because other users can modify it: run chmod go-w " + path);
+        }
+        return problems;
+    }
+}

@@ -1,0 +1,100 @@
+package org.mfsha.agent.admin.http;
+
+import java.util.Optional;
+import org.mfsha.agent.cluster.status.NodeStatus;
+import org.mfsha.agent.cluster.status.Status;
+
+/** Evaluates the health checks used by load balancers and monitoring systems. Has no side effects. */
+final class Health {
+    /**
+     * The inactivity after which the core thread counts as stalled. It normally runs four times a second and blocks
+     * only to write a small file.
+     */
+    static final long STALL_TIMEOUT_MILLIS = 5_000;
+
+    private static final String CANDIDATE = "candidate";
+
+    private Health() {}
+
+    /** Checks that this node is the leader and its mfsmaster is serving. */
+    static HealthResult leader(Snapshot snapshot) {
+        Status status = snapshot.status();
+        if (snapshot.isServing()) {
+            return HealthResult.pass(status.node() + " is the leader and is serving, epoch " + status.epoch());
+        }
+        if (snapshot.isLeader()) {
+            return HealthResult.fail(
+                    status.node() + " is the leader, but is not serving because its lease has expired");
+        }
+        return HealthResult.fail(status.node() + " is not serving; "
+                + status.leader()
+                        .map(leader -> "the leader is " + leader)
+                        .orElseGet(() -> "the cluster has no leader: "
+                                + status.noLeaderReason().orElse("the reason is not known yet")));
+    }
+
+    /**
+     * Checks that this node is a hot standby that can take over immediately.
+     *
+     * @param maxLag the maximum allowed lag in changelog entries; empty for no maximum
+     */
+    static HealthResult standby(Snapshot snapshot, Optional<Long> maxLag) {
+        NodeStatus self = snapshot.self();
+        if (!self.kind().equals(CANDIDATE)) {
+            return HealthResult.fail(self.name() + " is a witness");
+        }
+        if (snapshot.isLeader()) {
+            return HealthResult.fail(self.name() + " is the leader");
+        }
+        if (!snapshot.isHotStandby()) {
+            return HealthResult.fail(self.name() + " is not ready to take over: "
+                    + self.notReadyReason().orElse("its role is " + self.role()));
+        }
+        if (maxLag.isEmpty()) {
+            return HealthResult.pass(self.name() + " is a hot standby");
+        }
+        if (self.lagEntries().isEmpty()) {
+            return HealthResult.fail(
+                    self.name() + " is a hot standby, but its lag is unknown because no leader is reachable");
+        }
+        long lag = self.lagEntries().get();
+        return new HealthResult(
+                lag <= maxLag.get(),
+                self.name() + " is a hot standby with a lag of " + lag + " changelog entries; the maximum is "
+                        + maxLag.get());
+    }
+
+    /** Checks that this node is a witness and can reach a quorum. */
+    static HealthResult witness(Snapshot snapshot) {
+        NodeStatus self = snapshot.self();
+        if (self.kind().equals(CANDIDATE)) {
+            return HealthResult.fail(self.name() + " is a candidate");
+        }
+        int nodes = snapshot.status().nodes().size();
+        long reachable =
+                snapshot.status().nodes().stream().filter(NodeStatus::reachable).count();
+        return new HealthResult(
+                reachable > nodes / 2,
+                self.name() + " is a witness and can reach " + reachable + " of " + nodes + " nodes");
+    }
+
+    /** Checks that this node can persist votes and is fulfilling its role as leader, hot standby or witness. */
+    static HealthResult ready(Snapshot snapshot, Optional<Long> maxLag) {
+        if (snapshot.diskProblem().isPresent()) {
+            return HealthResult.fail(snapshot.diskProblem().get());
+        }
+        if (!snapshot.self().kind().equals(CANDIDATE)) {
+            return witness(snapshot);
+        }
+        return snapshot.isLeader() ? leader(snapshot) : standby(snapshot, maxLag);
+    }
+
+    /** Checks that the agent's core thread is running, regardless of the state of the cluster. */
+    static HealthResult alive(Snapshot snapshot) {
+        return snapshot.coreIdleMillis() < STALL_TIMEOUT_MILLIS
+                ? HealthResult.pass("the agent on " + snapshot.status().node() + " is running")
+                : HealthResult.fail(
+                        "the core thread of the agent on " + snapshot.status().node() + " has been stalled for "
+                                + snapshot.coreIdleMillis() / 1_000 + " s; check the disk and the agent's log");
+    }
+}

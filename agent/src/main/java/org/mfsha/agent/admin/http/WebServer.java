@@ -1,0 +1,311 @@
+package org.mfsha.agent.admin.http;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.Inet4Address;
+import java.net.Inet6Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.StandardProtocolFamily;
+import java.nio.channels.ServerSocketChannel;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.mfsha.agent.cluster.transport.ConnectionQuota;
+import org.mfsha.agent.config.Addresses;
+import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.HttpConfig;
+import org.mfsha.agent.config.Node;
+import org.mfsha.linux.ProcessProtection;
+
+/**
+ * Serves HTTP on threads with normal scheduling priority, one request per connection. Thread-safe.
+ *
+ * <p>The JDK's HTTP server is not used because it has a single connection limit for all peers, so any peer could block
+ * the health checks. This server applies a quota per source address as soon as it accepts a connection, and reserves a
+ * separate quota for each cluster node.
+ */
+public final class WebServer implements AutoCloseable {
+    private static final Logger LOG = System.getLogger(WebServer.class.getName());
+    private static final int BACKLOG = 64;
+    private static final int THREAD_KEEP_ALIVE_SECONDS = 10;
+    private static final int HISTORY_INTERVAL_SECONDS = 2;
+    /** Browsers omit this port from a page's origin. */
+    private static final int DEFAULT_HTTP_PORT = 80;
+    /**
+     * The maximum number of concurrent connections for each node, and for all other peers combined. A single other peer
+     * may use a quarter of it.
+     */
+    private static final int MAX_CONNECTIONS = 64;
+
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(30);
+
+    private final HttpConfig config;
+    private final Supplier<Snapshot> source;
+    private final StatusHistory statusHistory = new StatusHistory();
+    private final Supplier<Optional<Snapshot>> snapshots;
+    private final ScheduledExecutorService collector = Executors.newSingleThreadScheduledExecutor(
+            task -> Thread.ofPlatform().daemon().name("http-collector").unstarted(task));
+    private final ScheduledThreadPoolExecutor timeouts = new ScheduledThreadPoolExecutor(
+            1, task -> Thread.ofPlatform().daemon().name("http-timeouts").unstarted(task));
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private final ConnectionQuota quota = new ConnectionQuota(MAX_CONNECTIONS, this::isNode);
+    private final Set<Socket> admitted = new HashSet<>();
+    private final Set<Socket> idle = new LinkedHashSet<>(); // oldest first
+    private volatile Routes routes;
+    private volatile ClusterConfig cluster;
+    private volatile Optional<ServerSocket> listening = Optional.empty();
+    private volatile List<String> problems = List.of();
+
+    /**
+     * Creates the server, which does not listen until {@link #start} is called.
+     *
+     * @param source collects a snapshot; called from a single thread, at most a few times per second
+     */
+    public WebServer(Config config, Supplier<Snapshot> source) {
+        this.config = config.http();
+        this.source = source;
+        timeouts.setRemoveOnCancelPolicy(true);
+        this.snapshots = new SnapshotCache(source::get, collector, System::nanoTime)::get;
+        this.routes = routes(config);
+        this.cluster = config.cluster();
+    }
+
+    /** Updates the allowed origins, agent URLs and connection quotas after a membership change. */
+    public void reconfigure(Config changed) {
+        routes = routes(changed);
+        cluster = changed.cluster();
+    }
+
+    private boolean isNode(InetAddress address) {
+        return cluster.hasNodeAt(address);
+    }
+
+    private Routes routes(Config config) {
+        Map<String, String> agents = config.cluster().nodes().stream()
+                .collect(Collectors.toUnmodifiableMap(
+                        Node::name, node -> origin(node.addresses().primary())));
+        Set<String> origins = config.cluster().nodes().stream()
+                .flatMap(node -> node.addresses().all().stream())
+                .map(this::origin)
+                .collect(Collectors.toCollection(HashSet::new));
+        config.virtualIp().ifPresent(virtualIp -> origins.add(origin(virtualIp.address())));
+        return new Routes(
+                snapshots,
+                new Overview(statusHistory, config.timing().leaseMillis(), agents),
+                new AllowedOrigins(origins));
+    }
+
+    /**
+     * Returns the origin of an address as a browser formats it. Assumes that all nodes use the same HTTP port, as they
+     * do if they share one configuration.
+     */
+    private String origin(InetAddress address) {
+        return "http://" + host(address) + (config.port() == DEFAULT_HTTP_PORT ? "" : ":" + config.port());
+    }
+
+    private static String host(InetAddress address) {
+        return address instanceof Inet6Address ? "[" + Addresses.format(address) + "]" : Addresses.format(address);
+    }
+
+    /** Starts the server unless HTTP is disabled. If the port is in use, binding is retried every second. */
+    public void start() {
+        if (config.isEnabled()) {
+            var _ = collector.scheduleWithFixedDelay(
+                    this::recordHistory, 0, HISTORY_INTERVAL_SECONDS, TimeUnit.SECONDS);
+            Thread.ofPlatform().daemon().name("http-accept").start(this::listen);
+        }
+    }
+
+    /** Returns the problems to report in the cluster status. */
+    public List<String> problems() {
+        return problems;
+    }
+
+    /** Returns the listening address, or empty if the server is not listening. */
+    Optional<InetSocketAddress> address() {
+        return listening.map(server -> (InetSocketAddress) server.getLocalSocketAddress());
+    }
+
+    private void recordHistory() {
+        try {
+            statusHistory.add(source.get());
+        } catch (RuntimeException e) {
+            // The exception is not rethrown, because that would cancel the periodic task.
+            LOG.log(Level.ERROR, "could not collect the cluster status for the status page charts", e);
+        }
+    }
+
+    /** Runs the accept thread. The worker threads are created from this thread and inherit its scheduling priority. */
+    private void listen() {
+        ProcessProtection.resetThreadPriority()
+                .ifPresent(error -> LOG.log(
+                        Level.WARNING, "could not lower the scheduling priority of the HTTP threads: {0}", error));
+        var address = new InetSocketAddress(config.address(), config.port());
+        try {
+            do {
+                try {
+                    listen(address);
+                } catch (IOException e) {
+                    problems = List.of("the HTTP server could not listen on "
+                            + host(config.address()) + ":" + config.port() + " ("
+                            + e.getMessage() + "): free the port, or change HTTP_PORT and restart this node's agent");
+                }
+            } while (!closed.await(1, TimeUnit.SECONDS));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void listen(InetSocketAddress address) throws IOException {
+        try (ServerSocket server = bind(address);
+                ExecutorService workers = new ThreadPoolExecutor(
+                        0,
+                        Integer.MAX_VALUE, // One thread per connection.
+                        THREAD_KEEP_ALIVE_SECONDS,
+                        TimeUnit.SECONDS,
+                        new SynchronousQueue<>(),
+                        task -> Thread.ofPlatform().daemon().name("http").unstarted(task))) {
+            problems = List.of();
+            listening = Optional.of(server);
+            while (closed.getCount() > 0) {
+                Socket socket = server.accept();
+                if (admit(socket)) {
+                    workers.execute(() -> serve(socket));
+                } else {
+                    socket.close();
+                }
+            }
+        } finally {
+            listening = Optional.empty();
+        }
+    }
+
+    /**
+     * Admits a connection if the quota allows it. If the quota is exhausted, first evicts a connection that has not
+     * sent its request yet: one from the same peer, or else one from any peer that is not a cluster node.
+     */
+    private synchronized boolean admit(Socket socket) throws IOException {
+        InetAddress source = socket.getInetAddress();
+        if (!quota.tryAcquire(source)) {
+            Optional<Socket> victim = idle.stream()
+                    .filter(other -> other.getInetAddress().equals(source))
+                    .findFirst()
+                    .or(() -> idle.stream()
+                            .filter(other -> !isNode(other.getInetAddress()))
+                            .findFirst());
+            if (victim.isPresent()) {
+                release(victim.get());
+                victim.get().close();
+            }
+            if (!quota.tryAcquire(source)) {
+                return false;
+            }
+        }
+        admitted.add(socket);
+        idle.add(socket);
+        return true;
+    }
+
+    private synchronized void markActive(Socket socket) {
+        idle.remove(socket);
+    }
+
+    private synchronized void release(Socket socket) {
+        idle.remove(socket);
+        if (admitted.remove(socket)) {
+            quota.release(socket.getInetAddress());
+        }
+    }
+
+    private void serve(Socket socket) {
+        try (socket) {
+            Future<?> timeout = closeAfter(socket, REQUEST_TIMEOUT);
+            try {
+                List<String> head = HttpConnection.readHead(socket.getInputStream());
+                markActive(socket);
+                timeout.cancel(false);
+                timeout = closeAfter(socket, RESPONSE_TIMEOUT);
+                socket.getOutputStream()
+                        .write(HttpConnection.respond(
+                                head, (InetSocketAddress) socket.getLocalSocketAddress(), routes));
+            } finally {
+                timeout.cancel(false);
+            }
+        } catch (IOException | RuntimeException e) {
+            // An unauthenticated peer must not be able to flood the log or terminate the agent with an uncaught
+            // exception.
+            LOG.log(Level.DEBUG, "HTTP connection from {0} failed: {1}", socket.getInetAddress(), e);
+        } finally {
+            release(socket);
+        }
+    }
+
+    private Future<?> closeAfter(Socket socket, Duration timeout) {
+        return timeouts.schedule(
+                () -> {
+                    socket.close();
+                    return null;
+                },
+                timeout.toMillis(),
+                TimeUnit.MILLISECONDS);
+    }
+
+    /**
+     * Binds a socket of the same family as the address. On an IPv6 socket, Java would treat 0.0.0.0 as including all
+     * IPv6 addresses, which are often public.
+     */
+    private static ServerSocket bind(InetSocketAddress address) throws IOException {
+        ServerSocketChannel channel;
+        try {
+            channel = ServerSocketChannel.open(
+                    address.getAddress() instanceof Inet4Address
+                            ? StandardProtocolFamily.INET
+                            : StandardProtocolFamily.INET6);
+        } catch (UnsupportedOperationException e) {
+            throw new IOException("IPv6 is not available on this host", e);
+        }
+        try {
+            return channel.bind(address, BACKLOG).socket();
+        } catch (IOException e) {
+            channel.close();
+            throw e;
+        }
+    }
+
+    /** Stops the server. */
+    @Override
+    public void close() {
+        closed.countDown();
+        try {
+            Optional<ServerSocket> server = listening;
+            if (server.isPresent()) {
+                server.get().close();
+            }
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not close the HTTP listener: {0}", e.getMessage());
+        }
+        timeouts.shutdown();
+        collector.shutdownNow();
+    }
+}

@@ -1,0 +1,25 @@
+/**
+ * The agent's read-only HTTP interface, which reports the leader, the standbys that can take over, and current
+ * problems. It provides a status page for operators, JSON for programs, health checks for load balancers, and
+ * Prometheus metrics.
+ *
+ * <p>Every response is computed from one {@link org.mfsha.agent.admin.http.Snapshot} by classes without side effects:
+ * {@link org.mfsha.agent.admin.http.Health}, {@link org.mfsha.agent.admin.http.Metrics} and
+ * {@link org.mfsha.agent.admin.http.Overview}. {@link org.mfsha.agent.admin.http.Routes} maps requests to responses,
+ * and {@link org.mfsha.agent.admin.http.WebServer} handles the connections.
+ *
+ * <p>To add a metric, define it in {@link org.mfsha.agent.admin.http.AgentMetrics},
+ * {@link org.mfsha.agent.admin.http.ClusterMetrics}, {@link org.mfsha.agent.admin.http.TakeoverMetrics} or
+ * {@link org.mfsha.agent.admin.http.RecoveryMetrics}. If it needs a value that {@code Snapshot} does not have, add a
+ * component and populate it in {@code runtime.MetricsCollector}.
+ *
+ * <p>HTTP clients must not be able to harm the agent. Regardless of the request rate, a snapshot is collected at most a
+ * few times per second ({@link org.mfsha.agent.admin.http.SnapshotCache}). The number of connections and the size and
+ * duration of requests are bounded, and no other thread of the agent waits for this package. If the port cannot be
+ * bound, the server reports a problem and retries.
+ *
+ * <p>There is no authentication: every client may read. Browsers may read responses only from the cluster's own pages
+ * ({@link org.mfsha.agent.admin.http.AllowedOrigins}, CORS). The descriptions of lost changes are omitted, because they
+ * contain file names. No request modifies any state.
+ */
+package org.mfsha.agent.admin.http;

@@ -1,0 +1,132 @@
+package org.mfsha.agent.admin.operations;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.mfsha.agent.admin.doctor.Finding;
+import org.mfsha.agent.admin.doctor.StrandedPeersCheck;
+import org.mfsha.agent.cluster.CoreClient;
+import org.mfsha.agent.cluster.PeerTable;
+import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Node;
+import org.mfsha.agent.replication.UnmanagedMaster;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.election.Coordinator.View;
+
+/**
+ * Implements {@code mfsha adopt}, which permits this node to take over from the unmanaged mfsmaster on its host. The
+ * permission is valid for one attempt, so that mfsmaster is never stopped at a time that the operator did not choose.
+ */
+public final class AdoptOperation {
+    /** Covers an election with all nodes reachable, and the adoption itself. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(15);
+
+    private final Config config;
+    private final ClusterConfig cluster;
+    private final CoreClient core;
+    private final PeerTable peers;
+    private final Optional<UnmanagedMaster> unmanagedMaster;
+    private final Supplier<String> notReadyReason;
+
+    /**
+     * @param unmanagedMaster empty on a witness
+     * @param notReadyReason supplies the reason why this node cannot serve immediately; an empty string if it can
+     */
+    public AdoptOperation(
+            Config config,
+            CoreClient core,
+            PeerTable peers,
+            Optional<UnmanagedMaster> unmanagedMaster,
+            Supplier<String> notReadyReason) {
+        this.config = config;
+        this.cluster = config.cluster();
+        this.core = core;
+        this.peers = peers;
+        this.unmanagedMaster = unmanagedMaster;
+        this.notReadyReason = notReadyReason;
+    }
+
+    /**
+     * Adopts the unmanaged mfsmaster. Returns when this node is serving.
+     *
+     * @param force whether to adopt even if that disconnects clients or chunkservers
+     */
+    public String run(boolean force) throws OperationException {
+        View before = core.view();
+        if (CoreClient.isServing(before)) {
+            return "this node is already the leader in epoch " + before.leaderEpoch();
+        }
+        UnmanagedMaster master = unmanagedMaster
+                .filter(UnmanagedMaster::isRunning)
+                .orElseThrow(
+                        () -> new OperationException(
+                                "no unmanaged mfsmaster is running on this host: run this command on the host of the existing master. If that master has been stopped, its files are adopted automatically"));
+        requireEveryNode();
+        requireReady(master);
+        if (!force) {
+            requireNoStrandedPeers();
+        }
+        try {
+            SwitchoverOperation.awaitStartTime();
+            master.setAdoptionAllowed(true);
+            core.notifySelfChanged();
+            core.await(view -> CoreClient.isServing(view) || !master.isAdoptionAllowed(), TIMEOUT);
+        } finally {
+            master.setAdoptionAllowed(false);
+        }
+        if (CoreClient.isServing(core.view())) {
+            return "this node is the leader in epoch " + core.view().leaderEpoch()
+                    + "; the unmanaged mfsmaster has stopped";
+        }
+        throw new OperationException(
+                "could not adopt mfsmaster" + (master.isRunning() ? " (it is still serving): " : ": ")
+                        + Optional.of(master.lastAdoptionFailure())
+                                .filter(reason -> !reason.isEmpty())
+                                .orElse("this node was not elected in time; see the agent's log for the reason"));
+    }
+
+    /**
+     * Requires all nodes to be reachable: before the first epoch, any node may have metadata that the others do not
+     * know about.
+     */
+    private void requireEveryNode() throws OperationException {
+        List<String> missing = cluster.peers().stream()
+                .map(Node::name)
+                .filter(name -> peers.of(new NodeId(name))
+                        .filter(PeerTable.LastSeen::isReachable)
+                        .isEmpty())
+                .toList();
+        if (!missing.isEmpty()) {
+            throw new OperationException(
+                    "the first election requires all nodes; unreachable: " + String.join(", ", missing));
+        }
+    }
+
+    /** Fails with a list of the clients and chunkservers that the adoption would disconnect, if there are any. */
+    public void requireNoStrandedPeers() throws OperationException {
+        try {
+            List<Finding> findings = StrandedPeersCheck.of(
+                            config.master().ports(),
+                            config.virtualIp().orElseThrow().address())
+                    .findings();
+            if (!findings.isEmpty()) {
+                throw new OperationException("could not adopt mfsmaster: "
+                        + findings.getFirst().toMessage() + ". `mfsha adopt --force` disconnects them");
+            }
+        } catch (IOException e) {
+            throw new OperationException(
+                    "could not adopt mfsmaster: listing its connections failed: " + e.getMessage());
+        }
+    }
+
+    private void requireReady(UnmanagedMaster master) throws OperationException {
+        String reason = notReadyReason.get();
+        if (!reason.isEmpty() && !master.blocker().equals(Optional.of(reason))) {
+            throw new OperationException("this node is not ready to take over yet: " + reason);
+        }
+    }
+}

@@ -1,0 +1,90 @@
+package org.mfsha.agent.admin.operations;
+
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import org.mfsha.agent.cluster.CoreClient;
+import org.mfsha.agent.cluster.rpc.Operation;
+import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.core.election.Coordinator.View;
+import org.mfsha.core.protocol.Event;
+
+/**
+ * Implements the operations that the hooks of an external failover manager call: {@code promote}, {@code demote} and
+ * {@code external-check}. Thread-safe.
+ */
+public final class FailoverManagerOperations {
+    private static final Logger LOG = System.getLogger(FailoverManagerOperations.class.getName());
+
+    /** The time allowed for fetching missing changelog entries, and for stopping mfsmaster. */
+    private static final Duration WORK_TIMEOUT = Duration.ofSeconds(10);
+
+    private final CoreClient core;
+    private final Runnable pollVirtualIp;
+    private final BooleanSupplier unmanagedMasterServes;
+    private final Duration promotionTimeout;
+
+    /**
+     * @param pollVirtualIp reports to the core whether this host has the virtual IP
+     * @param unmanagedMasterServes returns whether an unmanaged mfsmaster is serving on this host, which a promotion would adopt
+     * @param promotion the time allowed for a promotion, excluding the fetching of changelog entries
+     */
+    public FailoverManagerOperations(
+            CoreClient core, Runnable pollVirtualIp, BooleanSupplier unmanagedMasterServes, Duration promotion) {
+        this.core = core;
+        this.pollVirtualIp = pollVirtualIp;
+        this.unmanagedMasterServes = unmanagedMasterServes;
+        this.promotionTimeout = promotion.plus(WORK_TIMEOUT);
+    }
+
+    public Map<String, Operation> operations() {
+        return Map.of("promote", _ -> promote(), "demote", _ -> demote(), "external-check", _ -> check());
+    }
+
+    /** Promotes this node. Returns when it is serving, and throws if the promotion fails. */
+    public String promote() throws OperationException {
+        pollVirtualIp.run(); // The virtual IP was added only a moment ago.
+        core.submitOrThrow(new Event.PromoteRequested(unmanagedMasterServes.getAsBoolean()), "");
+        core.await(
+                view -> CoreClient.isServing(view)
+                        || (view.leading().isEmpty() && view.campaignStage().isEmpty()),
+                promotionTimeout);
+        View view = core.view();
+        if (CoreClient.isServing(view)) {
+            return "this node is the leader in epoch " + view.leaderEpoch();
+        }
+        throw new OperationException("could not promote this node: "
+                + core.submit(new Event.CheckRequested()).text());
+    }
+
+    /** Demotes this node. Returns when it is no longer serving. */
+    private String demote() throws OperationException {
+        core.submitOrThrow(new Event.DemoteRequested("the external failover manager removed the virtual IP"), "");
+        if (!core.await(view -> view.leading().isEmpty(), WORK_TIMEOUT)) {
+            throw new OperationException("mfsmaster did not stop in time: check the agent's log");
+        }
+        return "no mfsmaster is serving on this node";
+    }
+
+    private String check() throws OperationException {
+        return core.submitOrThrow(new Event.CheckRequested(), "");
+    }
+
+    /**
+     * Demotes this node before the agent exits, so that the agent reads all changelog entries that mfsmaster has
+     * written.
+     */
+    public void demoteBeforeShutdown() throws OperationException {
+        try {
+            core.submit(new Event.DemoteRequested("the agent is shutting down"));
+        } catch (OperationException e) {
+            LOG.log(
+                    Level.WARNING,
+                    "could not request demotion before shutdown; waiting for the core thread: {0}",
+                    e.getMessage());
+        }
+        core.await(view -> view.leading().isEmpty(), WORK_TIMEOUT);
+    }
+}

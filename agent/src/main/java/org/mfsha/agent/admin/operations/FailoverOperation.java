@@ -1,0 +1,72 @@
+package org.mfsha.agent.admin.operations;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.mfsha.agent.cluster.CoreClient;
+import org.mfsha.agent.cluster.rpc.Operation;
+import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.cluster.status.FailoverPreview;
+import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.election.Coordinator.View;
+import org.mfsha.core.election.LogComparison.Verdict.Ineligible;
+import org.mfsha.core.protocol.Event;
+
+/**
+ * Implements {@code mfsha failover}, which makes this node the leader even though changelog entries will be lost.
+ * Without the argument {@code accept}, it returns a description of the loss. If {@code accept} repeats that exact
+ * description, it performs the takeover.
+ */
+public final class FailoverOperation implements Operation.WithProgress {
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final String ERROR_PREFIX = "failover refused: ";
+
+    private final NodeId self;
+    private final CoreClient core;
+    private final Supplier<OptionalLong> lastChangeSeconds;
+
+    /** @param lastChangeSeconds supplies the timestamp of this node's last changelog entry, in seconds since 1970 */
+    public FailoverOperation(NodeId self, CoreClient core, Supplier<OptionalLong> lastChangeSeconds) {
+        this.self = self;
+        this.core = core;
+        this.lastChangeSeconds = lastChangeSeconds;
+    }
+
+    @Override
+    public Object run(Map<String, Object> arguments, Consumer<String> progress) throws OperationException {
+        return arguments.containsKey("accept")
+                ? forceTakeover(arguments.get("accept").toString(), progress)
+                : describeLoss();
+    }
+
+    private Map<String, Object> describeLoss() throws OperationException {
+        Optional<Ineligible> ineligible = core.view().ineligible().filter(Ineligible::onlyDataLoss);
+        if (ineligible.isEmpty()) { // There is no loss to accept, so the core only returns the reason for refusing.
+            throw new OperationException(
+                    ERROR_PREFIX + core.submit(new Event.FailoverRequested("")).text());
+        }
+        Optional<Instant> lastChange = lastChangeSeconds.get().stream()
+                .mapToObj(Instant::ofEpochSecond)
+                .findFirst();
+        return RecordJson.toMap(
+                new FailoverPreview(self.name(), ineligible.get().reason(), lastChange));
+    }
+
+    private String forceTakeover(String acceptedLoss, Consumer<String> progress) throws OperationException {
+        core.submitOrThrow(new Event.FailoverRequested(acceptedLoss), ERROR_PREFIX);
+        progress.accept(self + " is requesting votes and missing changelog entries from the other nodes");
+        core.await(view -> CoreClient.hasActiveLeader(view) || view.ineligible().isPresent(), TIMEOUT);
+        View view = core.view();
+        if (!CoreClient.hasActiveLeader(view)) {
+            throw new OperationException(view.ineligible()
+                    .map(ineligible -> self + " is still not eligible to become the leader: " + ineligible.reason())
+                    .orElse("there is no leader yet: `mfsha status` shows which nodes are unreachable"));
+        }
+        return view.leader().orElse(self) + " is the leader in epoch " + view.leaderEpoch();
+    }
+}

@@ -1,0 +1,277 @@
+package org.mfsha.agent.admin.operations;
+
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.mfsha.agent.cluster.CoreClient;
+import org.mfsha.agent.cluster.Members;
+import org.mfsha.agent.cluster.PeerFilter;
+import org.mfsha.agent.cluster.PeerTable;
+import org.mfsha.agent.cluster.Role;
+import org.mfsha.agent.cluster.codec.MemberSetCodec;
+import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.config.Addresses;
+import org.mfsha.agent.config.Node;
+import org.mfsha.agent.config.NodeKind;
+import org.mfsha.core.MemberSet;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.election.Coordinator;
+import org.mfsha.core.protocol.Event;
+
+/**
+ * Implements {@code mfsha member}. It is executed on the leader, which commits the new membership with an epoch bump.
+ * It is safe to retry after a failure: a retry either finds the change already made or makes it.
+ */
+public final class MemberOperation implements RoutedOperation {
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final int MIN_NODES = 3;
+
+    private final Members members;
+    private final PeerFilter peerFilter;
+    private final PeerTable peers;
+    private final PeerTable nonMembers;
+    private final CoreClient core;
+
+    /** @param nonMembers the nodes that send heartbeats but are not cluster members */
+    public MemberOperation(
+            Members members, PeerFilter peerFilter, PeerTable peers, PeerTable nonMembers, CoreClient core) {
+        this.members = members;
+        this.peerFilter = peerFilter;
+        this.peers = peers;
+        this.nonMembers = nonMembers;
+        this.core = core;
+    }
+
+    @Override
+    public NodeId targetNode(Map<String, Object> arguments) throws OperationException {
+        if (members.cluster().isExternal()) {
+            throw new OperationException(
+                    "the membership cannot be changed online with ELECTION = external: stop all agents, change CANDIDATES on every node, then start the agents");
+        }
+        return core.view()
+                .leader()
+                .orElseThrow(
+                        () -> new OperationException(
+                                "there is no leader, and only a leader can change the membership: see `mfsha status` for the reason"));
+    }
+
+    @Override
+    public Object run(Map<String, Object> arguments, Consumer<String> progress) throws OperationException {
+        String name = String.valueOf(arguments.get("node"));
+        boolean dryRun = Boolean.TRUE.equals(arguments.get("dryRun"));
+        Optional<Node> existing = members.cluster().node(name);
+        if ("remove".equals(arguments.get("change"))) {
+            Node node = existing.orElseThrow(() -> new OperationException(
+                    "unknown node " + name + "; the cluster nodes are " + names(nodes().stream())));
+            return remove(node, dryRun, progress);
+        }
+        Node node = node(name, arguments);
+        if (existing.isPresent()) {
+            if (existing.get().equals(node)) {
+                return name + " is already a member of the cluster: " + names(nodes().stream());
+            }
+            boolean samePrimaryAddress =
+                    existing.get().addresses().primary().equals(node.addresses().primary());
+            if (samePrimaryAddress && existing.get().kind() == node.kind()) {
+                return changeAddresses(existing.get(), node, dryRun, progress);
+            }
+            if (samePrimaryAddress && existing.get().kind() == NodeKind.WITNESS) {
+                throw new OperationException(
+                        name
+                                + " is a witness: to change its addresses, also specify --witness; to make it a candidate, remove it first");
+            }
+            throw new OperationException(name + " is already a member of the cluster, as the "
+                    + existing.get().kind().name().toLowerCase(java.util.Locale.ROOT) + " " + existing.get()
+                    + ": remove that node first, or choose another name");
+        }
+        return add(node, dryRun, progress);
+    }
+
+    private static Node node(String name, Map<String, Object> arguments) throws OperationException {
+        try {
+            return new Node(
+                    name,
+                    Addresses.parse(String.valueOf(arguments.get("address"))),
+                    Boolean.TRUE.equals(arguments.get("witness")) ? NodeKind.WITNESS : NodeKind.CANDIDATE);
+        } catch (IllegalArgumentException e) {
+            throw new OperationException(name + ": " + e.getMessage());
+        }
+    }
+
+    /**
+     * Changes a node's additional addresses. Its agent listens on the old addresses until it restarts, so every other
+     * node must keep its first link to it.
+     */
+    private String changeAddresses(Node before, Node node, boolean dryRun, Consumer<String> progress)
+            throws OperationException {
+        validateAddresses(node);
+        for (Node other : nodes()) {
+            if (other.addresses().ipv4().isEmpty()
+                    && !before.addresses().firstIpv6().equals(node.addresses().firstIpv6())) {
+                throw new OperationException(
+                        other + " can reach " + before + " only at its first IPv6 address: do not change that address");
+            }
+        }
+        List<Node> after = nodes().stream()
+                .map(other -> other.name().equals(node.name()) ? node : other)
+                .toList();
+        return changeMembership(after, node.name(), "at " + node.addresses(), dryRun, progress)
+                + (dryRun ? "" : ". Restart its agent with `mfsha step-down && systemctl restart mfsha`");
+    }
+
+    /** Rejects addresses that would make the configuration invalid, so that no agent could restart. */
+    private void validateAddresses(Node node) throws OperationException {
+        if (members.config()
+                .virtualIp()
+                .filter(virtualIp -> node.hasAddress(virtualIp.address()))
+                .isPresent()) {
+            throw new OperationException("the virtual IP cannot be used as a node's address");
+        }
+        for (Node other : nodes()) {
+            if (!other.name().equals(node.name())
+                    && node.addresses().all().stream().anyMatch(other::hasAddress)) {
+                throw new OperationException(other + " already uses that address");
+            }
+            if (!node.addresses().canReach(other.addresses())) {
+                throw new OperationException(node + " would not be able to reach " + other
+                        + ": give one of them both an IPv4 and an IPv6 address");
+            }
+        }
+    }
+
+    private String add(Node node, boolean dryRun, Consumer<String> progress) throws OperationException {
+        validateAddresses(node);
+        requireReady(node);
+        List<Node> after = Stream.concat(nodes().stream(), Stream.of(node))
+                .sorted(Comparator.comparing(Node::kind))
+                .toList();
+        String next = node.kind() == NodeKind.CANDIDATE && !dryRun
+                ? "; it is now copying the metadata, and `mfsha status` shows when it is a hot standby"
+                : "";
+        return changeMembership(after, node.name(), "added", dryRun, progress) + next;
+    }
+
+    private void requireReady(Node node) throws OperationException {
+        var id = new NodeId(node.name());
+        Optional<PeerStatus> status =
+                nonMembers.of(id).filter(PeerTable.LastSeen::isReachable).map(PeerTable.LastSeen::status);
+        if (status.isEmpty()) {
+            String host = Addresses.format(node.addresses().primary());
+            throw new OperationException(
+                    "no heartbeat received from " + node + ". Set up that host as a node and start its agent first:\n"
+                            + "  mfsha invite --for " + node + (node.kind() == NodeKind.WITNESS ? " --witness" : "")
+                            + " | ssh root@" + host + " mfsha join\n"
+                            + "  ssh root@" + host + " systemctl enable --now mfsha\n"
+                            + "Then run this command again");
+        }
+        boolean witness = status.get().role().equals(Role.WITNESS.label());
+        if (!peerFilter.hasMatchingSettings(id) || witness != (node.kind() == NodeKind.WITNESS)) {
+            throw new OperationException(
+                    node.name() + " is running, but its configuration does not match: its mfsha.cfg must list "
+                            + names(nodes().stream())
+                            + " and itself, as a " + (node.kind() == NodeKind.WITNESS ? "witness" : "candidate")
+                            + ", and have the same LEASE_MILLIS. `mfsha invite --for " + node
+                            + "` generates a matching configuration");
+        }
+        long metadataId = status.get().metadataId();
+        long localMetadataId = core.view().localStatus().metadataId();
+        if (metadataId != 0 && localMetadataId != 0 && metadataId != localMetadataId) {
+            throw new OperationException(node.name()
+                    + " holds the metadata of another file system: move its DATA_PATH out of the way first");
+        }
+    }
+
+    private String remove(Node node, boolean dryRun, Consumer<String> progress) throws OperationException {
+        if (node.equals(members.cluster().self())) {
+            throw new OperationException(node.name() + " is the leader: run `mfsha switchover` first, then try again");
+        }
+        List<Node> after = nodes().stream().filter(other -> !other.equals(node)).toList();
+        if (isReachable(node)
+                && after.size() < MIN_NODES) { // Removing an unreachable node does not reduce fault tolerance.
+            throw new OperationException("only " + names(after.stream()) + " would remain, and a cluster of "
+                    + after.size() + " nodes cannot tolerate a failure: add another node first");
+        }
+        boolean hot = isHot(node);
+        if (hot && after.stream().noneMatch(this::isHot)) {
+            throw new OperationException(
+                    node.name()
+                            + " is the only hot standby, so no node could take over without it: wait for another hot standby, or add one");
+        }
+        return changeMembership(after, node.name(), "removed", dryRun, progress)
+                + (dryRun ? "" : ". If its agent is running, stop it with `systemctl disable --now mfsha`");
+    }
+
+    private boolean isReachable(Node node) {
+        return peers.of(new NodeId(node.name()))
+                .filter(PeerTable.LastSeen::isReachable)
+                .isPresent();
+    }
+
+    private boolean isHot(Node node) {
+        return peers.of(new NodeId(node.name()))
+                .filter(PeerTable.LastSeen::isReachable)
+                .filter(peer -> peer.status().hot())
+                .isPresent();
+    }
+
+    private String changeMembership(
+            List<Node> nodes, String name, String change, boolean dryRun, Consumer<String> progress)
+            throws OperationException {
+        MemberSet memberSet = Members.toMemberSet(nodes);
+        if (MemberSetCodec.size(memberSet) > MemberSetCodec.MAX_BYTES) {
+            throw new OperationException(
+                    "the node names and addresses exceed the size limit of messages between agents: use a shorter name or fewer addresses");
+        }
+        int toleratedFailures = nodes.size() - (nodes.size() / 2 + 1);
+        if (!dryRun) {
+            progress.accept("proposing the new membership to the nodes");
+        }
+        String outcome = names(nodes.stream()) + "; " + toleratedFailures + " of " + nodes.size()
+                + " nodes can fail without loss of quorum";
+        boolean changedOnline = members.wasChangedOnline();
+        if (!changedOnline) { // Commit the current membership first, as the fallback if the change fails.
+            propose(Members.toMemberSet(nodes()), dryRun);
+        }
+        if (changedOnline || !dryRun) {
+            propose(memberSet, dryRun);
+        }
+        if (dryRun) {
+            return name + " would be " + change + ". The members would be " + outcome
+                    + ". Clients would not be affected. Nothing was changed";
+        }
+        return name + " is now " + change + ". The members are " + outcome;
+    }
+
+    /**
+     * Proposes a membership and waits until it is committed. A dry run only checks whether the core would propose it.
+     */
+    private void propose(MemberSet memberSet, boolean dryRun) throws OperationException {
+        core.await(view -> view.campaignStage().isEmpty(), TIMEOUT); // An epoch bump in progress finishes quickly.
+        core.submitOrThrow(new Event.MembershipChangeRequested(memberSet, dryRun), "");
+        if (!dryRun && !core.await(view -> isCommitted(view, memberSet), TIMEOUT)) {
+            throw new OperationException(
+                    "the membership change did not complete because too few nodes responded. Each node uses either the old or the new membership, which is safe; check `mfsha status`, then try again");
+        }
+    }
+
+    /** Returns whether a quorum of the new members has accepted the epoch that carries the new membership. */
+    private static boolean isCommitted(Coordinator.View view, MemberSet memberSet) {
+        return view.voterState().memberSet().equals(memberSet)
+                && view.leading().isPresent()
+                && view.leaderEpoch() == view.voterState().accepted().epoch();
+    }
+
+    private List<Node> nodes() {
+        return members.cluster().nodes();
+    }
+
+    private static String names(Stream<Node> nodes) {
+        return nodes.map(Node::name).collect(Collectors.joining(", "));
+    }
+}

@@ -1,0 +1,58 @@
+package org.mfsha.agent.admin.operations;
+
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.mfsha.agent.cluster.rpc.Operation;
+import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.ConfigException;
+import org.mfsha.agent.config.ConfigReader;
+
+/**
+ * Implements {@code mfsha reload} and SIGHUP, which reread the configuration file. Either all changes take effect, or,
+ * if any change is invalid or requires a restart, none does. Thread-safe.
+ */
+public final class ReloadOperation implements Operation {
+    private static final Logger LOG = System.getLogger(ReloadOperation.class.getName());
+
+    private final Consumer<Config> apply;
+    private final Supplier<Config> currentConfig;
+
+    /**
+     * @param currentConfig supplies the configuration in effect
+     * @param apply passes the new configuration to all components
+     */
+    public ReloadOperation(Supplier<Config> currentConfig, Consumer<Config> apply) {
+        this.currentConfig = currentConfig;
+        this.apply = apply;
+    }
+
+    @Override
+    public synchronized Object run(Map<String, Object> arguments) throws OperationException {
+        try {
+            Config before = currentConfig.get();
+            Config reloaded = new ConfigReader().reload(before);
+            List<String> changes = ConfigReader.changes(before, reloaded);
+            apply.accept(reloaded);
+            return changes.isEmpty()
+                    ? "no settings have changed in " + reloaded.source().file()
+                            + "; to apply changes to the MooseFS configuration files, run `mfsha apply`"
+                    : String.join(", ", changes);
+        } catch (ConfigException e) {
+            throw new OperationException("nothing was changed:\n" + e.getMessage());
+        }
+    }
+
+    /** Reloads the configuration on SIGHUP and logs the result. */
+    public void onSignal() {
+        try {
+            LOG.log(Level.INFO, "reloaded the configuration on SIGHUP: {0}", run(Map.of()));
+        } catch (OperationException e) {
+            LOG.log(Level.ERROR, "could not reload the configuration on SIGHUP: {0}", e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,108 @@
+package org.mfsha.agent.admin.operations;
+
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.mfsha.agent.cluster.PeerTable;
+import org.mfsha.agent.cluster.PeerTable.LastSeen;
+import org.mfsha.agent.cluster.Role;
+import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.config.Node;
+import org.mfsha.core.NodeId;
+
+/**
+ * Serializes planned restarts. The leader grants a restart permit to one node at a time, and grants the next when that
+ * node has rejoined and is ready. So upgrading all hosts simultaneously loses neither the quorum nor the only standby.
+ * Thread-safe.
+ */
+public final class RestartPermits {
+    /**
+     * A new leader does not know which node holds a permit from its predecessor. After this time, it can see which
+     * nodes are down.
+     */
+    static final long NEW_LEADER_DELAY_NANOS = TimeUnit.SECONDS.toNanos(5);
+    /** A waiting node repeats its request within this time. */
+    static final long MAX_RETRY_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(3);
+    /** A permit expires if the node's agent has not stopped within this time. */
+    static final long UNUSED_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
+    /** A node that is not ready again within this time is considered failed, and its permit expires. */
+    public static final long RESTART_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(5);
+
+    private final Supplier<ClusterConfig> cluster;
+    private final PeerTable peers;
+    private Optional<Permit> latest = Optional.empty();
+    private long lastPeerRequestNanos;
+
+    /** @param session the incarnation number of the requesting agent process, which changes when it restarts */
+    private record Permit(String node, long session, long grantedNanos) {}
+
+    public RestartPermits(Supplier<ClusterConfig> cluster, PeerTable peers) {
+        this.cluster = cluster;
+        this.peers = peers;
+    }
+
+    /**
+     * Grants a restart permit to a node if it is that node's turn.
+     *
+     * @param leaderSinceNanos the time at which this node became the leader
+     * @return the reason why the node has to wait; empty if the permit is granted
+     * @throws OperationException if the quorum depends on the node, which waiting does not change
+     */
+    public synchronized Optional<String> request(String node, long leaderSinceNanos, long nowNanos)
+            throws OperationException {
+        String self = cluster.get().self().name();
+        if (!node.equals(self)) {
+            lastPeerRequestNanos = nowNanos;
+        }
+        if (nowNanos - leaderSinceNanos < NEW_LEADER_DELAY_NANOS) {
+            return Optional.of(self + " has just become the leader and is checking which nodes are reachable");
+        }
+        Optional<Permit> other = latest.filter(permit -> permit.grantedNanos() >= leaderSinceNanos)
+                .filter(permit -> !permit.node().equals(node) && !isReleased(permit, nowNanos));
+        if (other.isPresent()) {
+            return Optional.of(
+                    other.get().node() + " holds the restart permit and has not yet restarted and become ready");
+        }
+        if (node.equals(self) && nowNanos - lastPeerRequestNanos < MAX_RETRY_INTERVAL_NANOS) {
+            return Optional.of("the leader restarts last, because each switchover briefly delays clients");
+        }
+        requireQuorumWithout(node);
+        latest = Optional.of(
+                new Permit(node, reachablePeer(node).map(LastSeen::session).orElse(0L), nowNanos));
+        return Optional.empty();
+    }
+
+    private boolean isReleased(Permit permit, long nowNanos) {
+        long age = nowNanos - permit.grantedNanos();
+        Optional<LastSeen> current = reachablePeer(permit.node());
+        boolean gone = !permit.node().equals(cluster.get().self().name())
+                && current.filter(peer -> peer.session() == permit.session()).isEmpty();
+        return age >= RESTART_TIMEOUT_NANOS
+                || (gone ? current.filter(RestartPermits::isReady).isPresent() : age >= UNUSED_TIMEOUT_NANOS);
+    }
+
+    private static boolean isReady(LastSeen peer) {
+        String role = peer.status().role();
+        return peer.status().hot() || role.equals(Role.WITNESS.label()) || role.equals(Role.MAINTENANCE.label());
+    }
+
+    private void requireQuorumWithout(String node) throws OperationException {
+        ClusterConfig current = cluster.get();
+        var others = current.nodes().stream()
+                .map(Node::name)
+                .filter(name -> !name.equals(node))
+                .filter(name -> name.equals(current.self().name())
+                        || reachablePeer(name).isPresent())
+                .toList();
+        if (!current.isExternal() && others.size() < current.quorumSize()) {
+            throw new OperationException("the quorum depends on this node: without it, only "
+                    + String.join(", ", others) + " of the " + current.nodes().size()
+                    + " nodes would be reachable, but a quorum requires " + current.quorumSize());
+        }
+    }
+
+    private Optional<LastSeen> reachablePeer(String node) {
+        return peers.of(new NodeId(node)).filter(LastSeen::isReachable);
+    }
+}

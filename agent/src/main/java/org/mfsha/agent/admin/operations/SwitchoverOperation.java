@@ -1,0 +1,242 @@
+package org.mfsha.agent.admin.operations;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.mfsha.agent.admin.hooks.HookService;
+import org.mfsha.agent.admin.hooks.HookType;
+import org.mfsha.agent.cluster.CoreClient;
+import org.mfsha.agent.cluster.TakeoverHistory;
+import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.TakeoverRecord;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.election.Coordinator;
+import org.mfsha.core.protocol.Event;
+
+/**
+ * Implements {@code mfsha switchover}, a planned change of leader. It is executed on the leader; other nodes forward
+ * the request.
+ *
+ * <p>A switchover starts shortly before a whole second of the wall clock. Chunkservers reconnect exactly on whole
+ * seconds (MASTER_RECONNECTION_DELAY = 1; main.c and masterconn.c, 3.0.117), so clients with data in flight wait for a
+ * fraction of a second instead of up to one second.
+ *
+ * <p>The operator's hooks run first and can veto the switchover, except during an agent shutdown.
+ */
+public final class SwitchoverOperation implements RoutedOperation {
+    private static final long SECOND_MILLIS = 1_000;
+    /** The time from the start of a switchover until the new mfsmaster listens, plus a margin. */
+    private static final long LEAD_TIME_MILLIS = 350;
+
+    private static final Duration OUTCOME_TIMEOUT = Duration.ofSeconds(10);
+    /** Long enough for a successor with a slow disk to take over and report that in its next heartbeat. */
+    private static final Duration SERVICE_TIMEOUT = Duration.ofSeconds(20);
+
+    private final NodeId self;
+    private final CoreClient core;
+    private final Optional<HookService> hooks;
+    private final TakeoverHistory history;
+    private final Function<String, List<Degradation>> degradations;
+
+    /**
+     * @param hooks the operator's hooks, which can veto a switchover; empty on a witness
+     * @param degradations returns the degradations of a node, given its name
+     */
+    public SwitchoverOperation(
+            NodeId self,
+            CoreClient core,
+            Optional<HookService> hooks,
+            TakeoverHistory history,
+            Function<String, List<Degradation>> degradations) {
+        this.self = self;
+        this.core = core;
+        this.hooks = hooks;
+        this.history = history;
+        this.degradations = degradations;
+    }
+
+    @Override
+    public NodeId targetNode(Map<String, Object> arguments) throws OperationException {
+        target(arguments);
+        return core.view().leader().orElse(self);
+    }
+
+    @Override
+    public Object onUnreachable(NodeId node, String reason) throws OperationException {
+        throw new OperationException(
+                node + " did not respond (" + reason + "): check `mfsha status` for the current leader");
+    }
+
+    /** Performs the switchover. With the argument {@code dryRun}, only reports what would happen. */
+    @Override
+    public Object run(Map<String, Object> arguments, Consumer<String> progress) throws OperationException {
+        Optional<NodeId> target = target(arguments);
+        boolean force = Boolean.TRUE.equals(arguments.get("force"));
+        if (Boolean.TRUE.equals(arguments.get("dryRun"))) {
+            return dryRun(target, force, progress);
+        }
+        TakeoverRecord takeover = switchOver(target, force, progress);
+        long millis = Duration.between(
+                        takeover.startedAt(), takeover.listeningAt().orElseThrow())
+                .toMillis();
+        return describe(takeover)
+                + (arguments.containsKey(WITH_PROGRESS)
+                        ? "; its mfsmaster was serving " + millis + " ms after the takeover started"
+                        : "");
+    }
+
+    private static String describe(TakeoverRecord takeover) {
+        return takeover.leader() + " is the leader in epoch " + takeover.epoch();
+    }
+
+    private void refuseIfDegraded(String successor) throws OperationException {
+        List<Degradation> found = degradations.apply(successor);
+        if (!found.isEmpty()) {
+            throw new OperationException("switchover refused: " + successor + " is degraded: "
+                    + found.getFirst().message() + ". `mfsha switchover --force` proceeds anyway");
+        }
+    }
+
+    /** Attempts a switchover before this agent exits. Returns whether another node has become the leader. */
+    public boolean switchOverBeforeShutdown() {
+        try {
+            return core.submit(new Event.SwitchoverRequested(Optional.empty())).accepted()
+                    && core.await(
+                            view -> view.leading().isEmpty() && view.leader().isPresent(), OUTCOME_TIMEOUT);
+        } catch (OperationException e) {
+            return false;
+        }
+    }
+
+    /** Switches over to the best available standby, so that this node can enter maintenance mode. */
+    String switchToAnyStandby(Consumer<String> progress) throws OperationException {
+        return describe(switchOver(Optional.empty(), false, progress));
+    }
+
+    private String dryRun(Optional<NodeId> target, boolean force, Consumer<String> progress) throws OperationException {
+        String successor = core.submitOrThrow(new Event.SwitchoverDryRun(target), "a switchover would be refused: ");
+        if (!force) {
+            refuseIfDegraded(successor);
+        }
+        runVetoHooks(target, progress);
+        return self + " would switch over to " + successor + " now";
+    }
+
+    private TakeoverRecord switchOver(Optional<NodeId> target, boolean force, Consumer<String> progress)
+            throws OperationException {
+        if (!force && target.isPresent()) {
+            refuseIfDegraded(target.get().name());
+        } else if (!force) {
+            refuseIfDegraded(core.submitOrThrow(new Event.SwitchoverDryRun(target), "switchover refused: "));
+        }
+        runVetoHooks(target, progress);
+        progress.accept("starting within one second, timed to the chunkservers' reconnect interval");
+        awaitStartTime();
+        long epoch = core.view().leaderEpoch();
+        String plan = core.submitOrThrow(new Event.SwitchoverRequested(target), "switchover refused: ");
+        progress.accept(plan + ": clients wait while it receives the last changelog entries");
+        awaitElection(epoch, plan, progress);
+        return awaitService(epoch, target);
+    }
+
+    /**
+     * Waits until the successor is serving. Its election is not enough: its mfsmaster can still fail to start, and
+     * another node can win instead.
+     */
+    TakeoverRecord awaitService(long previousEpoch, Optional<NodeId> target) throws OperationException {
+        try {
+            TakeoverRecord takeover = history.awaitServiceAfter(previousEpoch, SERVICE_TIMEOUT)
+                    .orElseThrow(() -> new OperationException("the switchover failed: " + self
+                            + " has stopped serving, and no mfsmaster is serving " + SERVICE_TIMEOUT.toSeconds()
+                            + " s later. See `mfsha status`"));
+            if (takeover.leader().equals(self.name())
+                    || target.filter(wanted -> !wanted.name().equals(takeover.leader()))
+                            .isPresent()) {
+                throw new OperationException("the switchover failed: the successor did not take over, and "
+                        + describe(takeover) + " instead. See the successor's log for the reason");
+            }
+            return takeover;
+        } catch (InterruptedException e) {
+            throw CoreClient.interrupted();
+        }
+    }
+
+    /**
+     * Runs the hooks only if this node is serving and not paused. Otherwise they are skipped, and the core decides
+     * whether a switchover is possible.
+     */
+    private void runVetoHooks(Optional<NodeId> target, Consumer<String> progress) throws OperationException {
+        Coordinator.View view = core.view();
+        if (CoreClient.isServing(view) && view.pause().isEmpty()) {
+            String name = target.map(NodeId::name).orElse("");
+            runVetoHooks(hooks, HookType.BEFORE_SWITCHOVER, view.leaderEpoch(), name, "switchover refused: ", progress);
+        }
+    }
+
+    /**
+     * Runs the operator's hooks, if any, and throws if one of them vetoes the operation.
+     *
+     * @param errorPrefix the prefix of the error message
+     */
+    static void runVetoHooks(
+            Optional<HookService> hooks,
+            HookType type,
+            long epoch,
+            String target,
+            String errorPrefix,
+            Consumer<String> progress)
+            throws OperationException {
+        try {
+            Optional<String> veto = hooks.isPresent() ? hooks.get().veto(type, epoch, target) : Optional.empty();
+            if (veto.isPresent()) {
+                throw new OperationException(errorPrefix + veto.get());
+            }
+        } catch (InterruptedException e) {
+            throw CoreClient.interrupted();
+        }
+    }
+
+    /** Waits until a later epoch has a leader, or the switchover is aborted and this node is serving again. */
+    private void awaitElection(long epoch, String plan, Consumer<String> progress) throws OperationException {
+        core.await(view -> view.leading().isEmpty() || CoreClient.isServing(view), OUTCOME_TIMEOUT);
+        if (core.view().leading().isEmpty()) {
+            progress.accept(self + " has stopped serving; its successor is taking over");
+        }
+        boolean finished = core.await(
+                view -> (view.leaderEpoch() > epoch && view.leader().isPresent()) || CoreClient.isServing(view),
+                OUTCOME_TIMEOUT);
+        Coordinator.View view = core.view();
+        if (!finished) {
+            throw new OperationException(plan + ", but there is no leader yet: check `mfsha status`");
+        }
+        if (view.leaderEpoch() == epoch) {
+            throw new OperationException(
+                    "the switchover was aborted, and " + self + " is still the leader: see its log for the reason");
+        }
+    }
+
+    /** Sleeps until {@link #LEAD_TIME_MILLIS} before the next whole second, which takes less than one second. */
+    static void awaitStartTime() throws OperationException {
+        long intoSecond = System.currentTimeMillis() % SECOND_MILLIS;
+        long start = SECOND_MILLIS - LEAD_TIME_MILLIS;
+        try {
+            Thread.sleep((start - intoSecond + SECOND_MILLIS) % SECOND_MILLIS);
+        } catch (InterruptedException e) {
+            throw CoreClient.interrupted();
+        }
+    }
+
+    private static Optional<NodeId> target(Map<String, Object> arguments) throws OperationException {
+        try {
+            return Optional.of(RoutedOperation.stringArgument(arguments, "target"))
+                    .filter(text -> !text.isEmpty())
+                    .map(NodeId::new);
+        } catch (IllegalArgumentException e) {
+            throw new OperationException(e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,80 @@
+package org.mfsha.agent.admin.operations;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.mfsha.agent.backup.verify.VerifyService;
+import org.mfsha.agent.backup.verify.VerifyTarget;
+import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.agent.cluster.status.Verification;
+import org.mfsha.agent.cluster.status.VerificationRun;
+import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.core.NodeId;
+
+/**
+ * Implements {@code mfsha verify}. It is executed on the node whose replica is verified. A verification can take a long
+ * time, so the reply is either the result or a run ID with which the client polls.
+ */
+public final class VerifyOperation implements RoutedOperation {
+    private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(2);
+    private static final String NOTHING_TO_VERIFY = "it has no metadata to verify";
+
+    private final Supplier<ClusterConfig> cluster;
+    private final Optional<VerifyService> verifyService;
+    private final Supplier<String> notReadyReason;
+
+    /**
+     * @param verifyService this node's verification service; empty on a witness
+     * @param notReadyReason supplies the reason why this node is not a hot standby; an empty string if it is the leader
+     */
+    public VerifyOperation(
+            Supplier<ClusterConfig> cluster, Optional<VerifyService> verifyService, Supplier<String> notReadyReason) {
+        this.cluster = cluster;
+        this.verifyService = verifyService;
+        this.notReadyReason = notReadyReason;
+    }
+
+    @Override
+    public NodeId targetNode(Map<String, Object> arguments) throws OperationException {
+        String name = RoutedOperation.stringArgument(arguments, "node");
+        ClusterConfig nodes = cluster.get();
+        return RoutedOperation.candidate(nodes, name.isEmpty() ? nodes.self().name() : name, NOTHING_TO_VERIFY);
+    }
+
+    @Override
+    public Object run(Map<String, Object> arguments, Consumer<String> progress) throws OperationException {
+        return startOrPoll(RoutedOperation.stringArgument(arguments, "run"));
+    }
+
+    private Map<String, Object> startOrPoll(String run) throws OperationException {
+        VerifyService service = verifyService.orElseThrow(() -> new OperationException(NOTHING_TO_VERIFY));
+        try {
+            long runId = run.isEmpty() ? start(service) : Long.parseLong(run);
+            Optional<Verification> outcome = service.await(runId, REPLY_TIMEOUT);
+            Optional<String> progress = outcome.isPresent() ? Optional.empty() : service.progress();
+            return RecordJson.toMap(new VerificationRun(cluster.get().self().name(), runId, progress, outcome));
+        } catch (NumberFormatException e) {
+            throw new OperationException("invalid verification run ID: " + run);
+        } catch (IOException e) {
+            throw new OperationException(e.getMessage());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new OperationException("interrupted");
+        }
+    }
+
+    private long start(VerifyService service) throws OperationException {
+        Optional<VerifyTarget> target = service.verifyTarget();
+        if (target.isEmpty()) {
+            String reason = notReadyReason.get();
+            throw new OperationException(cluster.get().self().name() + " is not a hot standby of the current leader"
+                    + (reason.isEmpty() ? "" : " (" + reason + ")")
+                    + ": only the replica of a hot standby can be compared with the leader's metadata");
+        }
+        return service.trigger();
+    }
+}

@@ -1,0 +1,19 @@
+/**
+ * The operations that an operator can request, one class for each. To add an operation:
+ *
+ * <ol>
+ *   <li>Implement {@link org.mfsha.agent.cluster.rpc.Operation} and register it in {@code Agent.operations}. If the
+ *       operation can be requested on any node but must be executed on a specific one, implement
+ *       {@link org.mfsha.agent.admin.operations.RoutedOperation} and register it in {@code Agent.routedOperations}. The
+ *       target node must be a candidate, because a witness accepts no requests.
+ *   <li>Write the CLI command in {@code cli} and register it in {@code Cli.commands}. The manual page and shell
+ *       completion are generated from it.
+ *   <li>{@code ReferenceTest} regenerates {@code docs/reference/manual.md}. {@code GuideTest} requires an example in
+ *       {@code docs/how-to/operations.md} or {@code docs/how-to/troubleshooting.md}.
+ * </ol>
+ *
+ * <p>{@link org.mfsha.agent.admin.operations.OperationRouter} forwards operations between agents and returns their
+ * progress messages. {@link org.mfsha.agent.cluster.CoreClient} submits commands to the core and waits for their
+ * effect.
+ */
+package org.mfsha.agent.admin.operations;

@@ -1,0 +1,119 @@
+package org.mfsha.agent.admin.readiness;
+
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * Tests whether a standby's client and chunkserver ports are reachable, and whether full-sized packets pass in both
+ * directions.
+ *
+ * <p>A standby's mfsmaster does not listen. So on the leader's request, the standby's agent briefly listens on the same
+ * ports, at its own address in the client network, and echoes what the leader sends. Firewall rules that depend on the
+ * clients' addresses or on the virtual IP are not tested.
+ */
+public final class ClientPathProbe {
+    /** The name of the leader's request. */
+    public static final String REQUEST = "probe-client-path";
+
+    private static final Logger LOG = System.getLogger(ClientPathProbe.class.getName());
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+    /**
+     * Large enough for several segments even with jumbo frames, but smaller than the socket buffers, so that no write
+     * blocks.
+     */
+    private static final int LARGE_BYTES = 20_000;
+
+    private ClientPathProbe() {}
+
+    /**
+     * Runs the standby's side of the probe: listens, sends one byte to signal readiness, and echoes one connection on
+     * each port.
+     *
+     * @throws IOException if a port is in use, or the leader does not connect
+     */
+    public static void respond(
+            InetAddress address, int clientPort, int chunkserverPort, Predicate<InetAddress> isNode, OutputStream ready)
+            throws IOException {
+        try (ServerSocket clients = new ServerSocket(clientPort, 0, address);
+                ServerSocket chunkservers = new ServerSocket(chunkserverPort, 0, address)) {
+            ready.write(0);
+            ready.flush();
+            for (ServerSocket listener : List.of(clients, chunkservers)) {
+                try (Socket socket = accept(listener, isNode)) {
+                    socket.setSoTimeout((int) TIMEOUT.toMillis());
+                    for (int size : List.of(1, LARGE_BYTES)) {
+                        socket.getOutputStream().write(read(socket.getInputStream(), size));
+                    }
+                }
+            }
+        }
+    }
+
+    private static Socket accept(ServerSocket listener, Predicate<InetAddress> isNode) throws IOException {
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        listener.setSoTimeout((int) TIMEOUT.toMillis());
+        while (System.nanoTime() - deadline < 0) {
+            Socket socket = listener.accept();
+            if (isNode.test(socket.getInetAddress())) {
+                return socket;
+            }
+            socket.close();
+        }
+        throw new IOException("the leader did not connect to port " + listener.getLocalPort());
+    }
+
+    /**
+     * Runs the leader's side of the probe, after the standby's signal. Returns the symptom and the remedy; empty if
+     * both ports work.
+     */
+    static Optional<String> probe(InetAddress address, int clientPort, int chunkserverPort) {
+        return probe(new InetSocketAddress(address, clientPort))
+                .or(() -> probe(new InetSocketAddress(address, chunkserverPort)));
+    }
+
+    private static Optional<String> probe(InetSocketAddress target) {
+        String name = target.getAddress().getHostAddress() + ":" + target.getPort();
+        boolean smallPacketsPass = false;
+        try (var socket = new Socket()) {
+            socket.connect(target, (int) TIMEOUT.toMillis());
+            socket.setSoTimeout((int) TIMEOUT.toMillis());
+            exchange(socket, 1);
+            smallPacketsPass = true;
+            exchange(socket, LARGE_BYTES);
+            return Optional.empty();
+        } catch (IOException e) {
+            LOG.log(Level.DEBUG, "probe of {0} failed: {1}", name, e);
+            return Optional.of(
+                    smallPacketsPass
+                            ? "only small packets pass between the leader and " + name
+                                    + ", so clients would hang. Set the same MTU on both hosts and their switch ports"
+                            : "the leader cannot connect to " + name + " (" + e.getMessage()
+                                    + "), and clients probably could not either. Open the port in the firewall, also"
+                                    + " for the other candidates");
+        }
+    }
+
+    private static void exchange(Socket socket, int size) throws IOException {
+        socket.getOutputStream().write(new byte[size]);
+        read(socket.getInputStream(), size);
+    }
+
+    private static byte[] read(InputStream in, int size) throws IOException {
+        byte[] bytes = new byte[size];
+        new DataInputStream(in).readFully(bytes);
+        return bytes;
+    }
+}

@@ -1,0 +1,256 @@
+package org.mfsha.agent.admin.readiness;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.Inet4Address;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.CoreClient;
+import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
+import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.TakeoverRecord;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Node;
+import org.mfsha.agent.storage.DurableFile;
+import org.mfsha.core.NodeId;
+import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.config.MasterPorts;
+
+/**
+ * Runs this node's readiness checks, builds its health report, and decides whether the results prevent a takeover.
+ * Thread-safe.
+ */
+public final class ReadinessMonitor implements AutoCloseable {
+    private static final Logger LOG = System.getLogger(ReadinessMonitor.class.getName());
+    private static final Duration INTERVAL = Duration.ofMillis(500);
+    private static final Duration PROBE_INTERVAL = Duration.ofSeconds(10);
+
+    /** A single failed probe may be caused by a lost packet or a busy host. */
+    private static final int FAILED_PROBE_THRESHOLD = 2;
+
+    private final Cluster cluster;
+    private final Path versionFile;
+    private final Supplier<Duration> voteWriteTime;
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private final Map<String, Degradation> unreachablePorts = new ConcurrentHashMap<>();
+    private final Map<String, Integer> failedProbes = new HashMap<>();
+    private final Map<String, Long> nextProbes = new HashMap<>();
+    private volatile long persistedVersion;
+
+    /**
+     * @param voteWriteTime how long this node takes to persist a vote
+     * @throws IOException if the file with the latest known configuration version is damaged
+     */
+    public ReadinessMonitor(Cluster cluster, Supplier<Duration> voteWriteTime) throws IOException {
+        this.cluster = cluster;
+        this.voteWriteTime = voteWriteTime;
+        this.versionFile = config().local().dataPath().resolve("moosefs-config-version");
+        try {
+            this.persistedVersion = Long.parseLong(
+                    DurableFile.read(versionFile).orElse(List.of("0")).getFirst());
+        } catch (NumberFormatException e) {
+            throw new IOException(versionFile + " does not contain a number; delete it", e);
+        }
+        cluster.health().configVersionExists(persistedVersion);
+    }
+
+    private Config config() {
+        return cluster.members().config();
+    }
+
+    private String self() {
+        return config().cluster().self().name();
+    }
+
+    /** Starts the checks, each in its own thread because each can block. {@code sync} is empty on a witness. */
+    public void start(Optional<ConfigSync> sync) {
+        repeat("config-version", this::persistKnownVersion);
+        sync.ifPresent(configSync -> {
+            repeat("config-fetch", configSync::catchUp);
+            repeat("config-check", configSync::checkHost);
+            repeat("path-probe", this::probeStandbys);
+        });
+    }
+
+    private interface Check {
+        void run() throws IOException, InterruptedException;
+    }
+
+    private void repeat(String name, Check check) {
+        Thread.ofPlatform().daemon().name(name).start(() -> {
+            String lastFailure = "";
+            try {
+                do {
+                    try {
+                        check.run();
+                    } catch (IOException e) {
+                        boolean repeated = lastFailure.equals(e.toString());
+                        LOG.log(
+                                repeated ? Level.DEBUG : Level.WARNING,
+                                "background task {0} failed; retrying: {1}",
+                                name,
+                                e);
+                        lastFailure = e.toString();
+                    }
+                } while (!closed.await(INTERVAL.toMillis(), TimeUnit.MILLISECONDS));
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        });
+    }
+
+    private void persistKnownVersion() throws IOException {
+        long known = cluster.health().knownConfigVersion();
+        if (known > persistedVersion) {
+            DurableFile.rewrite(versionFile, List.of(Long.toString(known)));
+            persistedVersion = known;
+        }
+    }
+
+    private void probeStandbys() {
+        for (Node standby : config().cluster().candidates()) {
+            String name = standby.name();
+            Optional<Inet4Address> address =
+                    config().virtualIp().flatMap(virtualIp -> virtualIp.addressInSubnet(standby));
+            if (name.equals(self()) || !CoreClient.isServing(cluster.view().get()) || address.isEmpty()) {
+                unreachablePorts.remove(name);
+                nextProbes.remove(name);
+            } else if (cluster.health().current().containsKey(name)
+                    // Delay the first probe after a takeover, when the host has more urgent work.
+                    && BootClock.nanos() - nextProbes.computeIfAbsent(name, _ -> after(INTERVAL.multipliedBy(4)))
+                            >= 0) {
+                probe(name, address.get());
+            }
+        }
+    }
+
+    private static long after(Duration time) {
+        return BootClock.nanos() + time.toNanos();
+    }
+
+    private void probe(String standby, Inet4Address address) {
+        nextProbes.put(standby, after(PROBE_INTERVAL));
+        MasterPorts ports = config().master().ports();
+        try (InputStream ready = cluster.network().request(new NodeId(standby), ClientPathProbe.REQUEST, new byte[0])) {
+            if (ready.read() < 0) {
+                return;
+            }
+            Optional<String> failure = ClientPathProbe.probe(address, ports.clients(), ports.chunkservers());
+            if (failure.isEmpty()) {
+                failedProbes.remove(standby);
+                unreachablePorts.remove(standby);
+            } else if (failedProbes.merge(standby, 1, Integer::sum) >= FAILED_PROBE_THRESHOLD) {
+                unreachablePorts.put(standby, new Degradation(standby, Degradation.Cause.CLIENT_PATH, failure.get()));
+            } else {
+                nextProbes.put(standby, after(INTERVAL));
+            }
+        } catch (IOException e) {
+            // An unreachable agent and a port that is in use are reported by other checks.
+            LOG.log(Level.DEBUG, "could not probe the client ports of {0}: {1}", standby, e.getMessage());
+        }
+    }
+
+    /** Handles the leader's {@link ClientPathProbe#REQUEST}. */
+    public void respondToProbe(OutputStream response) throws IOException {
+        Config config = config();
+        Inet4Address address = config.virtualIp()
+                .flatMap(virtualIp -> virtualIp.addressInSubnet(config.cluster().self()))
+                .orElseThrow(() -> new IOException(self() + " has no address in the client network"));
+        MasterPorts ports = config.master().ports();
+        ClientPathProbe.respond(address, ports.clients(), ports.chunkservers(), config.cluster()::hasNodeAt, response);
+    }
+
+    /**
+     * Builds this node's health report and stores it with those of the other nodes. Does not block.
+     *
+     * @param termination see {@link HealthReport#termination}
+     */
+    public HealthReport report(Optional<ConfigSync> sync, List<String> hardwareAddresses, String termination) {
+        ConfigSync.State state = sync.map(ConfigSync::state).orElse(new ConfigSync.State(0, 0, 0, List.of()));
+        List<Degradation> found = new ArrayList<>(unreachablePorts.values());
+        Duration electionTimeout = Duration.ofMillis(
+                Math.max(config().timing().leaseMillis(), config().timing().detectionMillis()));
+        if (!config().cluster().isExternal()) {
+            ReadinessRules.slowDisk(self(), voteWriteTime.get(), electionTimeout)
+                    .ifPresent(found::add);
+        }
+        ReadinessRules.configWarning(self(), state.warnings()).ifPresent(found::add);
+        Optional<String> leader = otherLeader().filter(_ -> sync.isPresent());
+        leader.flatMap(name -> clockOffset(name).flatMap(offset -> ReadinessRules.clockOffset(self(), name, offset)))
+                .ifPresent(found::add);
+        leader.flatMap(name -> Optional.ofNullable(cluster.health().current().get(name))
+                        .flatMap(leaderReport -> ReadinessRules.drift(self(), state, name, leaderReport)))
+                .ifPresent(found::add);
+        var report = new HealthReport(
+                persistedVersion,
+                state.version(),
+                state.digest(),
+                state.accountsDigest(),
+                hardwareAddresses,
+                found,
+                termination);
+        cluster.health().accept(self(), report);
+        return report;
+    }
+
+    /** Returns the latest leader, whose clock set the timestamps in the metadata; empty if that is this node. */
+    private Optional<String> otherLeader() {
+        return cluster.history().last().map(TakeoverRecord::leader).filter(name -> !name.equals(self()));
+    }
+
+    private Optional<Duration> clockOffset(String node) {
+        return cluster.peers().clockOffsetFrom(new NodeId(node)).map(Duration::ofMillis);
+    }
+
+    /** Returns the reason why this candidate must not take over now; empty if it may. Does not block. */
+    public Optional<String> blocker() {
+        Duration maxOffset = Duration.ofSeconds(config().master().maxClockOffsetSeconds());
+        return cluster.health()
+                .outdatedConfigReason()
+                .or(() -> otherLeader()
+                        .flatMap(leader -> clockOffset(leader)
+                                .flatMap(offset -> ReadinessRules.unsafeClock(leader, offset, maxOffset))))
+                .or(this::deferToHealthyStandby);
+    }
+
+    /**
+     * Blocks a degraded node while a healthy hot standby exists. The block ends two seconds after the leader's last
+     * heartbeat, in case the healthy standby fails to take over.
+     */
+    private Optional<String> deferToHealthyStandby() {
+        if (config().cluster().isExternal() // The external failover manager ranks the nodes.
+                || cluster.health().degradationsOf(self()).isEmpty()
+                || cluster.peers().leaderPosition().isEmpty()) {
+            return Optional.empty();
+        }
+        return config().cluster().candidates().stream()
+                .map(Node::name)
+                .filter(name -> cluster.peers()
+                                .of(new NodeId(name))
+                                .filter(peer ->
+                                        peer.isReachable() && peer.status().hot())
+                                .isPresent()
+                        && cluster.health().degradationsOf(name).isEmpty())
+                .findFirst()
+                .map(name -> "the node is degraded, so " + name + " would take over first");
+    }
+
+    /** Stops the checks. */
+    @Override
+    public void close() {
+        closed.countDown();
+    }
+}

@@ -1,0 +1,96 @@
+package org.mfsha.agent.admin.readiness;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
+import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.Degradation.Cause;
+
+/** Pure functions that turn measurements into degradations, and into reasons why a node must not take over. */
+final class ReadinessRules {
+    /** NTP keeps clocks much closer than this, and a heartbeat is rarely delayed this long. */
+    private static final Duration TOLERATED_CLOCK_OFFSET = Duration.ofSeconds(2);
+
+    private ReadinessRules() {}
+
+    /**
+     * Reports a slow disk if two sequential vote writes, by the campaigning node and by a voter, would exceed the
+     * election timeout.
+     */
+    static Optional<Degradation> slowDisk(String node, Duration voteWrite, Duration electionTimeout) {
+        return voteWrite.multipliedBy(2).compareTo(electionTimeout) <= 0
+                ? Optional.empty()
+                : Optional.of(new Degradation(
+                        node,
+                        Cause.SLOW_DISK,
+                        "writing a vote takes " + voteWrite.toMillis() + " ms, more than half the election timeout of "
+                                + electionTimeout.toMillis() + " ms, so an election needs several attempts. Put"
+                                + " DATA_PATH on a faster or less busy disk"));
+    }
+
+    /** @param offset how far the node's clock is ahead of the leader's */
+    static Optional<Degradation> clockOffset(String node, String leader, Duration offset) {
+        return offset.abs().compareTo(TOLERATED_CLOCK_OFFSET) <= 0
+                ? Optional.empty()
+                : Optional.of(new Degradation(
+                        node,
+                        Cause.CLOCK_OFFSET,
+                        describe(leader, offset) + ", and MooseFS's locks and trash expire by the master's clock."
+                                + " Synchronize both hosts with NTP"));
+    }
+
+    /**
+     * Returns the reason why a node with this clock offset must not take over; empty if the offset is within the limit.
+     */
+    static Optional<String> unsafeClock(String leader, Duration offset, Duration maxOffset) {
+        return offset.abs().compareTo(maxOffset) <= 0
+                ? Optional.empty()
+                : Optional.of(describe(leader, offset) + ", so its mfsmaster would "
+                        + (offset.isNegative() ? "treat recently written files as locked" : "purge the trash early")
+                        + ". Correct the wrong clock, or raise MAX_CLOCK_OFFSET_SECONDS on that node");
+    }
+
+    private static String describe(String leader, Duration offset) {
+        return "its clock is " + offset.abs().plusMillis(500).toSeconds() + " s "
+                + (offset.isNegative() ? "behind" : "ahead of") + " that of " + leader;
+    }
+
+    static Optional<Degradation> configWarning(String node, List<String> warnings) {
+        return warnings.stream()
+                .findFirst()
+                .map(
+                        first -> new Degradation(
+                                node,
+                                Cause.CONFIG_WARNING,
+                                "its mfsmaster warns \"" + first + "\""
+                                        + (warnings.size() > 1 ? " and " + (warnings.size() - 1) + " more" : "")
+                                        + ". Create the missing account on that node, or correct the file and run `mfsha apply`"));
+    }
+
+    /**
+     * Reports a configuration that differs from the leader's. Different versions do not count, because one of the two
+     * nodes is about to fetch the other's configuration.
+     */
+    static Optional<Degradation> drift(String node, ConfigSync.State local, String leader, HealthReport leaderReport) {
+        if (local.version() != leaderReport.configVersion()) {
+            return Optional.empty();
+        }
+        if (local.digest() != leaderReport.configDigest()) {
+            return Optional.of(
+                    new Degradation(
+                            node,
+                            Cause.CONFIG_DRIFT,
+                            "its MooseFS configuration differs from that of " + leader
+                                    + ". `mfsha doctor` shows the differences; run `mfsha apply` on the node that has the correct configuration"));
+        }
+        boolean resolved = local.accountsDigest() != 0 && leaderReport.accountsDigest() != 0;
+        return resolved && local.accountsDigest() != leaderReport.accountsDigest()
+                ? Optional.of(new Degradation(
+                        node,
+                        Cause.CONFIG_DRIFT,
+                        "a user or group in mfsexports.cfg has a different ID than on " + leader
+                                + ". Make the IDs equal, or use numeric UID:GID pairs in the exports"))
+                : Optional.empty();
+    }
+}

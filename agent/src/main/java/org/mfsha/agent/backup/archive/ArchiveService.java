@@ -1,0 +1,257 @@
+package org.mfsha.agent.backup.archive;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+import org.mfsha.agent.cluster.status.ArchiveStatus;
+import org.mfsha.agent.config.ArchiveConfig;
+import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.linux.BootClock;
+import org.mfsha.linux.ProcessProtection;
+import org.mfsha.moosefs.files.ChangelogFile;
+import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.files.ReplicaDir;
+
+/**
+ * Periodically archives changelog entries and checkpoints and prunes the archive, on a thread with the lowest CPU
+ * priority. Thread-safe.
+ */
+public final class ArchiveService implements AutoCloseable {
+    private static final Logger LOG = System.getLogger(ArchiveService.class.getName());
+    private static final long POLL_INTERVAL_SECONDS = 10;
+    private static final long PRUNE_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long CLOSE_TIMEOUT_SECONDS = 5;
+    private static final long PAUSE_POLL_MILLIS = 200;
+
+    /** Several times as long as chunk registration takes in the largest known installations. */
+    private static final Duration MAX_PAUSE = Duration.ofMinutes(30);
+
+    private final ArchiveSource source;
+    private final Clock clock; // wall clock
+    private final LongSupplier nanos; // monotonic clock
+    private final Archive archive;
+    private final Quarantine quarantine;
+    private final Pruner pruner;
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private final ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor(task ->
+            Thread.ofPlatform().daemon().name("archive").unstarted(() -> {
+                ProcessProtection.lowerThreadPriority()
+                        .ifPresent(error -> LOG.log(
+                                Level.WARNING, "could not lower the priority of the archive thread: {0}", error));
+                task.run();
+            }));
+    private Optional<PolledPosition> previousPosition = Optional.empty();
+    private Optional<Branch> branch = Optional.empty(); // the cluster's branch, as last known to this node
+    private long lastCompleteSeconds; // when the archive last contained every entry, in seconds since 1970
+    private Optional<Long> prunedAt = Optional.empty(); // on the monotonic clock
+    private List<String> prunerProblems = List.of();
+    private volatile ArchiveConfig config;
+    private volatile List<String> problems = List.of();
+    private volatile Optional<ArchiveStatus> status = Optional.empty();
+
+    /** Provides access to the data on this node that is to be archived. */
+    public interface ArchiveSource {
+        /** Returns the files that mfsmaster is using, or empty if this node is neither a hot standby nor the leader. */
+        Optional<ActiveFiles> activeFiles();
+
+        /** Allows this node to delete its leader log entries before a version, because they have been archived. */
+        void dropEntriesBefore(long version) throws IOException;
+
+        /**
+         * Returns how long chunkservers have been registering with this node's mfsmaster, or empty if no registration
+         * is in progress.
+         */
+        Optional<Duration> registrationDuration();
+    }
+
+    /** The end version of a replica at the previous poll. */
+    private record PolledPosition(Path replicaDir, long end) {}
+
+    /** Creates the service, which is idle until {@link #start} is called. */
+    public ArchiveService(ArchiveSource source, ReplicaDirStore store, ArchiveConfig config) {
+        this(source, store, config, Clock.systemUTC(), BootClock::nanos);
+    }
+
+    ArchiveService(ArchiveSource source, ReplicaDirStore store, ArchiveConfig config, Clock clock, LongSupplier nanos) {
+        this.source = source;
+        this.clock = clock;
+        this.nanos = nanos;
+        this.archive = new Archive(store.archiveDirectory(), this::awaitRegistration);
+        this.quarantine = new Quarantine(store, archive);
+        this.pruner = new Pruner(archive, quarantine, clock, nanos);
+        this.config = config;
+    }
+
+    /**
+     * Blocks while chunkservers are registering, to leave the CPU to a promoted mfsmaster. This thread's nice value is
+     * not sufficient: with autogroups it applies only within the agent's session, which has the highest priority
+     * (sched(7)).
+     */
+    private void awaitRegistration() throws InterruptedIOException {
+        try {
+            while (source.registrationDuration()
+                    .filter(elapsed -> elapsed.compareTo(MAX_PAUSE) < 0)
+                    .isPresent()) {
+                // Polling is adequate here, because the end of registration is itself detected by polling.
+                if (closed.await(PAUSE_POLL_MILLIS, TimeUnit.MILLISECONDS)) {
+                    throw new InterruptedIOException("the agent is stopping");
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted while archiving was paused for chunk registration");
+        }
+    }
+
+    /** Starts periodic archiving. */
+    public void start() {
+        var _ = executor.scheduleWithFixedDelay(
+                this::poll, POLL_INTERVAL_SECONDS, POLL_INTERVAL_SECONDS, TimeUnit.SECONDS);
+    }
+
+    /** Applies new settings, starting with the next poll. */
+    public void reconfigure(ArchiveConfig changed) {
+        config = changed;
+    }
+
+    /** Returns the current problems that need the operator's attention. */
+    public List<String> problems() {
+        return problems;
+    }
+
+    /** Returns the archive statistics from the last successful poll, or empty before the first one. */
+    public Optional<ArchiveStatus> status() {
+        return status;
+    }
+
+    /** Runs the archiving and pruning that is due. Failures are reported through {@link #problems()}. */
+    void poll() {
+        Path pinned = archive.root().resolve("pinned-checkpoint");
+        try {
+            Files.deleteIfExists(pinned);
+            Optional<ActiveFiles> active = source.activeFiles()
+                    .filter(each -> !each.lineage().records().isEmpty());
+            if (active.isPresent()) {
+                // Pin the checkpoint with a hard link, because a serving mfsmaster may replace the file at any time.
+                Files.createLink(pinned, active.get().replicaDir().resolve(ReplicaDir.CHECKPOINT_NAME));
+                problems = maintain(active.get(), MetadataFile.open(pinned), config);
+                Files.delete(pinned);
+            } else {
+                prune(config); // Without free disk space, this node might never be able to build a replica.
+            }
+        } catch (IOException | RuntimeException e) {
+            if (!executor.isShutdown()) {
+                LOG.log(Level.WARNING, "could not update the archive", e);
+                problems = List.of("could not update the archive in " + archive.root() + ": " + e.getMessage());
+            }
+        }
+    }
+
+    private List<String> maintain(ActiveFiles active, MetadataFile checkpoint, ArchiveConfig settings)
+            throws IOException {
+        branch = Optional.of(new Branch(checkpoint.metadataId(), active.lineage()));
+        prune(settings);
+        Catalogue catalogue = archive.read();
+        // Archive only up to the previous poll's position: newer entries may belong to an epoch that this node has not
+        // recorded yet.
+        long end = previousPosition
+                .filter(position -> position.replicaDir().equals(active.replicaDir()))
+                .map(PolledPosition::end)
+                .orElse(0L);
+        previousPosition = Optional.of(new PolledPosition(
+                active.replicaDir(), active.changelogs().getLast().nextVersion()));
+        List<ReplicaDirScanner.ChangelogRange> logs = new ArrayList<>();
+        for (ChangelogFile changelog : active.changelogs()) {
+            Optional<Path> file = changelog.file().startsWith(active.replicaDir())
+                    ? ReplicaDirScanner.findChangelog(changelog.firstVersion(), active.replicaDir())
+                    : Optional.of(changelog.file());
+            file.ifPresent(path -> logs.add(
+                    new ReplicaDirScanner.ChangelogRange(path, changelog.firstVersion(), changelog.nextVersion())));
+        }
+        Timeline replica = ReplicaDirScanner.toTimeline(
+                active.replicaDir().getFileName().toString(), active.lineage(), checkpoint, logs, end);
+        if (checkpoint.version() <= end) {
+            archiveIfDue(replica, end, catalogue, settings);
+        }
+        quarantine.sweep(
+                checkpoint.metadataId(),
+                active.changelogs().stream().map(ChangelogFile::file).toList());
+        status = Optional.of(new ArchiveStatus(catalogue.archived().size(), catalogue.archivedBytes(), clock.millis()));
+        return Stream.concat(catalogue.problems().stream(), prunerProblems.stream())
+                .toList();
+    }
+
+    /**
+     * Prunes the archive if pruning is due. Runs before any step that needs disk space, because such a step may fail.
+     */
+    private void prune(ArchiveConfig settings) throws IOException {
+        long now = nanos.getAsLong();
+        if (branch.isPresent()
+                && prunedAt.filter(last -> now - last < PRUNE_INTERVAL_NANOS).isEmpty()) {
+            prunedAt = Optional.of(now);
+
+            prunerProblems = pruner.prune(branch.get(), settings);
+        }
+    }
+
+    /**
+     * Archives pending entries when the interval has elapsed or they fill a file, and a checkpoint once per checkpoint
+     * interval (a day by default).
+     */
+    private void archiveIfDue(Timeline replica, long end, Catalogue catalogue, ArchiveConfig settings)
+            throws IOException {
+        Timeline archived = catalogue.timelineOf(replica.branch());
+        Optional<Long> missing = archived.firstMissingVersion(replica);
+        boolean segmentFull = missing.isPresent() && end - missing.get() >= Archive.ENTRIES_PER_FILE;
+        boolean complete = missing.isEmpty() && archived.checkpointFor(end).isPresent();
+        if (!complete
+                && (missing.isEmpty() || segmentFull || age(lastCompleteSeconds) >= settings.segmentMinutes() * 60)) {
+            complete = archive.importReplica(replica);
+            archived = archive.read().timelineOf(replica.branch());
+        }
+        if (complete) {
+            lastCompleteSeconds = clock.instant().getEpochSecond();
+        }
+        Segment checkpoint = replica.checkpoints().getLast();
+        source.dropEntriesBefore(Math.min(
+                checkpoint.first(), archived.firstMissingVersion(replica).orElse(end)));
+        Segment newest = archived.checkpoints().getLast();
+        if (newest.first() < checkpoint.first() && age(newest.latest()) >= settings.checkpointHours() * 3600) {
+            archive.add(checkpoint, archived.branch());
+            LOG.log(Level.INFO, "archived the checkpoint at version {0}", Long.toString(checkpoint.first()));
+        }
+    }
+
+    /** Returns the absolute age in seconds, so that setting the clock back cannot postpone archiving for years. */
+    private long age(long seconds) {
+        return Math.abs(clock.instant().getEpochSecond() - seconds);
+    }
+
+    /** Stops the service. A file that is being written is abandoned and written again after the next start. */
+    @Override
+    public void close() {
+        executor.shutdownNow();
+        closed.countDown();
+        try {
+            if (!executor.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+                LOG.log(Level.WARNING, "the archive thread did not stop in time");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

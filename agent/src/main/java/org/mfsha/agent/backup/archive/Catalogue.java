@@ -1,0 +1,146 @@
+package org.mfsha.agent.backup.archive;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.mfsha.agent.storage.LeaderLogFiles;
+import org.mfsha.agent.storage.QuarantineMarker;
+import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.agent.storage.progress.FileReadTracker;
+import org.mfsha.core.history.EpochRecord;
+import org.mfsha.core.history.Lineage;
+
+/**
+ * Lists all segments that are available for a restore, across all branches.
+ *
+ * @param root the root directory of the archive
+ * @param segments the archived segments, followed by those not yet archived
+ * @param branches the known branches, each with the most recent part of its lineage
+ * @param problems a message for each file or directory that could not be used
+ */
+public record Catalogue(Path root, List<Segment> segments, List<Branch> branches, List<String> problems) {
+    private static final String RETIRED_REPLICA_NAME = ".+-[0-9]{8}-[0-9]{6}-(replaced|unused)";
+
+    public Catalogue {
+        segments = List.copyOf(segments);
+        branches = List.copyOf(branches);
+        problems = List.copyOf(problems);
+    }
+
+    /**
+     * Lists a node's archive and its replicas that are in use or not yet archived. Read-only; works whether or not the
+     * agent is running.
+     */
+    public static Catalogue ofNode(Path dataPath) throws IOException {
+        Catalogue archive = new Archive(dataPath.resolve("archive")).read();
+        List<Segment> segments = new ArrayList<>(archive.segments());
+        List<Branch> branches = new ArrayList<>(archive.branches());
+        List<String> problems = new ArrayList<>(archive.problems());
+        List<Path> replicaDirs = new ArrayList<>(Archive.list(dataPath.resolve("replicas")));
+        Archive.list(archive.root()).stream()
+                .filter(directory -> directory.getFileName().toString().matches(RETIRED_REPLICA_NAME))
+                .forEach(replicaDirs::add);
+        for (Path replicaDir : replicaDirs) {
+            try {
+                long end = QuarantineMarker.read(replicaDir)
+                        .map(QuarantineMarker::fromVersion)
+                        .orElse(Long.MAX_VALUE);
+                if (end > 0) {
+                    List<Path> leaderLogs = LeaderLogFiles.of(dataPath, ReplicaDirStore.readLineage(replicaDir));
+                    Timeline found = ReplicaDirScanner.scan(replicaDir, leaderLogs, end);
+                    segments.addAll(found.segments());
+                    branches.add(found.branch());
+                }
+            } catch (IOException e) {
+                problems.add(e.getMessage() + "; ignoring replica " + replicaDir);
+            }
+        }
+        return new Catalogue(archive.root(), segments, branches, problems);
+    }
+
+    /**
+     * Lists a copy of an archive.
+     *
+     * @throws IOException if the directory is not an archive
+     */
+    public static Catalogue ofCopy(Path directory) throws IOException {
+        Path nested = directory.resolve("archive"); // The operator may have copied the whole DATA_PATH.
+        Catalogue copy = new Archive(Files.isDirectory(nested) ? nested : directory).read();
+        if (copy.segments().isEmpty() && copy.problems().isEmpty()) {
+            throw new IOException(directory + ": not an archive; specify a copy of DATA_PATH/archive from a candidate");
+        }
+        return copy;
+    }
+
+    /** Returns the segments that are in the archive. */
+    public List<Segment> archived() {
+        return segments.stream().filter(Segment::isArchived).toList();
+    }
+
+    /** Returns the total size of the archived segments. */
+    public long archivedBytes() {
+        return archived().stream()
+                .map(Segment::file)
+                .mapToLong(FileReadTracker::size)
+                .sum();
+    }
+
+    /** Returns the number of replicas that are not yet fully archived. */
+    public long unarchivedReplicas() {
+        return segments.stream()
+                .filter(segment -> segment.isCheckpoint() && !segment.isArchived())
+                .count();
+    }
+
+    /** Returns the timeline of a branch, with its lineage extended as far back as the known branches allow. */
+    public Timeline timelineOf(Branch tip) {
+        List<EpochRecord> records = tip.lineage().records();
+        return branches.stream()
+                .filter(each -> each.metadataId() == tip.metadataId())
+                .map(each -> each.lineage().upTo(records.getFirst().epoch()).records())
+                .filter(older -> older.size() > 1)
+                .max(Comparator.comparingInt(List::size))
+                .map(older -> Stream.concat(older.stream(), records.stream().skip(1)))
+                .map(all -> timelineOf(new Branch(tip.metadataId(), new Lineage(all.toList()))))
+                .orElseGet(() -> new Timeline(tip, segments));
+    }
+
+    /**
+     * Returns the timeline that ends with the given epoch, including all entries that the epoch's leader wrote. If the
+     * catalogue contains metadata of several installations, the most recently modified one is used.
+     *
+     * @param epoch the last epoch, or empty for the newest
+     * @throws IOException if there is no such timeline
+     */
+    public Timeline timelineEndingAt(Optional<Long> epoch) throws IOException {
+        Optional<Long> installation =
+                segments.stream().max(Comparator.comparingLong(Segment::latest)).map(Segment::metadataId);
+        return branches.stream()
+                .filter(each -> installation.equals(Optional.of(each.metadataId())))
+                .filter(each -> epoch.isEmpty() || each.lineage().contains(epoch.get()))
+                .max(Comparator.comparingLong(Branch::epoch))
+                .map(each ->
+                        timelineOf(new Branch(each.metadataId(), each.lineage().upTo(epoch.orElse(each.epoch())))))
+                .orElseThrow(() ->
+                        new IOException(epoch.map(requested -> "the archive contains no data for epoch " + requested)
+                                .orElse("no restorable data found in " + root
+                                        + "; check that a candidate's agent has run with this DATA_PATH")));
+    }
+
+    /** Returns the epochs that contain entries that are not part of the given branch, oldest first. */
+    public List<Long> divergedEpochs(Branch branch) {
+        return segments.stream()
+                .filter(segment ->
+                        segment.metadataId() == branch.metadataId() && branch.endIn(segment) < segment.next())
+                .filter(segment -> !segment.isCheckpoint())
+                .map(Segment::epoch)
+                .distinct()
+                .sorted()
+                .toList();
+    }
+}

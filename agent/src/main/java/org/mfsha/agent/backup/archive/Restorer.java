@@ -1,0 +1,161 @@
+package org.mfsha.agent.backup.archive;
+
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.mfsha.agent.config.MasterFiles;
+import org.mfsha.agent.master.OfflineRestore;
+import org.mfsha.agent.storage.Ownership;
+import org.mfsha.agent.storage.progress.FileReadTracker;
+import org.mfsha.agent.storage.progress.Progress;
+import org.mfsha.moosefs.config.MasterConfigFile;
+import org.mfsha.moosefs.config.MasterUser;
+import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.files.ReplicaDir;
+import org.mfsha.moosefs.takeover.ReplayFilter;
+
+/**
+ * Restores a given version of the metadata into an empty directory, using an unmodified mfsmaster. A corrupt segment is
+ * reported, and other segments are used in its place if possible. Not thread-safe.
+ */
+public final class Restorer {
+    private static final Duration TIMEOUT = Duration.ofDays(2);
+
+    private final MasterFiles master;
+    private final Consumer<String> output;
+    private final Progress progress;
+    private Set<Long> skipped = Set.of();
+
+    /**
+     * @param master the mfsmaster binary and configuration to restore with
+     * @param output receives status messages for the operator
+     * @param progress receives progress updates
+     */
+    public Restorer(MasterFiles master, Consumer<String> output, Progress progress) {
+        this.master = master;
+        this.output = output;
+        this.progress = progress;
+    }
+
+    /** Sets the versions of the changelog entries to skip, and returns this object. */
+    public Restorer skipping(Set<Long> versions) {
+        skipped = Set.copyOf(versions);
+        return this;
+    }
+
+    /** Selects the version to restore. */
+    public interface RestoreTarget {
+        /** Returns the version to restore from the given timeline. */
+        long resolve(Timeline timeline) throws IOException;
+    }
+
+    /**
+     * Restores the selected version.
+     *
+     * @param destination the output directory, which must be empty or absent; on success it contains only {@code metadata.mfs}
+     * @throws IOException if the version cannot be restored from the timeline, or if mfsmaster fails. In the latter
+     *     case, mfsmaster's input files are left in place.
+     */
+    public MetadataFile restore(Timeline timeline, RestoreTarget restoreTarget, Path destination)
+            throws IOException, InterruptedException {
+        Path target = Files.createDirectories(destination.toAbsolutePath());
+        List<Path> existing = Archive.list(target);
+        if (!existing.isEmpty()) {
+            throw new IOException(destination + " is not empty (it contains "
+                    + existing.getFirst().getFileName()
+                    + "), and mfsmaster could mistake existing files for metadata; specify a new directory");
+        }
+        Path workDir = target.resolve("mfsha-restore");
+        List<Segment> usable = new ArrayList<>(timeline.segments());
+        while (true) {
+            try {
+                var remaining = new Timeline(timeline.branch(), usable);
+                return build(remaining, restoreTarget.resolve(remaining), workDir);
+            } catch (Segment.CorruptSegmentException e) {
+                output.accept("CORRUPT: " + e.getMessage() + "; retrying without this file");
+                if (!usable.remove(e.segment())) {
+                    throw e; // The segment is not in the list, so a retry would fail in the same way.
+                }
+            } finally {
+                progress.stop();
+            }
+        }
+    }
+
+    private MetadataFile build(Timeline timeline, long version, Path workDir) throws IOException, InterruptedException {
+        Segment checkpoint =
+                timeline.checkpointFor(version).orElseThrow(() -> timeline.notRestorable("version " + version));
+        List<Timeline.Slice> slices = timeline.slices(checkpoint.first(), version);
+        List<Path> files = new ArrayList<>(List.of(checkpoint.file()));
+        slices.forEach(slice -> files.add(slice.segment().file()));
+        progress.start("reading the archive", FileReadTracker.byThisProcess(files));
+        output.accept("Using the checkpoint at version " + checkpoint.first() + " from " + checkpoint.file());
+        output.accept(
+                "Applying " + (version - checkpoint.first()) + " changelog entries from " + slices.size() + " files");
+        Files.createDirectory(workDir);
+        try {
+            try (OutputStream out = append(workDir.resolve(ReplicaDir.CHECKPOINT_NAME))) {
+                checkpoint.copy(out);
+            }
+            for (Timeline.Slice slice : slices) {
+                try (OutputStream out = append(workDir.resolve(ReplicaDir.CHANGELOG_NAME))) {
+                    slice.segment().read(slice.from(), slice.until(), entry -> {
+                        out.write(entry.bytes());
+                        return true;
+                    });
+                }
+            }
+            ReplayFilter.from(
+                            MetadataFile.open(workDir.resolve(ReplicaDir.CHECKPOINT_NAME)),
+                            line -> skipped.contains(line.version()))
+                    .applyTo(workDir.resolve(ReplicaDir.CHANGELOG_NAME), _ -> {});
+        } catch (IOException e) {
+            Archive.delete(workDir);
+            throw e;
+        }
+        return run(workDir, version, checkpoint.metadataId());
+    }
+
+    private static OutputStream append(Path file) throws IOException {
+        return new BufferedOutputStream(
+                Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND));
+    }
+
+    /** Runs mfsmaster, and checks that the result is complete and has exactly the requested version and metadata id. */
+    private MetadataFile run(Path workDir, long version, long metadataId) throws IOException, InterruptedException {
+        output.accept("Restoring with " + master.program());
+        MasterConfigFile configuration =
+                Files.exists(master.cfg()) ? MasterConfigFile.read(master.cfg()) : MasterConfigFile.parse("");
+        Ownership ownership = Ownership.of(MasterUser.of(configuration));
+        Path destination = workDir.getParent();
+        OfflineRestore.trackProgress(progress, "applying changelog entries", workDir);
+        MetadataFile restored = MetadataFile.open(new OfflineRestore(
+                        master.program(), configuration, ownership, destination, OfflineRestore.RestorePriority.URGENT)
+                .run(workDir, TIMEOUT, () -> true));
+        if (restored.version() != version || restored.metadataId() != metadataId) {
+            throw new IOException(restored.path() + " has version " + restored.version() + " and metadata id "
+                    + Long.toHexString(restored.metadataId()) + ", but expected version " + version
+                    + " and metadata id "
+                    + Long.toHexString(metadataId) + "; mfsmaster did not apply all changelog entries");
+        }
+        if (restored.sections().isEmpty()) {
+            throw new IOException(restored.path() + " contains no metadata sections");
+        }
+        Path file = destination.resolve("metadata.mfs");
+        Files.move(restored.path(), file, StandardCopyOption.ATOMIC_MOVE);
+        Files.deleteIfExists(destination.resolve("mfsmaster-restore.cfg"));
+        Files.deleteIfExists(destination.resolve("mfsmaster-restore.log"));
+        Archive.delete(workDir);
+        ownership.apply(destination);
+        return MetadataFile.open(file);
+    }
+}

@@ -1,0 +1,41 @@
+package org.mfsha.agent.cli;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.mfsha.agent.config.ConfigReader;
+import org.mfsha.agent.config.Node;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+
+/** Options and helpers shared by {@code member add} and {@code member remove}. */
+final class MemberOptions {
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    @Option(
+            names = {"-n", "--dry-run"},
+            description = "only check whether the change would be accepted now, and show the resulting membership")
+    private boolean dryRun;
+
+    int submit(CommandSpec spec, AgentOptions agent, Map<String, ?> request) throws CommandException {
+        Map<String, Object> arguments = new HashMap<>(request);
+        arguments.put("dryRun", dryRun);
+        agent.executeWithProgress(spec.commandLine().getOut(), "member", arguments, TIMEOUT);
+        return ExitStatus.OK;
+    }
+
+    /** Parses a node given as {@code NAME=ADDRESS}, or as {@code NAME@ADDRESS} like in the configuration file. */
+    static Node parseNode(CommandSpec spec, String text, boolean witness) {
+        List<Node> nodes =
+                ConfigReader.nodes(Map.of(witness ? "WITNESSES" : "CANDIDATES", text.replaceFirst("=", "@")));
+        if (nodes.size() != 1) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "invalid node '" + text
+                            + "': expected NAME=ADDRESS, for example m3=10.77.0.13 or m3=10.77.0.13+fd00::13 (a candidate needs an IPv4 address)");
+        }
+        return nodes.getFirst();
+    }
+}

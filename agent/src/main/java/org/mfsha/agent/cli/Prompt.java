@@ -1,0 +1,36 @@
+package org.mfsha.agent.cli;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.Optional;
+
+/** Prompts the operator for input, one line per question. An empty line or the end of the input selects the default. */
+final class Prompt {
+    private final BufferedReader in;
+    private final PrintWriter out;
+
+    Prompt(BufferedReader in, PrintWriter out) {
+        this.in = in;
+        this.out = out;
+    }
+
+    /** Prompts for a single value. */
+    Optional<String> readValue(String question, Optional<String> defaultValue) throws IOException {
+        out.print(question + defaultValue.map(text -> " [" + text + "]").orElse("") + ": ");
+        out.flush();
+        return Optional.ofNullable(in.readLine())
+                .map(String::strip)
+                .filter(answer -> !answer.isEmpty())
+                .or(() -> defaultValue);
+    }
+
+    /** Prompts for a list of values separated by spaces or commas. */
+    List<String> readList(String question) throws IOException {
+        return readValue(question, Optional.empty()).stream()
+                .flatMap(answer -> List.of(answer.split("[\\s,]+", -1)).stream())
+                .filter(value -> !value.isEmpty())
+                .toList();
+    }
+}

@@ -1,0 +1,206 @@
+package org.mfsha.agent.cli.setup;
+
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiPredicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.mfsha.agent.admin.doctor.NameResolutionCheck;
+import org.mfsha.agent.config.Host.AssignedAddress;
+import org.mfsha.agent.config.VirtualIpConfig;
+
+/**
+ * Derives the settings of a cluster's first node from the options of {@code mfsha init} and from this host's network
+ * configuration. Does not modify the host.
+ */
+public final class ClusterInit {
+    private static final Pattern ADDRESS_WITH_PREFIX = Pattern.compile("([^/]+)(?:/(\\d{1,2}))?");
+
+    private final HostNetwork hostNetwork;
+    private final List<String> problems = new ArrayList<>();
+
+    private ClusterInit(HostNetwork hostNetwork) {
+        this.hostNetwork = hostNetwork;
+    }
+
+    /**
+     * Returns the settings by key. They are validated later, when the configuration is read.
+     *
+     * @throws SetupException listing every missing or unusable option
+     */
+    public static Map<String, String> settings(HostNetwork hostNetwork, InitOptions options) throws SetupException {
+        var init = new ClusterInit(hostNetwork);
+        Map<String, String> settings = init.buildSettings(options);
+        if (!init.problems.isEmpty()) {
+            throw new SetupException(String.join("\n", init.problems));
+        }
+        return settings;
+    }
+
+    private Map<String, String> buildSettings(InitOptions options) {
+        String name = options.name().orElse(hostNetwork.hostName());
+        Optional<String> self =
+                members(options.candidates(), (other, spec) -> other.equals(name) && spec.contains("@")).stream()
+                        .findFirst();
+        Map<String, String> settings = new LinkedHashMap<>();
+        settings.put("NODE_NAME", name);
+        Optional<Inet4Address> virtualIp = resolveVirtualIp(options.virtualIp());
+        if (virtualIp.isPresent()) {
+            boolean isRouted =
+                    VirtualIpConfig.LOOPBACK.equals(options.extraSettings().get("INTERFACE"));
+            Optional<AssignedAddress> local = isRouted ? Optional.empty() : findLocalAddress(virtualIp.get());
+            if (self.isEmpty()) {
+                self = (isRouted ? onlyAddressExcept(virtualIp.get(), name) : local.map(AssignedAddress::address))
+                        .map(address -> name + "@" + address.getHostAddress());
+            }
+            local.ifPresent(assigned -> settings.put("INTERFACE", assigned.interfaceName()));
+            int prefix = prefix(options.virtualIp(), local);
+            settings.put("VIRTUAL_IP", virtualIp.get().getHostAddress() + "/" + prefix);
+        }
+        // List this node first: it has the metadata, and only the first candidate may bring metadata into the cluster.
+        List<String> candidates = new ArrayList<>();
+        self.ifPresent(candidates::add);
+        candidates.addAll(members(options.candidates(), (other, _) -> !other.equals(name)));
+        if (candidates.size() < 2 && problems.isEmpty()) {
+            problems.add("no other node could take over from " + name
+                    + ": specify at least one more host that can run mfsmaster (--candidate NAME or NAME@ADDRESS)");
+        }
+        settings.put("CANDIDATES", String.join(", ", candidates));
+        List<String> witnesses = members(options.witnesses(), (other, _) -> !other.equals(name));
+        if (!witnesses.isEmpty()) {
+            settings.put("WITNESSES", String.join(", ", witnesses));
+        }
+        settings.putAll(options.extraSettings());
+        return settings;
+    }
+
+    private Optional<Inet4Address> resolveVirtualIp(Optional<String> option) {
+        if (option.isEmpty()) {
+            Optional<Inet4Address> master = hostNetwork.resolveMasterHost();
+            if (master.isEmpty()) {
+                problems.add(
+                        "no virtual IP was specified, and the name " + NameResolutionCheck.DEFAULT_MASTER_HOST
+                                + " does not resolve to a usable address on this host: specify an unused address in this host's subnet (--virtual-ip ADDRESS)");
+            }
+            return master;
+        }
+        Matcher parts = ADDRESS_WITH_PREFIX.matcher(option.get());
+        Optional<Inet4Address> address =
+                parts.matches() ? hostNetwork.resolver().resolve(parts.group(1)) : Optional.<Inet4Address>empty();
+        if (address.isEmpty()) {
+            problems.add("invalid virtual IP " + option.get()
+                    + ": it is neither an IPv4 address nor a host name that resolves to one");
+        }
+        return address;
+    }
+
+    /**
+     * Returns this host's only address other than the virtual IP. Used for a routed virtual IP, which is outside the
+     * host's subnets, so it cannot be used to select an address and cannot be probed by ARP.
+     */
+    private Optional<Inet4Address> onlyAddressExcept(Inet4Address virtualIp, String name) {
+        List<Inet4Address> local = hostNetwork.addresses().stream()
+                .map(AssignedAddress::address)
+                .filter(address -> !address.equals(virtualIp))
+                .toList();
+        if (local.size() == 1) {
+            return Optional.of(local.getFirst());
+        }
+        problems.add(
+                local.isEmpty()
+                        ? "this host has no IPv4 address other than loopback addresses and the virtual IP"
+                        : "this host has several addresses "
+                                + local.stream()
+                                        .map(Inet4Address::getHostAddress)
+                                        .toList()
+                                + ": specify the one at which the other nodes can reach it (--candidate " + name
+                                + "@ADDRESS)");
+        return Optional.empty();
+    }
+
+    private Optional<AssignedAddress> findLocalAddress(Inet4Address virtualIp) {
+        Optional<AssignedAddress> local = hostNetwork.otherAddressInSubnet(virtualIp);
+        String address = virtualIp.getHostAddress();
+        if (local.isPresent()) {
+            findOtherOwner(virtualIp, local.get())
+                    .ifPresent(
+                            other -> problems.add(
+                                    "the address " + address + " is in use by another host (" + other
+                                            + "): if mfsmaster runs on that host, run `mfsha init` there; otherwise choose an unused address (--virtual-ip ADDRESS)"));
+            return local;
+        }
+        Optional<AssignedAddress> network = hostNetwork.networkOf(virtualIp);
+        if (network.isPresent()) {
+            problems.add(address
+                    + " is this host's only address in its subnet, but the virtual IP must be able to move to another host. Either keep it as the virtual IP, so that nothing changes for clients, and give this host an additional address, both now and in its boot configuration:\n"
+                    + "    ip address add ADDRESS/" + network.get().prefixLength() + " dev "
+                    + network.get().interfaceName() + "\n"
+                    + "or choose an unused address as the virtual IP (--virtual-ip ADDRESS) and make the name "
+                    + NameResolutionCheck.DEFAULT_MASTER_HOST
+                    + " resolve to it.");
+        } else {
+            problems.add("the virtual IP " + address + " is not in any subnet of this host, whose addresses are "
+                    + String.join(
+                            ", ",
+                            hostNetwork.addresses().stream()
+                                    .map(other -> other.address().getHostAddress() + "/" + other.prefixLength())
+                                    .toList()));
+        }
+        return Optional.empty();
+    }
+
+    private Optional<String> findOtherOwner(Inet4Address virtualIp, AssignedAddress local) {
+        try {
+            return hostNetwork.addressProbe().findOwner(virtualIp, local.interfaceName());
+        } catch (IOException e) {
+            problems.add("could not send an ARP probe on " + local.interfaceName() + " for "
+                    + virtualIp.getHostAddress() + " (" + e.getMessage() + "); run this command as root");
+            return Optional.empty();
+        }
+    }
+
+    private static int prefix(Optional<String> option, Optional<AssignedAddress> local) {
+        return option.map(ADDRESS_WITH_PREFIX::matcher)
+                .filter(Matcher::matches)
+                .flatMap(parts -> Optional.ofNullable(parts.group(2)))
+                .map(Integer::parseInt)
+                .or(() -> local.map(AssignedAddress::prefixLength))
+                .orElse(32);
+    }
+
+    /**
+     * Resolves node specifications of the form {@code NAME} or {@code NAME@ADDRESS} to {@code NAME@IP} entries.
+     *
+     * @param filter selects the nodes to include, given the node name and the complete specification
+     */
+    private List<String> members(List<String> specs, BiPredicate<String, String> filter) {
+        List<String> members = new ArrayList<>();
+        for (String spec : specs) {
+            int at = spec.indexOf('@');
+            String host = at < 0 ? spec : spec.substring(at + 1);
+            String name = at < 0 ? host.replaceFirst("\\..*", "") : spec.substring(0, at);
+            if (filter.test(name, spec)) {
+                // Address lists and IPv6 addresses are passed through, and validated when the configuration is read.
+                Optional<String> address = host.contains("+") || host.contains(":")
+                        ? Optional.of(host)
+                        : hostNetwork
+                                .resolver()
+                                .resolve(host)
+                                .filter(found -> !found.isLoopbackAddress())
+                                .map(Inet4Address::getHostAddress);
+                if (address.isEmpty()) {
+                    problems.add(host
+                            + " does not resolve to the address of another host: specify the node as NAME@ADDRESS, for example "
+                            + name + "@10.77.0.12");
+                }
+                address.map(found -> name + "@" + found).ifPresent(members::add);
+            }
+        }
+        return members;
+    }
+}

@@ -1,0 +1,79 @@
+package org.mfsha.agent.cli.setup;
+
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.mfsha.agent.admin.doctor.NameResolutionCheck;
+import org.mfsha.agent.admin.doctor.NameResolver;
+import org.mfsha.agent.config.Host;
+import org.mfsha.agent.config.Host.AssignedAddress;
+import org.mfsha.linux.net.ArpSocket;
+
+/**
+ * Provides the network information that setup needs about a host: its name, its addresses and subnets, name resolution,
+ * and ARP probes.
+ *
+ * @param hostName the host's name, without the domain
+ * @param addressProbe detects whether another host uses an address
+ */
+public record HostNetwork(String hostName, Host host, NameResolver resolver, AddressProbe addressProbe) {
+    private static final Duration ARP_PROBE_TIMEOUT = Duration.ofMillis(300);
+
+    /** Detects whether another host on the local network uses an IPv4 address. */
+    @FunctionalInterface
+    public interface AddressProbe {
+        /**
+         * Probes the network for the given address.
+         *
+         * @param device the interface on which to send the probe
+         * @return the MAC address of another host that uses the address, or empty if no host replies
+         */
+        Optional<String> findOwner(Inet4Address address, String device) throws IOException;
+    }
+
+    /** Returns the network information of the local host. */
+    public static HostNetwork ofThisHost() throws IOException {
+        String name = Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
+        return new HostNetwork(
+                name.replaceFirst("\\..*", ""), Host.local(), NameResolver.ofThisHost(), HostNetwork::probeByArp);
+    }
+
+    private static Optional<String> probeByArp(Inet4Address address, String device) throws IOException {
+        try (ArpSocket arp = ArpSocket.open(device)) {
+            return arp.probe(address, ARP_PROBE_TIMEOUT).map(Object::toString);
+        }
+    }
+
+    /** Returns the address to which the host name {@code mfsmaster} resolves, unless it is a loopback address. */
+    public Optional<Inet4Address> resolveMasterHost() {
+        return resolver.resolve(NameResolutionCheck.DEFAULT_MASTER_HOST)
+                .filter(address -> !address.isLoopbackAddress());
+    }
+
+    /** Returns the address of this host whose subnet contains the given address. */
+    Optional<AssignedAddress> networkOf(Inet4Address address) {
+        return addresses().stream()
+                .filter(assigned -> assigned.prefixLength() < 32 && assigned.subnetContains(address))
+                .findFirst();
+    }
+
+    /**
+     * Returns an address of this host that is in the same subnet as the virtual IP but is not the virtual IP itself.
+     */
+    Optional<AssignedAddress> otherAddressInSubnet(Inet4Address virtualIp) {
+        return addresses().stream()
+                .filter(assigned -> assigned.subnetContains(virtualIp)
+                        && !assigned.address().equals(virtualIp))
+                .findFirst();
+    }
+
+    List<AssignedAddress> addresses() {
+        return host.addresses().stream()
+                .filter(assigned -> !assigned.address().isLoopbackAddress())
+                .toList();
+    }
+}

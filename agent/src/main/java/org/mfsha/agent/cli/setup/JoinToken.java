@@ -1,0 +1,101 @@
+package org.mfsha.agent.cli.setup;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.mfsha.agent.cluster.crypto.KeyException;
+import org.mfsha.agent.cluster.crypto.KeyFile;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.ConfigException;
+import org.mfsha.agent.config.ConfigReader;
+import org.mfsha.agent.config.ConfigTemplate;
+import org.mfsha.agent.config.Node;
+import org.mfsha.agent.config.NodeKind;
+import org.mfsha.agent.config.VirtualIpConfig;
+
+/**
+ * A join token: the settings that all nodes share and the cluster key, which a node needs to join the cluster. The
+ * token is secret, because anyone who has it can impersonate any node.
+ *
+ * <p>The text form consists of comments, a header, {@code KEY = VALUE} lines, and the two lines of the key file. The
+ * key comes last, so that a truncated token is rejected.
+ *
+ * @param settings the shared settings by key
+ * @param key the cluster key as returned by {@link KeyFile#export}
+ */
+public record JoinToken(Map<String, String> settings, String key) {
+    private static final String HEADER = "mfsha-join-token-v1";
+    /**
+     * The node-specific keys, which are left out of the token. INTERFACE is kept if it is the loopback interface, which
+     * every host has.
+     */
+    private static final Set<String> NODE_LOCAL_KEYS = Set.of("NODE_NAME", "INTERFACE", "MASTER_DATA_PATH");
+
+    public JoinToken {
+        settings = new LinkedHashMap<>(settings);
+    }
+
+    /** Creates a join token for the cluster of the given configuration file. */
+    public static JoinToken from(Path configuration) throws ConfigException, KeyException {
+        var reader = new ConfigReader();
+        Config config = reader.read(configuration);
+        Path keyFile = config.local().keyFile();
+        Map<String, String> shared = new LinkedHashMap<>(reader.readExplicitSettings(configuration));
+        boolean isRouted = config.virtualIp().filter(VirtualIpConfig::isRouted).isPresent();
+        shared.keySet().removeIf(name -> NODE_LOCAL_KEYS.contains(name) && !(isRouted && name.equals("INTERFACE")));
+        return new JoinToken(shared, KeyFile.export(keyFile));
+    }
+
+    /** Returns a copy whose membership includes the given node, for a host that is being added to the cluster. */
+    public JoinToken including(Node node) {
+        Map<String, String> extended = new LinkedHashMap<>(settings);
+        String key = node.kind() == NodeKind.CANDIDATE ? "CANDIDATES" : "WITNESSES";
+        if (ConfigReader.nodes(settings).stream().noneMatch(node::equals)) {
+            extended.merge(key, node.toString(), (present, added) -> present + ", " + added);
+        }
+        return new JoinToken(extended, this.key);
+    }
+
+    /**
+     * Parses the text form of a join token.
+     *
+     * @throws SetupException if the text is not a join token or is truncated
+     */
+    public static JoinToken parse(String text) throws SetupException {
+        List<String> lines = text.lines().map(String::strip).toList();
+        int headerIndex = lines.indexOf(HEADER);
+        int keyIndex = lines.indexOf(KeyFile.HEADER);
+        if (headerIndex < 0 || keyIndex < headerIndex || lines.size() < keyIndex + 2) {
+            throw new SetupException(
+                    text.isBlank()
+                            ? "the join token is empty: use `ssh root@FIRST_NODE mfsha invite | mfsha join`, and check whether `mfsha invite` reports an error on that node"
+                            : "the join token is invalid or truncated: create one with `mfsha invite` on a node of the cluster");
+        }
+        try {
+            Map<String, String> settings =
+                    ConfigTemplate.parse(Path.of("join token"), lines.subList(headerIndex + 1, keyIndex));
+            return new JoinToken(settings, String.join("\n", lines.subList(keyIndex, keyIndex + 2)) + "\n");
+        } catch (ConfigException e) {
+            throw new SetupException(
+                    e.getMessage() + "\ncheck that the same version of mfsha is installed on both nodes", e);
+        }
+    }
+
+    /** Returns the text form of the token, which contains the secret cluster key. */
+    public String text() {
+        List<String> lines = new ArrayList<>(List.of(
+                "# Join token for an mfsha cluster; pass it to `mfsha join`. It contains the cluster key, so delete it after use.",
+                HEADER));
+        settings.forEach((name, value) -> lines.add(name + " = " + value));
+        return String.join("\n", lines) + "\n" + key;
+    }
+
+    /** Omits the cluster key. */
+    @Override
+    public String toString() {
+        return "JoinToken" + settings;
+    }
+}

@@ -1,0 +1,58 @@
+package org.mfsha.agent.cli.setup;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.mfsha.agent.config.ConfigReader;
+import org.mfsha.agent.config.Node;
+
+/** Derives the settings of a joining node from a join token and from this host's addresses, for {@code mfsha join}. */
+public final class NodeJoin {
+    private NodeJoin() {}
+
+    /**
+     * Returns this node's settings by key.
+     *
+     * @param name this node's name in the cluster; by default, the node that has one of this host's addresses
+     * @param overrides settings that override those in the token
+     * @throws SetupException if this host cannot be identified as one of the cluster's nodes
+     */
+    public static Map<String, String> settings(
+            HostNetwork hostNetwork, JoinToken token, Optional<String> name, Map<String, String> overrides)
+            throws SetupException {
+        Map<String, String> settings = new LinkedHashMap<>(token.settings());
+        settings.putAll(overrides);
+        List<Node> nodes = ConfigReader.nodes(settings);
+        Node self = name.isPresent() ? findByName(nodes, name.get()) : findByLocalAddress(hostNetwork, nodes);
+        settings.put("NODE_NAME", self.name());
+        hostNetwork
+                .host()
+                .interfaceOf(self, ConfigReader.virtualIp(settings))
+                .ifPresent(device -> settings.putIfAbsent("INTERFACE", device));
+        return settings;
+    }
+
+    private static Node findByName(List<Node> nodes, String name) throws SetupException {
+        return nodes.stream()
+                .filter(node -> node.name().equals(name))
+                .findFirst()
+                .orElseThrow(
+                        () -> new SetupException("the cluster has no node named " + name + "; its nodes are " + nodes));
+    }
+
+    private static Node findByLocalAddress(HostNetwork hostNetwork, List<Node> nodes) throws SetupException {
+        List<Node> matching = nodes.stream()
+                .filter(node -> node.addresses().all().stream()
+                        .anyMatch(address -> !address.isLoopbackAddress()
+                                && hostNetwork.host().hasAddress(address)))
+                .toList();
+        if (matching.size() != 1) {
+            throw new SetupException("the addresses of this host match "
+                    + (matching.isEmpty() ? "none" : "more than one")
+                    + " of the cluster's nodes " + nodes
+                    + ": specify the node name (`mfsha join NAME`), or correct the node list on the first node");
+        }
+        return matching.getFirst();
+    }
+}

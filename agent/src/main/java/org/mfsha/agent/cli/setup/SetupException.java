@@ -1,0 +1,20 @@
+package org.mfsha.agent.cli.setup;
+
+import java.io.Serial;
+
+/**
+ * Thrown when a node cannot be set up with the given input. No files have been written. The message gives the reason
+ * and the remedy.
+ */
+public final class SetupException extends Exception {
+    @Serial
+    private static final long serialVersionUID = 1L;
+
+    public SetupException(String message) {
+        super(message);
+    }
+
+    public SetupException(String message, Throwable cause) {
+        super(message, cause);
+    }
+}

@@ -1,0 +1,11 @@
+/**
+ * Sets up hosts as cluster nodes, for the commands {@code mfsha init}, {@code invite} and {@code join}.
+ *
+ * <p>{@link org.mfsha.agent.cli.setup.ClusterInit} derives the first node's settings from the operator's
+ * {@link org.mfsha.agent.cli.setup.InitOptions} and from the host's network configuration
+ * ({@link org.mfsha.agent.cli.setup.HostNetwork}). A {@link org.mfsha.agent.cli.setup.JoinToken} carries these settings
+ * and the cluster key to the other hosts, for example through an ssh pipe, and
+ * {@link org.mfsha.agent.cli.setup.NodeJoin} adapts them to each node. {@link org.mfsha.agent.cli.setup.NewNode} writes
+ * the configuration file and the key file, either both or neither.
+ */
+package org.mfsha.agent.cli.setup;

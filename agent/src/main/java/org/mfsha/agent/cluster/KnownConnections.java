@@ -1,0 +1,96 @@
+package org.mfsha.agent.cluster;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.mfsha.agent.cluster.codec.ClientConnection;
+import org.mfsha.agent.cluster.codec.PeerMessage.Connections;
+import org.mfsha.linux.BootClock;
+
+/**
+ * Stores the most recent list of the leader's client connections, which the next leader needs in order to reset them
+ * after a takeover. Thread-safe.
+ */
+public final class KnownConnections {
+    private static final int CONNECTIONS_PER_MESSAGE = 100;
+    private static final int COUNT_BITS = 32;
+
+    private final Map<Integer, List<ClientConnection>> parts = new HashMap<>();
+    private long batch;
+    private List<ClientConnection> current = List.of();
+    private OptionalLong lastServedNanos = OptionalLong.empty();
+
+    /**
+     * Adds one part of a list received from the leader. Ignores it if a part of a later list, from the same or a later
+     * leader, has already arrived.
+     */
+    public synchronized void accept(Connections message) {
+        if (message.batch() < batch) {
+            return;
+        }
+        if (message.batch() > batch) {
+            batch = message.batch();
+            parts.clear();
+        }
+        parts.put(message.part(), message.connections());
+        if (parts.size() == message.parts()) {
+            current = parts.values().stream().flatMap(List::stream).toList();
+            lastServedNanos =
+                    OptionalLong.of(BootClock.nanos() - message.stall().toNanos());
+        }
+    }
+
+    /**
+     * Replaces the list with the connections that this node observes as the leader. Lists received for this or an
+     * earlier epoch are ignored from now on.
+     */
+    public synchronized void replace(long epoch, List<ClientConnection> connections, Duration stall) {
+        long nextEpochBatch = (epoch + 1) << COUNT_BITS;
+        if (batch < nextEpochBatch) {
+            batch = nextEpochBatch;
+            parts.clear();
+        }
+        current = List.copyOf(connections);
+        lastServedNanos = OptionalLong.of(BootClock.nanos() - stall.toNanos());
+    }
+
+    /** Returns the most recent complete list. */
+    public synchronized List<ClientConnection> all() {
+        return current;
+    }
+
+    /**
+     * Returns the time since a leader was last known to serve these connections without a stall, or empty if no leader
+     * has reported any.
+     */
+    public synchronized Optional<Duration> outage() {
+        return lastServedNanos.stream()
+                .mapToObj(nanos -> Duration.ofNanos(BootClock.nanos() - nanos))
+                .findAny();
+    }
+
+    /**
+     * Splits a list of connections into messages that each fit into a datagram.
+     *
+     * @param epoch the sender's epoch, which orders its lists after those of all earlier leaders, including the same
+     *     node before a restart
+     * @param count the sequence number of the list within the epoch; increasing, starting at 1, and below 2^32
+     * @param stall see {@link Connections#stall}
+     */
+    public static List<Connections> toMessages(
+            long epoch, long count, List<ClientConnection> connections, Duration stall) {
+        long batch = (epoch << COUNT_BITS) + count;
+        int parts = Math.max(1, (connections.size() + CONNECTIONS_PER_MESSAGE - 1) / CONNECTIONS_PER_MESSAGE);
+        List<Connections> messages = new ArrayList<>();
+        for (int part = 0; part < parts; part++) {
+            int from = part * CONNECTIONS_PER_MESSAGE;
+            int to = Math.min(connections.size(), from + CONNECTIONS_PER_MESSAGE);
+            messages.add(new Connections(batch, part, parts, connections.subList(from, to), stall));
+        }
+        return messages;
+    }
+}

@@ -1,0 +1,112 @@
+package org.mfsha.agent.cluster;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.function.Consumer;
+import org.mfsha.agent.cluster.codec.PeerCodec;
+import org.mfsha.agent.cluster.codec.PeerMessage;
+import org.mfsha.agent.cluster.transport.Received;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.protocol.Event;
+
+/**
+ * Decodes datagrams from other nodes and dispatches them to the responsible components. Runs in the receiving thread
+ * and must not block.
+ */
+public final class MessageDispatcher implements Consumer<Received> {
+    private static final Logger LOG = System.getLogger(MessageDispatcher.class.getName());
+    private final PeerTable peers;
+    private final PauseTracker pauses;
+    private final KnownConnections connections;
+    private final RecoveryTracker recoveries;
+    private final SenderFilter filter;
+    private final PeerTable nonMembers = new PeerTable();
+    private final HealthTable health = new HealthTable();
+    private volatile Consumer<Event.Received> electionListener = _ -> {};
+
+    /** Decides from which nodes messages are accepted. */
+    interface SenderFilter {
+        boolean contains(NodeId node);
+
+        /** Returns whether election messages are accepted from a node that sends this settings hash. */
+        boolean acceptsFrom(NodeId node, long settingsHash);
+    }
+
+    public MessageDispatcher(
+            PeerTable peers,
+            PauseTracker pauses,
+            KnownConnections connections,
+            RecoveryTracker recoveries,
+            SenderFilter filter) {
+        this.peers = peers;
+        this.pauses = pauses;
+        this.connections = connections;
+        this.recoveries = recoveries;
+        this.filter = filter;
+    }
+
+    /** Returns the table of received health reports. */
+    public HealthTable health() {
+        return health;
+    }
+
+    /**
+     * Returns the heartbeats of nodes that have the cluster key but are not members, such as a node that is about to be
+     * added.
+     */
+    public PeerTable nonMembers() {
+        return nonMembers;
+    }
+
+    /**
+     * Sets the receiver of election messages. Earlier messages are dropped, which the protocol tolerates like any
+     * packet loss.
+     */
+    public void setElectionListener(Consumer<Event.Received> listener) {
+        electionListener = listener;
+    }
+
+    @Override
+    public void accept(Received received) {
+        var from = new NodeId(received.sender());
+
+        try {
+            switch (PeerCodec.decode(received.payload())) {
+                case PeerMessage.ElectionMessage(long settingsHash, long configVersion, var message) -> {
+                    // A node with a different quorum or lease duration must neither vote for this node nor receive its
+                    // vote.
+                    if (filter.acceptsFrom(from, settingsHash)) {
+                        health.configVersionExists(configVersion); // Before the core can count a vote.
+                        electionListener.accept(new Event.Received(from, message));
+                    }
+                }
+                case PeerMessage.Heartbeat(long settingsHash, var status) -> {
+                    if (filter.contains(from)) {
+                        peers.accept(from, received.session(), status, filter.acceptsFrom(from, settingsHash));
+                    } else {
+                        nonMembers.accept(from, received.session(), status, filter.acceptsFrom(from, settingsHash));
+                    }
+                }
+                case PeerMessage.PauseUpdate(long settingsHash, var notice) -> {
+                    if (filter.acceptsFrom(from, settingsHash)) {
+                        pauses.accept(from, notice);
+                    }
+                }
+                case PeerMessage.RecoveryReport report -> {
+                    if (filter.contains(from)) {
+                        recoveries.accept(report);
+                    }
+                }
+                case PeerMessage.HealthReport report -> {
+                    if (filter.contains(from)) {
+                        health.accept(from.name(), report);
+                    }
+                }
+                case PeerMessage.Connections message -> connections.accept(message);
+            }
+        } catch (IOException | IllegalArgumentException e) { // For example, an invalid address.
+            LOG.log(Level.WARNING, "ignoring invalid message from {0}: {1}", from, e.getMessage());
+        }
+    }
+}

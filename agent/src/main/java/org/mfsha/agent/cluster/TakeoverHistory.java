@@ -1,0 +1,199 @@
+package org.mfsha.agent.cluster;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.mfsha.agent.cluster.status.LostChangeList.Change;
+import org.mfsha.agent.cluster.status.RecordFile;
+import org.mfsha.agent.cluster.status.RecoveryRecord;
+import org.mfsha.agent.cluster.status.TakeoverRecord;
+import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.takeover.LostChange;
+
+/**
+ * Stores all takeovers known to this node. Takeovers by other nodes are learned from their heartbeats. Lost changelog
+ * entries are added to the record of the takeover that lost them. Thread-safe.
+ */
+public final class TakeoverHistory {
+    private static final Logger LOG = System.getLogger(TakeoverHistory.class.getName());
+    private static final int MAX_LOGGED = 1_000;
+
+    /**
+     * The maximum number of lost entries in a takeover record, which keeps replies small. {@link LostChangeStore} stores all
+     * of them.
+     */
+    private static final int MAX_LISTED = 100;
+
+    private final RecordFile<TakeoverRecord> file;
+    private final LostChangeStore losses;
+    private final TreeMap<Long, TakeoverRecord> byEpoch = new TreeMap<>();
+    private List<String> lastReceived = List.of();
+
+    private TakeoverHistory(RecordFile<TakeoverRecord> file, LostChangeStore losses) throws IOException {
+        this.file = file;
+        this.losses = losses;
+        file.read().forEach(record -> byEpoch.merge(record.epoch(), record, TakeoverHistory::merge));
+    }
+
+    /** Loads the history from {@code DATA_PATH}. Corrupt lines are reported and skipped. */
+    public static TakeoverHistory open(Path dataPath) throws IOException {
+        return new TakeoverHistory(
+                new RecordFile<>(dataPath.resolve("history.jsonl"), TakeoverRecord.class),
+                new LostChangeStore(dataPath.resolve("lost")));
+    }
+
+    /** Adds a takeover, or merges new information into its existing record. */
+    public void add(TakeoverRecord record) {
+        Optional<TakeoverRecord> update = mergeInMemory(record);
+        if (update.isPresent()) {
+            synchronized (file) { // A separate lock, so that readers do not wait for the disk.
+                file.append(update.get());
+            }
+        }
+    }
+
+    private synchronized Optional<TakeoverRecord> mergeInMemory(TakeoverRecord record) {
+        TakeoverRecord known = byEpoch.get(record.epoch());
+        TakeoverRecord merged = known == null ? record : merge(known, record);
+        if (merged.equals(known)) {
+            return Optional.empty();
+        }
+        byEpoch.put(merged.epoch(), merged);
+        notifyAll();
+        return Optional.of(merged);
+    }
+
+    private static TakeoverRecord merge(TakeoverRecord known, TakeoverRecord update) {
+        boolean useUpdate = known.phases().isEmpty() || (update.hasAllAcked() && !known.hasAllAcked());
+        TakeoverRecord base = useUpdate ? update : known;
+        List<String> lost = known.lost().size() >= update.lost().size() ? known.lost() : update.lost();
+        Optional<RecoveryRecord> recovery = known.recovery()
+                .filter(RecoveryRecord::completed)
+                .or(update::recovery)
+                .or(known::recovery);
+        return base.withLost(lost, Math.max(known.lostCount(), update.lostCount()))
+                .withRecovery(recovery);
+    }
+
+    /**
+     * Waits for a takeover with an epoch higher than the given one whose mfsmaster has started serving.
+     *
+     * @return empty on timeout
+     */
+    public synchronized Optional<TakeoverRecord> awaitServiceAfter(long epoch, Duration timeout)
+            throws InterruptedException {
+        long deadline = BootClock.nanos() + timeout.toNanos();
+        while (last().filter(takeover ->
+                        takeover.epoch() > epoch && takeover.listeningAt().isPresent())
+                .isEmpty()) {
+            long leftMillis = (deadline - BootClock.nanos()) / 1_000_000;
+            if (leftMillis <= 0) {
+                return Optional.empty();
+            }
+            wait(leftMillis);
+        }
+        return last();
+    }
+
+    /** Serializes a takeover for a heartbeat: one line that fits into a datagram, without its losses and its recovery. */
+    public static String serialize(TakeoverRecord record) {
+        return RecordFile.toLine(record.withLost(List.of(), 0).withRecovery(Optional.empty()));
+    }
+
+    /** Adds serialized takeovers from the peers' heartbeats, which repeat them. Must be called from a single thread. */
+    public void addSerialized(List<String> lines) {
+        if (!lines.equals(lastReceived)) {
+            lastReceived = lines;
+            lines.forEach(line -> file.parse(line).ifPresent(this::add));
+        }
+    }
+
+    /**
+     * Logs and records local changelog entries that were lost in the takeover of an epoch, and so are not part of the
+     * committed history.
+     */
+    public void recordLoss(long epoch, List<LostChange> changes) {
+        LOG.log(
+                Level.ERROR,
+                "{0} changelog entries were lost in the takeover of epoch {1}; `mfsha history --lost {1}` lists them:",
+                changes.size(),
+                String.valueOf(epoch)); // MessageFormat would print a number as 1,234.
+        List<String> descriptions =
+                changes.stream().limit(MAX_LOGGED).map(LostChange::format).toList();
+        descriptions.forEach(change -> LOG.log(Level.ERROR, "lost changelog entry: {0}", change));
+        addLost(epoch, descriptions, persistLoss(epoch, changes));
+    }
+
+    private long persistLoss(long epoch, List<LostChange> changes) {
+        try {
+            return losses.add(epoch, changes);
+        } catch (IOException e) {
+            LOG.log(Level.ERROR, "could not write the list of lost changelog entries", e);
+            return changes.size();
+        }
+    }
+
+    /**
+     * Returns a page of the changelog entries that were lost in a takeover; empty if this node knows of none.
+     *
+     * @param offset the number of entries to skip
+     */
+    public List<Change> lostEntries(long epoch, long offset, int limit) throws IOException {
+        return losses.read(epoch, offset, limit);
+    }
+
+    /**
+     * Adds lost changelog entries to the record of the takeover of an epoch.
+     *
+     * @param lost descriptions of the first lost entries
+     * @param count the total number of entries lost in that takeover, including those found earlier
+     */
+    public void addLost(long epoch, List<String> lost, long count) {
+        TakeoverRecord known = of(epoch).orElseGet(() -> placeholder(epoch));
+        var all = new ArrayList<>(known.lost());
+        lost.stream()
+                .limit(MAX_LISTED)
+                .filter(change -> all.size() < MAX_LISTED && !all.contains(change))
+                .forEach(all::add);
+        add(known.withLost(all, Math.max(Math.max(known.lostCount(), count), all.size())));
+    }
+
+    /** Returns the record of the takeover that started an epoch. */
+    public synchronized Optional<TakeoverRecord> of(long epoch) {
+        return Optional.ofNullable(byEpoch.get(epoch));
+    }
+
+    private static TakeoverRecord placeholder(long epoch) {
+        return new TakeoverRecord(
+                epoch,
+                "",
+                Optional.empty(),
+                "",
+                Instant.EPOCH,
+                Optional.empty(),
+                List.of(),
+                List.of(),
+                0,
+                false,
+                Optional.empty());
+    }
+
+    /** Returns all takeovers, oldest first. */
+    public synchronized List<TakeoverRecord> all() {
+        return List.copyOf(byEpoch.values());
+    }
+
+    /** Returns the latest takeover. */
+    public synchronized Optional<TakeoverRecord> last() {
+        return byEpoch.descendingMap().values().stream()
+                .filter(record -> !record.leader().isEmpty())
+                .findFirst();
+    }
+}

@@ -1,0 +1,99 @@
+package org.mfsha.agent.cluster.codec;
+
+import java.time.Duration;
+import java.util.List;
+import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.RecoveryStatus;
+import org.mfsha.core.protocol.Message;
+
+/** A message that one agent sends to another in a single datagram. */
+public sealed interface PeerMessage {
+    /**
+     * Carries a message of the election protocol.
+     *
+     * @param settingsHash the hash of the sender's election settings (see {@code org.mfsha.agent.storage.ElectionSettings}); a
+     *     receiver with a different hash must ignore the message
+     * @param configVersion the latest version of the MooseFS configuration that the sender knows of; 0 for none. It is
+     *     sent with the votes, so that a candidate learns of it before it can be elected
+     */
+    record ElectionMessage(long settingsHash, long configVersion, Message message) implements PeerMessage {
+        /** Creates a message for a cluster to which no MooseFS configuration has been applied. */
+        public ElectionMessage(long settingsHash, Message message) {
+            this(settingsHash, 0, message);
+        }
+    }
+
+    /**
+     * The results of a node's readiness checks, sent with each of its heartbeats.
+     *
+     * @param knownConfigVersion the latest version of the MooseFS configuration whose existence the sender has
+     *     persisted
+     * @param configVersion the configuration version in effect on the sender; 0 on a witness
+     * @param configDigest the digest of the configuration in effect; 0 on a witness
+     * @param accountsDigest the digest of the IDs of the users and groups named in the exports; 0 while they are not
+     *     resolved
+     * @param hardwareAddresses the MAC addresses of the interfaces that may answer ARP requests for the virtual IP
+     * @param termination the reason why the sender's mfsmaster terminated recently; empty if it did not
+     */
+    record HealthReport(
+            long knownConfigVersion,
+            long configVersion,
+            long configDigest,
+            long accountsDigest,
+            List<String> hardwareAddresses,
+            List<Degradation> degradations,
+            String termination)
+            implements PeerMessage {
+        /** Limits the number of MAC addresses, so that the report fits into a datagram. */
+        public static final int MAX_ADDRESSES = 16;
+
+        /** Limits the number of degradations. Further ones are reported once these are resolved. */
+        public static final int MAX_DEGRADATIONS = 3;
+
+        /** Copies the lists, and truncates them to their limits. */
+        public HealthReport {
+            hardwareAddresses = hardwareAddresses.stream().limit(MAX_ADDRESSES).toList();
+            degradations = degradations.stream().limit(MAX_DEGRADATIONS).toList();
+        }
+    }
+
+    /**
+     * A node's status, sent every 500 ms and whenever it changes.
+     *
+     * @param settingsHash the sender's settings hash, as in {@link ElectionMessage}
+     */
+    record Heartbeat(long settingsHash, PeerStatus status) implements PeerMessage {}
+
+    /**
+     * A node's view of the current pause.
+     *
+     * @param settingsHash the sender's settings hash, as in {@link ElectionMessage}
+     */
+    record PauseUpdate(long settingsHash, PauseNotice notice) implements PeerMessage {}
+
+    /**
+     * The state of the leader's recovery, sent with each of its heartbeats.
+     *
+     * @param epoch the epoch of the takeover that started the recovery; a later epoch bump does not change it
+     */
+    record RecoveryReport(long epoch, RecoveryStatus status) implements PeerMessage {}
+
+    /**
+     * One part of the list of the leader's established client connections. The next leader uses the list to reset these
+     * connections after a takeover.
+     *
+     * @param batch the increasing ID of the list, with the epoch in its upper 32 bits; a list replaces an older one
+     *     once all its parts have arrived
+     * @param part the index of this part, starting at 0
+     * @param parts the total number of parts
+     * @param connections the client endpoints and the mfsmaster ports they are connected to
+     * @param stall how long the clients may already have been retrying their requests; zero while mfsmaster serves
+     *     them. Sent in whole milliseconds
+     */
+    record Connections(long batch, int part, int parts, List<ClientConnection> connections, Duration stall)
+            implements PeerMessage {
+        public Connections {
+            connections = List.copyOf(connections);
+        }
+    }
+}

@@ -1,0 +1,40 @@
+package org.mfsha.agent.cluster.codec;
+
+import java.util.Optional;
+import org.mfsha.core.history.Position;
+import org.mfsha.moosefs.config.MasterPorts;
+
+/**
+ * The status that a node reports about itself in its heartbeats.
+ *
+ * @param role the node's role as a keyword, such as leader, standby or witness
+ * @param epoch the epoch that the node leads or follows; 0 for none
+ * @param position the node's log position
+ * @param metadataId the MooseFS metadata ID of the node's data; 0 for none
+ * @param blank whether the node has never accepted an epoch and has no files that could be metadata
+ * @param hot whether the node could start serving immediately
+ * @param notReadyReason the reason why the node is not hot; empty if it is hot
+ * @param holdsVirtualIp whether the virtual IP is assigned to the node's interface and that interface has a link
+ * @param hardwareAddress the MAC address of that interface, as six hexadecimal bytes; empty if unknown
+ * @param masterVersion the version of the node's running mfsmaster, such as {@code version: 3.0.117}; empty if none is
+ *     running
+ * @param masterPorts the ports on which the node's mfsmaster listens, or would listen as the leader
+ * @param wallMillis the node's wall-clock time, in milliseconds since 1970
+ * @param leaseMillis the remaining lease time, if the node is the leader
+ * @param takeover the node's last takeover as one line of JSON; empty if it has not taken over since its agent started
+ */
+public record PeerStatus(
+        String role,
+        long epoch,
+        Position position,
+        long metadataId,
+        boolean blank,
+        boolean hot,
+        String notReadyReason,
+        boolean holdsVirtualIp,
+        String hardwareAddress,
+        String masterVersion,
+        MasterPorts masterPorts,
+        long wallMillis,
+        long leaseMillis,
+        Optional<String> takeover) {}

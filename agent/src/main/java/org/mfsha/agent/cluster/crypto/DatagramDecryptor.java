@@ -1,0 +1,87 @@
+package org.mfsha.agent.cluster.crypto;
+
+import java.net.InetAddress;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Decrypts and validates the datagrams that this node receives during one session. Accepts any sender that has the
+ * cluster key, because the membership may change. Memory use is bounded by the number of distinct authenticated sender
+ * names. Not thread-safe.
+ */
+final class DatagramDecryptor {
+    /** The state of a sender's latest session. */
+    private record Session(long number, SessionSalt salt, Aead aead, ReplayWindow window) {}
+
+    private final ClusterKey key;
+    private final String self;
+    private final SessionSalt salt;
+    private final Map<String, Session> sessions = new HashMap<>();
+    private final RateLimiter rateLimiter = new RateLimiter();
+
+    DatagramDecryptor(ClusterKey key, String self, SessionSalt salt) {
+        this.key = key;
+        this.self = self;
+        this.salt = salt;
+    }
+
+    DecryptResult decrypt(byte[] datagram, int length, Optional<InetAddress> nodeAddress, long nowNanos) {
+        Optional<DatagramHeader.Parsed> parsed = DatagramHeader.parse(datagram, length);
+        if (parsed.isEmpty()) {
+            return new DecryptResult.Rejected(DropReason.MALFORMED);
+        }
+        DatagramHeader header = parsed.get().header();
+        if (header.sender().equals(self)) {
+            return new DecryptResult.Rejected(DropReason.UNKNOWN_SENDER);
+        }
+        Optional<Session> established = established(header);
+        if (established.isEmpty()
+                && !rateLimiter.tryAcquire(nodeAddress, header.echo().equals(salt), nowNanos)) {
+            return new DecryptResult.Rejected(DropReason.RATE_LIMITED);
+        }
+        Session session = established.orElseGet(() -> derive(header));
+        byte[] headerBytes = parsed.get().bytes();
+        byte[] associatedData = DatagramKeys.associatedData(headerBytes, self);
+        Optional<byte[]> payload = session.aead()
+                .decrypt(header.counter(), associatedData, datagram, headerBytes.length, length - headerBytes.length);
+        return payload.map(bytes -> admit(header, session, bytes))
+                .orElseGet(() -> new DecryptResult.Rejected(DropReason.UNDECRYPTABLE));
+    }
+
+    /** Returns the salt of the sender's latest authenticated session. */
+    Optional<SessionSalt> saltOf(String sender) {
+        return Optional.ofNullable(sessions.get(sender)).map(Session::salt);
+    }
+
+    private Optional<Session> established(DatagramHeader header) {
+        return Optional.ofNullable(sessions.get(header.sender()))
+                .filter(known ->
+                        known.number() == header.session() && known.salt().equals(header.salt()));
+    }
+
+    /** Derives the state for a new session. It is stored only after a datagram has been authenticated with it. */
+    private Session derive(DatagramHeader header) {
+        Aead aead = new Aead(DatagramKeys.derive(key, header.sender(), self, header.session(), header.salt()));
+        return new Session(header.session(), header.salt(), aead, new ReplayWindow());
+    }
+
+    private DecryptResult admit(DatagramHeader header, Session session, byte[] payload) {
+        Session known = sessions.get(header.sender());
+        if (known != null && session.number() < known.number()) {
+            return new DecryptResult.Rejected(DropReason.OLD_SESSION);
+        }
+        if (known != null
+                && session.number() == known.number()
+                && !session.salt().equals(known.salt())) {
+            return new DecryptResult.Rejected(DropReason.SESSION_CLASH);
+        }
+        if (!session.window().admit(header.counter())) {
+            return new DecryptResult.Rejected(DropReason.REPEATED);
+        }
+        sessions.put(header.sender(), session);
+        return header.echo().equals(salt)
+                ? new DecryptResult.Message(header.sender(), header.session(), payload)
+                : new DecryptResult.UnknownSession(header.sender());
+    }
+}

@@ -1,0 +1,52 @@
+package org.mfsha.agent.cluster.crypto;
+
+import java.util.HashMap;
+import java.util.Map;
+
+/** Encrypts the datagrams that this node sends during one session. Thread-safe. */
+final class DatagramEncryptor {
+    private static final class Channel {
+        private final Aead aead;
+        private long counter;
+        private SessionSalt echo = SessionSalt.NONE;
+
+        Channel(Aead aead) {
+            this.aead = aead;
+        }
+    }
+
+    private final ClusterKey key;
+    private final String self;
+    private final long session;
+    private final SessionSalt salt;
+    private final Map<String, Channel> channels = new HashMap<>();
+
+    DatagramEncryptor(ClusterKey key, String self, long session, SessionSalt salt) {
+        this.key = key;
+        this.self = self;
+        this.session = session;
+        this.salt = salt;
+    }
+
+    synchronized byte[] encrypt(String receiver, byte[] payload) {
+        Channel channel = channel(receiver);
+        channel.counter++;
+        byte[] header = new DatagramHeader(self, session, salt, channel.echo, channel.counter).encode();
+        byte[] associatedData = DatagramKeys.associatedData(header, receiver);
+        byte[] ciphertext = channel.aead.encrypt(channel.counter, associatedData, payload, 0, payload.length);
+        byte[] datagram = new byte[header.length + ciphertext.length];
+        System.arraycopy(header, 0, datagram, 0, header.length);
+        System.arraycopy(ciphertext, 0, datagram, header.length, ciphertext.length);
+        return datagram;
+    }
+
+    /** Sets the salt of the receiver's current session, which all later datagrams to that node echo. */
+    synchronized void setEcho(String receiver, SessionSalt receiverSalt) {
+        channel(receiver).echo = receiverSalt;
+    }
+
+    private Channel channel(String receiver) {
+        return channels.computeIfAbsent(
+                receiver, to -> new Channel(new Aead(DatagramKeys.derive(key, self, to, session, salt))));
+    }
+}

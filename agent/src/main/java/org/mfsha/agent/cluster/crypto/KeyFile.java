@@ -1,0 +1,147 @@
+package org.mfsha.agent.cluster.crypto;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.SecureRandom;
+import java.util.EnumSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Reads and writes the file that stores the {@link ClusterKey}. It consists of comment lines, the header
+ * {@code mfsha-key-v1}, and a line of 64 hexadecimal digits. Only the owner may have permissions on the file.
+ */
+public final class KeyFile {
+    /** The first line that is not a comment. */
+    public static final String HEADER = "mfsha-key-v1";
+
+    private static final int MAX_BYTES = 4096;
+    private static final Set<PosixFilePermission> OWNER_ONLY =
+            EnumSet.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
+
+    private KeyFile() {}
+
+    /**
+     * Generates a key, writes it to a new file with mode 0600, and fsyncs the file.
+     *
+     * @throws KeyException if the file exists (an existing key is never overwritten) or cannot be written
+     */
+    public static ClusterKey create(Path file, SecureRandom random) throws KeyException {
+        byte[] bytes = new byte[ClusterKey.BYTES];
+        random.nextBytes(bytes);
+        write(file, HEADER + "\n" + HexFormat.of().formatHex(bytes) + "\n");
+        return new ClusterKey(bytes);
+    }
+
+    /**
+     * Returns the header line and the key line, for transfer to another node. The result contains the secret key.
+     *
+     * @throws KeyException under the same conditions as {@link #read}
+     */
+    public static String export(Path file) throws KeyException {
+        return String.join("\n", readLines(file)) + "\n";
+    }
+
+    /**
+     * Writes the result of {@link #export} to a new file with mode 0600, and fsyncs the file.
+     *
+     * @throws KeyException if the exported key is invalid, or the file exists or cannot be written
+     */
+    public static ClusterKey copy(Path file, String exported) throws KeyException {
+        ClusterKey key = parse("the supplied key", contentLines(exported));
+        write(file, exported);
+        return key;
+    }
+
+    private static void write(Path file, String lines) throws KeyException {
+        String text =
+                "# Shared secret of an mfsha cluster. Keep it private, and copy it to every node with mode 0600.\n"
+                        + lines;
+        Set<StandardOpenOption> options = EnumSet.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+        try (FileChannel channel = FileChannel.open(file, options, PosixFilePermissions.asFileAttribute(OWNER_ONLY))) {
+            ByteBuffer buffer = ByteBuffer.wrap(text.getBytes(StandardCharsets.US_ASCII));
+            while (buffer.hasRemaining()) {
+                channel.write(buffer);
+            }
+            channel.force(true);
+        } catch (FileAlreadyExistsException e) {
+            String remedy =
+                    " and is not overwritten, because nodes that use the old key could no longer communicate with this one;"
+                            + " to create a new key, move the file away first";
+            throw new KeyException(file + " already exists" + remedy, e);
+        } catch (NoSuchFileException e) {
+            throw new KeyException(
+                    "could not write " + file + ": its directory does not exist; create the directory first", e);
+        } catch (IOException e) {
+            throw new KeyException("could not write " + file + ": " + e.getMessage() + "; try running as root", e);
+        }
+    }
+
+    /**
+     * Reads the key from a file.
+     *
+     * @throws KeyException if the file is missing, is accessible to the group or to others, or is not a valid key file
+     */
+    public static ClusterKey read(Path file) throws KeyException {
+        return parse(file.toString(), readLines(file));
+    }
+
+    private static List<String> readLines(Path file) throws KeyException {
+        try {
+            if (!OWNER_ONLY.containsAll(permissions(file))) {
+                throw new KeyException(
+                        "group or other users have access to key file " + file + "; run: chmod 600 " + file);
+            }
+            if (Files.size(file) > MAX_BYTES) {
+                throw new KeyException(file + " is not a valid key file: it is larger than " + MAX_BYTES + " bytes");
+            }
+            List<String> lines = contentLines(Files.readString(file, StandardCharsets.ISO_8859_1));
+            parse(file.toString(), lines);
+            return lines;
+        } catch (NoSuchFileException e) {
+            String remedy = "; create it once with 'mfsha keygen " + file + "' and copy it to every node";
+            throw new KeyException("key file " + file + " does not exist" + remedy, e);
+        } catch (AccessDeniedException e) {
+            throw new KeyException("could not read key file " + file + ": permission denied; try running as root", e);
+        } catch (IOException e) {
+            throw new KeyException("could not read key file " + file + ": " + e.getMessage(), e);
+        }
+    }
+
+    private static Set<PosixFilePermission> permissions(Path file) throws IOException {
+        Set<PosixFilePermission> permissions = EnumSet.noneOf(PosixFilePermission.class);
+        permissions.addAll(Files.getPosixFilePermissions(file));
+        permissions.remove(PosixFilePermission.OWNER_EXECUTE);
+        return permissions;
+    }
+
+    private static List<String> contentLines(String text) {
+        return text.lines()
+                .map(String::strip)
+                .filter(line -> !line.isEmpty() && !line.startsWith("#"))
+                .toList();
+    }
+
+    private static ClusterKey parse(String file, List<String> lines) throws KeyException {
+        if (lines.isEmpty() || !lines.getFirst().equals(HEADER)) {
+            throw new KeyException(file + " is not a valid mfsha key file: the line " + HEADER + " is missing");
+        }
+        if (lines.size() != 2 || !lines.get(1).matches("[0-9a-fA-F]{" + 2 * ClusterKey.BYTES + "}")) {
+            String remedy = "; copy it again from a working node";
+            throw new KeyException(file + " is damaged: " + HEADER
+                    + " must be followed by exactly one line of 64 hexadecimal digits" + remedy);
+        }
+        return new ClusterKey(HexFormat.of().parseHex(lines.get(1)));
+    }
+}

@@ -1,0 +1,33 @@
+package org.mfsha.agent.cluster.status;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * Describes the data loss that a forced failover to a node would cause.
+ *
+ * @param node the node that would become the leader
+ * @param reason the reason why the node is ineligible; the client sends this text back to accept the loss
+ * @param lastChange the time of the node's last changelog entry, by the clock of the master that wrote it
+ */
+public record FailoverPreview(String node, String reason, Optional<Instant> lastChange) {
+    /** Returns the warning that the operator sees before confirming the failover. */
+    public String format(Instant now) {
+        return node + " cannot become the leader without data loss: " + reason + ".\n"
+                + lastChange
+                        .map(last -> "Its last changelog entry was written at " + last + ", "
+                                + formatDuration(Duration.between(last, now)) + " ago. All later changes will be LOST")
+                        .orElse("All changes that it does not have will be LOST")
+                + ", unless a reachable node has them.\nIf the previous leader comes back, run `mfsha history --lost EPOCH` on it to list the lost changes.";
+    }
+
+    private static String formatDuration(Duration time) {
+        if (time.toMinutes() < 2) {
+            return Math.max(0, time.toSeconds()) + " s";
+        }
+        return time.toHours() < 2
+                ? time.toMinutes() + " min"
+                : time.toDays() < 2 ? time.toHours() + " hours" : time.toDays() + " days";
+    }
+}

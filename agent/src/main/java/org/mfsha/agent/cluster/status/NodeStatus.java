@@ -1,0 +1,43 @@
+package org.mfsha.agent.cluster.status;
+
+import java.util.List;
+import java.util.Optional;
+import org.mfsha.core.history.Position;
+
+/**
+ * The status of one cluster member, as seen by the reporting node.
+ *
+ * @param kind {@code candidate} or {@code witness}
+ * @param role leader, suspended, down, preparing, standby, rebuilding, maintenance, witness or unreachable
+ * @param reachable whether a message from the node arrived within the detection time
+ * @param hot whether the node is ready to take over within milliseconds
+ * @param notReadyReason the reason why the node is not ready to take over; empty for a hot standby, the leader and a witness
+ * @param epoch the latest epoch known to the node
+ * @param position the node's log position
+ * @param lagEntries the number of changelog entries by which the node is behind the leader
+ * @param lastSeenMillis the time since the last message from the node; empty for the reporting node and for a node
+ *     that was never seen
+ * @param moosefsVersion the version of the node's mfsmaster, such as {@code 4.57.5}
+ * @param clockOffsetMillis how far the node's wall clock is ahead of the reporting node's, if known
+ * @param degradations the conditions that would make a takeover by this node, or one that needs its vote, slow or
+ *     harmful to clients
+ */
+public record NodeStatus(
+        String name,
+        String kind,
+        String role,
+        boolean reachable,
+        boolean hot,
+        Optional<String> notReadyReason,
+        long epoch,
+        Optional<Position> position,
+        Optional<Long> lagEntries,
+        Optional<String> moosefsVersion,
+        Optional<Long> lastSeenMillis,
+        Optional<Long> clockOffsetMillis,
+        List<Degradation> degradations) {
+    /** Makes an immutable copy of the list. */
+    public NodeStatus {
+        degradations = List.copyOf(degradations);
+    }
+}

@@ -1,0 +1,69 @@
+package org.mfsha.agent.cluster.status;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.DateTimeException;
+import java.util.List;
+import java.util.Optional;
+import tools.jackson.core.JacksonException;
+import tools.jackson.jr.ob.JSON;
+
+/** Stores records in an append-only file, one JSON object per line. Not thread-safe. */
+public final class RecordFile<R extends Record> {
+    private static final Logger LOG = System.getLogger(RecordFile.class.getName());
+
+    private final Path file;
+    private final Class<R> type;
+
+    /** Creates an accessor for the file, which does not have to exist yet. */
+    public RecordFile(Path file, Class<R> type) {
+        this.file = file;
+        this.type = type;
+    }
+
+    /** Returns all records, oldest first. Damaged lines are logged and skipped. */
+    public List<R> read() throws IOException {
+        if (Files.notExists(file)) {
+            return List.of();
+        }
+        // Decode leniently: a few bytes of invalid UTF-8 must not prevent the agent from starting.
+        String text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+        if (!text.isEmpty() && !text.endsWith("\n")) {
+            // Terminate a partial line left by a power failure, so that the next record is not appended to it.
+            Files.writeString(file, "\n", StandardOpenOption.APPEND);
+        }
+        return text.lines()
+                .filter(line -> !line.isBlank())
+                .flatMap(line -> parse(line).stream())
+                .toList();
+    }
+
+    /** Appends a record. A write failure is logged and otherwise ignored. */
+    public void append(R record) {
+        try {
+            Files.writeString(file, toLine(record) + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+        } catch (IOException e) {
+            LOG.log(Level.ERROR, "could not append to " + file + ": " + record, e);
+        }
+    }
+
+    /** Serializes a record as one line of JSON, without a line terminator. */
+    public static String toLine(Record record) {
+        return JSON.std.asString(RecordJson.toMap(record));
+    }
+
+    /** Parses one line of JSON. Logs a warning and returns empty if the line is not a valid record. */
+    public Optional<R> parse(String line) {
+        try {
+            return Optional.of(RecordJson.read(type, JSON.std.anyFrom(line)));
+        } catch (IllegalArgumentException | DateTimeException | JacksonException e) {
+            LOG.log(Level.WARNING, "ignoring invalid " + type.getSimpleName() + ": '" + line + "'", e);
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,227 @@
+package org.mfsha.agent.cluster.status;
+
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/** Formats a {@link Status} or a takeover record as text for the terminal. */
+public final class StatusText {
+    private static final String INDENT = " ".repeat("Virtual IP: ".length());
+
+    private final AnsiStyle style;
+
+    private StatusText(AnsiStyle style) {
+        this.style = style;
+    }
+
+    /** Formats the status without colors. */
+    public static String render(Status status) {
+        return render(status, AnsiStyle.PLAIN);
+    }
+
+    /** Formats the status in the given style. Every line ends with a newline. */
+    public static String render(Status status, AnsiStyle style) {
+        return String.join("\n", new StatusText(style).lines(status)) + "\n";
+    }
+
+    /** Formats one takeover with its phases, recovery and lost changes. */
+    public static String render(TakeoverRecord takeover) {
+        return String.join("\n", takeoverLines(takeover)) + "\n";
+    }
+
+    private List<String> lines(Status status) {
+        List<String> lines = new ArrayList<>();
+        lines.add(leaderLine(status));
+        lines.add(virtualIpLine(status));
+        status.synchronous().ifPresent(sync -> lines.add(synchronousLine(sync)));
+        status.pause().ifPresent(pause -> lines.add("Paused:     " + style.warning(pause.format())));
+        status.recovery().ifPresent(recovery -> lines.addAll(recoveryLines(recovery)));
+        lines.add("");
+        lines.addAll(nodeTable(status));
+        status.lastTakeover().ifPresent(takeover -> {
+            lines.add("");
+            lines.add("Last takeover: " + summary(takeover));
+        });
+        if (!status.problems().isEmpty()) {
+            lines.add("");
+            lines.add(style.title("Problems:"));
+            status.problems().forEach(problem -> lines.add("  - " + problem));
+        }
+        return lines;
+    }
+
+    private String leaderLine(Status status) {
+        String lease = status.leader().equals(Optional.of(status.node()))
+                        && status.pause().isEmpty()
+                ? ", lease expires in " + status.leaseRemainingMillis() + " ms"
+                : "";
+        return status.leader()
+                .map(leader -> "Leader:     " + style.ok(leader) + ", epoch " + status.epoch() + lease)
+                .orElseGet(() -> "Leader:     " + style.error("NONE") + " since epoch " + status.epoch() + ": "
+                        + status.noLeaderReason().orElse("the reason is not known yet"));
+    }
+
+    private String synchronousLine(SynchronousStatus sync) {
+        String delay = sync.waitMicros()
+                .map(micros -> String.format(
+                        Locale.ROOT, "; synchronous replication delays replies by %.1f ms", micros / 1000.0))
+                .orElse("");
+        return "In sync:    "
+                + (sync.standbys().isEmpty() ? style.error("none") : style.ok(String.join(", ", sync.standbys())))
+                + " since "
+                + sync.since().truncatedTo(ChronoUnit.SECONDS) + delay;
+    }
+
+    /**
+     * Returns the recovery lines. A recovery that completed without a failure has none; it appears only in the history.
+     */
+    private List<String> recoveryLines(RecoveryStatus recovery) {
+        Optional<String> failure = recovery.proxyFailure().map(reason -> style.error("proxy failed") + ": " + reason);
+        if (!recovery.active()) {
+            return failure.map(line -> List.of("Recovery:   " + outcome(RecoveryRecord.of(recovery)), INDENT + line))
+                    .orElse(List.of());
+        }
+        String phase = switch (recovery.phase()) {
+            case REGISTRATION -> "registering chunks";
+            case CLIENTS -> "waiting for clients";
+            case HANDOVER, COMPLETE -> "moving clients to direct connections";
+        };
+        String remaining = recovery.remainingMillis()
+                .filter(_ -> recovery.phase() == RecoveryStatus.Phase.REGISTRATION)
+                .map(millis -> ", about " + Math.ceilDiv(millis, 1_000) + " s remaining")
+                .orElse("");
+        String proxy = "proxied clients: " + recovery.proxiedClients() + ", delayed requests: "
+                + recovery.delayedRequests() + " now, " + recovery.delayedRequestsTotal() + " in total";
+        return List.of(
+                "Recovery:   " + style.warning(phase) + ", "
+                        + copies(recovery.copiesRegistered(), recovery.copiesExpected()) + remaining,
+                INDENT + "chunkservers: " + recovery.chunkserversConnected() + " of " + recovery.chunkserversExpected()
+                        + ", " + failure.orElse(proxy));
+    }
+
+    private static String outcome(RecoveryRecord recovery) {
+        return (recovery.completed() ? "completed in " : "interrupted by the next takeover after ")
+                + duration(recovery.durationMillis()) + "; registration "
+                + recovery.registrationMillis()
+                        .map(millis -> "took " + duration(millis))
+                        .orElse("did not finish")
+                + ", " + copies(recovery.copiesRegistered(), recovery.copiesExpected());
+    }
+
+    /** Formats the registration progress. The percentage is rounded down, so that 100% means all copies. */
+    private static String copies(long registered, long expected) {
+        return String.format(Locale.ROOT, "%,d of %,d copies", registered, expected)
+                + (expected == 0 ? "" : " (" + registered * 100 / expected + "%)");
+    }
+
+    private static String virtualIpLine(Status status) {
+        return "Virtual IP: " + status.virtualIp().orElse("not configured on this node")
+                + status.virtualIpHolder()
+                        .map(holder -> " on " + holder)
+                        .orElse(", not known to be assigned to any node");
+    }
+
+    private List<String> nodeTable(Status status) {
+        TextTable table =
+                new TextTable("Node", "Kind", "Role", "Ready", "Position", "Lag", "Last seen", "Clock offset");
+        for (NodeStatus node : status.nodes()) {
+            String self = node.name().equals(status.node()) ? " (here)" : "";
+            table.add(
+                    node.name() + self,
+                    node.kind(),
+                    role(node.role()),
+                    readiness(node),
+                    node.position()
+                            .map(position -> position.epoch() + ":" + position.version())
+                            .orElse("-"),
+                    node.lagEntries().map(lines -> lines + " entries").orElse("-"),
+                    node.lastSeenMillis()
+                            .map(millis -> duration(millis) + " ago")
+                            .orElse("-"),
+                    node.clockOffsetMillis()
+                            .map(millis -> String.format(Locale.ROOT, "%+d ms", millis))
+                            .orElse("-"));
+        }
+        return table.lines();
+    }
+
+    private String role(String role) {
+        return switch (role) {
+            case "leader" -> style.ok(role);
+            case "standby", "witness" -> role;
+            case "unreachable", "suspended", "down" -> style.error(role);
+            default -> style.warning(role);
+        };
+    }
+
+    private String readiness(NodeStatus node) {
+        if (node.hot() && !node.degradations().isEmpty()) {
+            return style.warning("degraded");
+        }
+        return node.hot() ? style.ok("yes") : node.notReadyReason().isPresent() ? style.error("NO") : "-";
+    }
+
+    private static String summary(TakeoverRecord takeover) {
+        String served = takeover.listeningAt().isPresent()
+                ? String.format(Locale.ROOT, "serving after %.1f ms", totalMillis(takeover))
+                : "mfsmaster did not start listening";
+        return header(takeover) + "; " + served + "; " + lossSummary(takeover);
+    }
+
+    private static String lossSummary(TakeoverRecord takeover) {
+        long count = takeover.lostCount();
+        if (takeover.hasAllAcked()) {
+            return "no acknowledged change was lost"
+                    + (count == 0 ? "" : "; " + count + " unacknowledged changes were lost");
+        }
+        return count == 0 ? "no change is known to be lost" : count + " changes were LOST";
+    }
+
+    private static String header(TakeoverRecord takeover) {
+        return "epoch " + takeover.epoch() + ", " + takeover.leader()
+                + takeover.previousLeader().map(from -> " from " + from).orElse("") + ", " + takeover.reason() + ", "
+                + takeover.startedAt();
+    }
+
+    private static double totalMillis(TakeoverRecord takeover) {
+        return takeover.phases().stream()
+                        .mapToLong(TakeoverRecord.Phase::micros)
+                        .sum()
+                / 1000.0;
+    }
+
+    private static List<String> takeoverLines(TakeoverRecord takeover) {
+        List<String> lines = new ArrayList<>();
+        lines.add(header(takeover));
+        for (TakeoverRecord.Phase phase : takeover.phases()) {
+            lines.add(String.format(Locale.ROOT, "  %10.1f ms  %s", phase.micros() / 1000.0, phase.name()));
+        }
+        lines.add(
+                takeover.listeningAt().isPresent()
+                        ? String.format(
+                                Locale.ROOT, "  %10.1f ms  total until mfsmaster was listening", totalMillis(takeover))
+                        : "  mfsmaster did not start listening");
+        takeover.recovery().ifPresent(recovery -> {
+            lines.add("  recovery " + outcome(recovery));
+            lines.add("  "
+                    + recovery.proxiedClientsTotal()
+                            .map(count -> "proxied clients: " + count + ", ")
+                            .orElse("") + "delayed requests: " + recovery.delayedRequestsTotal()
+                    + ", resolved creates: " + recovery.resolvedCreates());
+            recovery.proxyFailure().ifPresent(reason -> lines.add("  proxy failed: " + reason));
+        });
+        lines.add("  " + lossSummary(takeover) + (takeover.lost().isEmpty() ? "" : ":"));
+        takeover.lost().forEach(change -> lines.add("    " + change));
+        if (takeover.lostCount() > takeover.lost().size()) {
+            lines.add("    and " + (takeover.lostCount() - takeover.lost().size())
+                    + " more, listed by `mfsha history --lost " + takeover.epoch() + "`");
+        }
+        return lines;
+    }
+
+    private static String duration(long millis) {
+        return millis < 10_000 ? millis + " ms" : millis / 1000 + " s";
+    }
+}

@@ -1,0 +1,20 @@
+package org.mfsha.agent.cluster.status;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The state of synchronous replication, in which a change is acknowledged to clients only after the synchronous
+ * standbys have it.
+ *
+ * @param standbys the standbys that have every acknowledged change; empty while replication is asynchronous
+ * @param since the time at which the reporting node saw this set of standbys take effect
+ * @param waitMicros the recent average time that a reply to a client waited for the standbys; present only on the
+ *     leader, and only while it is sending replies
+ */
+public record SynchronousStatus(List<String> standbys, Instant since, Optional<Long> waitMicros) {
+    public SynchronousStatus {
+        standbys = List.copyOf(standbys);
+    }
+}

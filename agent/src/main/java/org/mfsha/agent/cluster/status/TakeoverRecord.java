@@ -1,0 +1,82 @@
+package org.mfsha.agent.cluster.status;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * One change of leader, as stored in the takeover history.
+ *
+ * @param epoch the epoch that the takeover started
+ * @param leader the new leader; an empty string if only the lost changes of the takeover are known
+ * @param previousLeader the previous leader; empty at the first start of the cluster
+ * @param reason the reason as a keyword, such as {@code lease-lost}
+ * @param startedAt the time at which the new leader started its campaign, by its wall clock
+ * @param listeningAt the time at which its mfsmaster started listening; empty if it never did
+ * @param phases the phases of the takeover, in order
+ * @param lost descriptions of the previous leader's changes that the new leader does not have; only the first ones if
+ *     there are many
+ * @param lostCount the total number of lost changes
+ * @param hasAllAcked whether the new leader is guaranteed to have every change that was acknowledged to clients
+ * @param recovery the outcome of the recovery; empty until it has finished, or if the leader never reported it
+ */
+public record TakeoverRecord(
+        long epoch,
+        String leader,
+        Optional<String> previousLeader,
+        String reason,
+        Instant startedAt,
+        Optional<Instant> listeningAt,
+        List<Phase> phases,
+        List<String> lost,
+        long lostCount,
+        boolean hasAllAcked,
+        Optional<RecoveryRecord> recovery) {
+    public TakeoverRecord {
+        phases = List.copyOf(phases);
+        lost = List.copyOf(lost);
+        if (lostCount < lost.size()) {
+            throw new IllegalArgumentException(
+                    lost.size() + " lost changes are listed, but lostCount is only " + lostCount);
+        }
+    }
+
+    /**
+     * One phase of a takeover.
+     *
+     * @param micros the duration in microseconds
+     */
+    public record Phase(String name, long micros) {}
+
+    /** Returns a copy with the lost changes and their count replaced. */
+    public TakeoverRecord withLost(List<String> descriptions, long count) {
+        return new TakeoverRecord(
+                epoch,
+                leader,
+                previousLeader,
+                reason,
+                startedAt,
+                listeningAt,
+                phases,
+                descriptions,
+                count,
+                hasAllAcked,
+                recovery);
+    }
+
+    /** Returns a copy with the recovery outcome replaced. */
+    public TakeoverRecord withRecovery(Optional<RecoveryRecord> outcome) {
+        return new TakeoverRecord(
+                epoch,
+                leader,
+                previousLeader,
+                reason,
+                startedAt,
+                listeningAt,
+                phases,
+                lost,
+                lostCount,
+                hasAllAcked,
+                outcome);
+    }
+}

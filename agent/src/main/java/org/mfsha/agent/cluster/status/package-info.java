@@ -1,0 +1,11 @@
+/**
+ * The cluster status that the agent reports to operators and monitoring tools.
+ * {@link org.mfsha.agent.cluster.status.Status} is the model, {@link org.mfsha.agent.cluster.status.RecordJson}
+ * converts it to and from JSON, and {@link org.mfsha.agent.cluster.status.StatusText} formats it for the terminal.
+ *
+ * <p>To report a new value, add a record component here and populate it in {@code runtime.StatusCollector}. The
+ * component must be an {@link java.util.Optional}, because during an upgrade a new command may query an old agent that
+ * does not send it. Nodes send their own state to each other in {@code cluster.codec.PeerStatus}. The documentation
+ * contains sample output of {@code mfsha status}, which a test compares with the real output.
+ */
+package org.mfsha.agent.cluster.status;

@@ -1,0 +1,34 @@
+package org.mfsha.agent.master;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+
+/**
+ * Creates the metadata of an empty file system. It runs {@code mfsmaster restore} on the eight-byte file that the
+ * MooseFS package ships ({@code metadata.mfs.empty}) and on the first changelog entry that a new mfsmaster would write.
+ */
+final class InitialMetadata {
+    private static final String NEW_INSTALLATION = "MFSM NEW";
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+    private InitialMetadata() {}
+
+    /** Writes a complete {@code metadata.mfs} to an empty directory. */
+    static void create(Path directory, OfflineRestore restore) throws IOException, InterruptedException {
+        Instant now = Instant.now();
+        Files.writeString(directory.resolve("metadata.mfs"), NEW_INSTALLATION);
+        Files.writeString(
+                directory.resolve("changelog.0.mfs"),
+                "1: " + now.getEpochSecond() + "|SETMETAID(" + Long.toUnsignedString(newMetadataId(now)) + ")\n");
+        restore.run(directory, TIMEOUT, () -> true);
+    }
+
+    /** Generates a metadata id as mfsmaster does, from the current time and a random number. */
+    private static long newMetadataId(Instant now) {
+        return now.getEpochSecond() << Integer.SIZE | Integer.toUnsignedLong(new SecureRandom().nextInt());
+    }
+}

@@ -1,0 +1,383 @@
+package org.mfsha.agent.master.standby;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.mfsha.agent.master.GuardedMaster;
+import org.mfsha.agent.master.MasterLauncher;
+import org.mfsha.agent.storage.RejectedEntries;
+import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.core.history.Lineage;
+import org.mfsha.core.history.Position;
+import org.mfsha.linux.gate.ReadGate;
+import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.ChangelogFile;
+import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.files.ReplicaDir;
+import org.mfsha.moosefs.takeover.ReplayFilter;
+import org.mfsha.moosefs.takeover.TakeoverEntries;
+
+/**
+ * A hot standby: an mfsmaster that has loaded a replica and that the gate blocks at the end of its changelog. This
+ * class appends replicated entries to that changelog and lets mfsmaster replay them. Thread-safe.
+ */
+public final class Standby implements ChangelogSink, AutoCloseable {
+    private static final Logger LOG = System.getLogger(Standby.class.getName());
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(10);
+    /**
+     * The metadata is already loaded when mfsmaster probes its changelog, and a probe reads only two small parts of the
+     * file.
+     */
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(10);
+
+    private static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
+
+    /** Even under full load, mfsmaster replays the entries of one such interval in about a millisecond. */
+    private static final long REPLAY_INTERVAL_NANOS = Duration.ofMillis(100).toNanos();
+
+    private final ReplicaDir replica;
+    private final ReplicaDirStore store;
+    private final ChangelogFile changelog;
+    private final ReplayFilter filter;
+    private final TakeoverEntries takeoverEntries;
+    private final ReadGate gate;
+    private final GuardedMaster master;
+    private final long pid;
+    private final Instant loadedAt = Instant.now();
+    private final Map<Long, Filtered> unwritten = new HashMap<>();
+    private Lineage lineage;
+    private volatile Position position;
+    private volatile boolean gateOpened;
+    private long lastReplayNanos = System.nanoTime();
+
+    private Standby(
+            ReplicaDir replica,
+            ReplicaDirStore store,
+            Lineage lineage,
+            ChangelogFile changelog,
+            ReplayFilter filter,
+            TakeoverEntries takeoverEntries,
+            ReadGate gate,
+            GuardedMaster master,
+            long pid) {
+        this.replica = replica;
+        this.store = store;
+        this.lineage = lineage;
+        this.changelog = changelog;
+        this.filter = filter;
+        this.takeoverEntries = takeoverEntries;
+        this.gate = gate;
+        this.master = master;
+        this.pid = pid;
+        this.position = new Position(lineage.epoch(), changelog.nextVersion());
+    }
+
+    /**
+     * Starts an mfsmaster on a replica and waits until the gate blocks it at the end of the changelog. This takes as
+     * long as MooseFS needs to load the metadata.
+     *
+     * @throws IOException if mfsmaster exits instead, in which case the replica is unusable
+     */
+    public static Standby load(ReplicaDir replica, Lineage lineage, ReplicaDirStore store, MasterLauncher launcher)
+            throws IOException, InterruptedException {
+        MetadataFile checkpoint = MetadataFile.open(replica.checkpoint());
+        TakeoverEntries lines = TakeoverEntries.from(checkpoint, Instant.now().getEpochSecond());
+        ReplayFilter filter = ReplayFilter.from(checkpoint, store.rejectedEntries()::isSkipped);
+        filter.applyTo(replica.changelog(), lines::accept);
+        store.chownToMaster(replica.directory());
+        ChangelogFile changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion());
+        ReadGate gate = null;
+        GuardedMaster master = null;
+        boolean loaded = false;
+        try {
+            gate = ReadGate.open(replica.changelog());
+            master = launcher.launchStandby(replica.directory());
+            long pid = master.awaitPid(START_TIMEOUT);
+            gate.hold(pid);
+            awaitHeld(gate, master, replica, store.rejectedEntries());
+            loaded = true;
+            return new Standby(replica, store, lineage, changelog, filter, lines, gate, master, pid);
+        } finally {
+            if (!loaded) {
+                changelog.close();
+                if (master != null) {
+                    master.close();
+                }
+                if (gate != null) {
+                    gate.close();
+                }
+            }
+        }
+    }
+
+    private static void awaitHeld(ReadGate gate, GuardedMaster master, ReplicaDir replica, RejectedEntries failures)
+            throws IOException, InterruptedException {
+        while (!gate.awaitHeld(CHECK_INTERVAL)) {
+            if (master.exited().isDone()) {
+                String cause = master.exited().join();
+                master.rejectedEntry().ifPresent(failures::rejected);
+                // The checkpoint was saved while a closed session still held a lock (flocklocks.c, flock_load;
+                // posixlocks.c).
+                if (cause.contains("lock on closed file")) {
+                    failures.unloadable(replica.checkpointVersion());
+                }
+                throw new IOException("mfsmaster could not load the replica: " + cause);
+            }
+        }
+    }
+
+    @Override
+    public long nextVersion() {
+        return changelog.nextVersion();
+    }
+
+    @Override
+    public synchronized ChangelogFile.AppendResult append(ChangelogEntry line) throws IOException {
+        if (line.version() != changelog.nextVersion()) {
+            return changelog.append(line); // Only compares the entry; nothing is written.
+        }
+        appendNext(List.of(line));
+        return new ChangelogFile.AppendResult.Appended();
+    }
+
+    @Override
+    public synchronized void appendNext(List<ChangelogEntry> lines) throws IOException {
+        write(lines);
+        position = new Position(lineage.epoch(), changelog.nextVersion());
+    }
+
+    private void write(List<ChangelogEntry> lines) throws IOException {
+        if (changelog.sizeBytes() == 0 && !lines.isEmpty()) {
+            writeFiltered(lines.subList(0, 1));
+            awaitProbe();
+            writeFiltered(lines.subList(1, lines.size()));
+        } else {
+            writeFiltered(lines);
+        }
+    }
+
+    /** A write that failed may be repeated, for example when the disk has space again. The filter sees each entry only once. */
+    private void writeFiltered(List<ChangelogEntry> lines) throws IOException {
+        List<ChangelogEntry> replayed = new ArrayList<>(lines.size());
+        changelog.appendAll(lines, line -> {
+            if (unwritten.containsKey(line.version())
+                    && !unwritten.get(line.version()).line().equals(line)) {
+                abandonUnwritten();
+            }
+            boolean replays = unwritten
+                    .computeIfAbsent(line.version(), _ -> new Filtered(line, filter.accept(line)))
+                    .replays();
+            replayed.add(replays ? line : ReplayFilter.effectOfMasked(line));
+            return replays ? line.replayBytes() : line.maskedBytes();
+        });
+        unwritten.keySet().removeIf(version -> version < changelog.nextVersion());
+        for (ChangelogEntry line : replayed) {
+            takeoverEntries.accept(line);
+        }
+    }
+
+    private record Filtered(ChangelogEntry line, boolean replays) {}
+
+    private void abandonUnwritten() {
+        if (!unwritten.isEmpty()) {
+            unwritten.clear();
+            filter.invalidate();
+        }
+    }
+
+    /**
+     * Waits for mfsmaster to probe the changelog again, which it does when an empty changelog gets its first entry. The
+     * file must not change during the probe.
+     */
+    private void awaitProbe() throws IOException {
+        gate.notifyAppended();
+        try {
+            if (!gate.awaitHeld(PROBE_TIMEOUT)) {
+                throw new IOException("the standby mfsmaster did not read its first changelog entry within "
+                        + PROBE_TIMEOUT.toSeconds()
+                        + " s"
+                        + (master.exited().isDone() ? ": " + master.exited().join() : ""));
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException(
+                    "interrupted while waiting for the standby mfsmaster to read its first changelog entry", e);
+        }
+    }
+
+    /**
+     * Lets mfsmaster replay the new entries, at most once per replay interval, because a wakeup costs more than the
+     * replay itself. The gate also checks for new entries on its own.
+     */
+    @Override
+    public synchronized void flush() throws IOException {
+        long now = System.nanoTime();
+        if (now - lastReplayNanos >= REPLAY_INTERVAL_NANOS) {
+            lastReplayNanos = now;
+            gate.notifyAppended();
+        }
+    }
+
+    /** Fsyncs all entries appended so far. May be called from any thread. */
+    public void fsync() throws IOException {
+        changelog.force();
+    }
+
+    /** Returns the replica that mfsmaster has loaded. */
+    public ReplicaDir replica() {
+        return replica;
+    }
+
+    /** Returns the time at which mfsmaster finished loading the replica. */
+    public Instant loadedAt() {
+        return loadedAt;
+    }
+
+    /**
+     * Returns a message for the operator if this standby is impaired, for example if a takeover by it would affect
+     * clients. Does not block.
+     */
+    public Optional<String> problem() {
+        List<String> unsupported = takeoverEntries.unrecognized();
+        if (unsupported.isEmpty() && !filter.isComplete()) {
+            return Optional.of(
+                    "this standby has stopped tracking file locks, probably because there were too many, so a"
+                            + " flock conversion can force a rebuild of its replica: restart this node's agent");
+        }
+        return unsupported.isEmpty()
+                ? Optional.empty()
+                : Optional.of("MooseFS on this node is newer than mfsha, which does not support "
+                        + String.join(", ", unsupported) + ": the replica is complete, but after a takeover clients"
+                        + " may lose their open files or wait up to two minutes to write; upgrade mfsha");
+    }
+
+    /**
+     * Returns the log position to report to other nodes. It excludes the takeover entries, which are removed again if
+     * the takeover fails. Does not block.
+     */
+    public Position position() {
+        return position;
+    }
+
+    /** Returns the epochs that this standby's entries belong to. */
+    public synchronized Lineage lineage() {
+        return lineage;
+    }
+
+    /**
+     * Moves this standby to a later epoch. The new lineage and all entries appended so far are on stable storage when
+     * this returns.
+     */
+    public synchronized void enterEpoch(Lineage newLineage) throws IOException {
+        changelog.force();
+        store.saveLineage(replica.directory(), newLineage);
+        lineage = newLineage;
+        position = new Position(newLineage.epoch(), changelog.nextVersion());
+    }
+
+    /**
+     * Returns whether this standby's log is a prefix of the other standby's history, so that it may replace the other.
+     * That is not guaranteed for a newer replica: it may come from a leader that failed before any other node received
+     * its last entries.
+     */
+    public boolean isPrefixOf(Standby other) {
+        return other.lineage().relationOf(position()) instanceof Lineage.Relation.Prefix;
+    }
+
+    /** Returns the replica's changelog. Other nodes can still fetch entries from it after the standby is promoted. */
+    public ChangelogFile changelog() {
+        return changelog;
+    }
+
+    /** Returns the mfsmaster process, which runs under the guard. */
+    public GuardedMaster master() {
+        return master;
+    }
+
+    /** Returns the process ID of mfsmaster. */
+    public long pid() {
+        return pid;
+    }
+
+    /** Returns a future that completes with the reason when mfsmaster has exited. */
+    public CompletableFuture<String> exited() {
+        return master.exited();
+    }
+
+    /** Returns whether mfsmaster has been stopped by a signal, which would prevent a takeover. */
+    public boolean isStopped() throws IOException {
+        return !exited().isDone() && ProcessState.isStopped(pid);
+    }
+
+    /**
+     * Appends the takeover entries, which fix the state that a change of master would otherwise break (stale sessions,
+     * locked chunks).
+     *
+     * @param nowSeconds the wall-clock time in Unix seconds
+     * @param tailMayBeMissing whether the previous leader may have written entries that this standby lacks
+     * @param proxied whether the recovery proxy will handle the clients' requests
+     * @return the appended entries, and the clients' activity for the proxy
+     */
+    public synchronized TakeoverEntries.Plan appendTakeoverEntries(
+            long nowSeconds, boolean tailMayBeMissing, boolean proxied) throws IOException {
+        abandonUnwritten();
+        TakeoverEntries.Plan plan =
+                takeoverEntries.plan(changelog.nextVersion(), nowSeconds, tailMayBeMissing, proxied);
+        write(plan.entries()); // One batch: a thousand separate writes would take longer than the rest of the takeover.
+        write(filter.corrections(changelog.nextVersion(), nowSeconds));
+        LOG.log(
+                Level.INFO,
+                "appended {0} takeover entries to the changelog",
+                plan.entries().size());
+        if (!plan.idsAreSafe()) {
+            LOG.log(
+                    Level.WARNING,
+                    "could not determine for certain which inode and chunk IDs are free; new files may reuse IDs that the previous leader assigned to files that were lost");
+        }
+        if (!proxied) {
+            plan.inherited()
+                    .writes()
+                    .forEach(write -> LOG.log(
+                            Level.WARNING, "chunk stays locked until its write ends or the lock expires: {0}", write));
+        }
+        return plan;
+    }
+
+    /** Opens the gate, so that mfsmaster reaches the end of the changelog and starts listening. */
+    public void openGate() throws IOException {
+        gateOpened = true;
+        gate.release();
+    }
+
+    /** Returns whether {@link #openGate} has been called, after which mfsmaster may have served clients. */
+    public boolean wasGateOpened() {
+        return gateOpened;
+    }
+
+    /** Closes the gate when it is no longer needed. mfsmaster keeps running and the changelog stays open. */
+    public void closeGate() throws IOException {
+        gate.close();
+    }
+
+    /** Kills mfsmaster. The changelog remains readable. */
+    public void stop() throws IOException {
+        // Kill mfsmaster first: closing the gate would let it finish starting up.
+        master.close();
+        gate.close();
+    }
+
+    /** Kills mfsmaster and closes the files, which remain on disk. */
+    @Override
+    public void close() throws IOException {
+        stop();
+        changelog.close();
+    }
+}

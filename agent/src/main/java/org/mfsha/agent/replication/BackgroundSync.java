@@ -1,0 +1,44 @@
+package org.mfsha.agent.replication;
+
+import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.mfsha.moosefs.files.ChangelogFile;
+
+/**
+ * Fsyncs a changelog file in the background, so that a power failure loses only the most recent entries. The kernel
+ * would otherwise delay the write-back for 30 seconds. This also shortens the fsync that a takeover waits for.
+ *
+ * <p>At most one fsync runs at a time, on its own thread because a disk can be slow. Must be called from a single
+ * thread.
+ */
+final class BackgroundSync {
+    private final AtomicBoolean busy = new AtomicBoolean();
+    private volatile Optional<ChangelogFile> failedChangelog = Optional.empty();
+
+    /**
+     * Starts an fsync, unless the previous one is still running or an fsync of the same file has already failed.
+     *
+     * @param onFailure receives the error message if the fsync fails; called at most once per file, on another thread
+     */
+    void fsync(ChangelogFile changelog, Consumer<String> onFailure) {
+        if (failedChangelog.filter(changelog::equals).isEmpty() && busy.compareAndSet(false, true)) {
+            Thread.ofVirtual().name("fsync").start(() -> runFsync(changelog, onFailure));
+        }
+    }
+
+    private void runFsync(ChangelogFile changelog, Consumer<String> onFailure) {
+        try {
+            changelog.force();
+        } catch (ClosedChannelException _) {
+            // The file is no longer in use. The next call syncs its replacement.
+        } catch (IOException e) {
+            failedChangelog = Optional.of(changelog);
+            onFailure.accept(e.getMessage());
+        } finally {
+            busy.set(false);
+        }
+    }
+}

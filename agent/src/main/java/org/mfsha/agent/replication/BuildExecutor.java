@@ -1,0 +1,104 @@
+package org.mfsha.agent.replication;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.mfsha.agent.master.standby.Standby;
+
+/**
+ * Runs replica builds in the background, one at a time. Used only on the {@link ReplicaThread}, to which the listener
+ * passes the results.
+ */
+final class BuildExecutor {
+    private static final Logger LOG = System.getLogger(BuildExecutor.class.getName());
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private final BuildListener listener;
+    private final LongSupplier clock;
+    private volatile boolean busy;
+    private long retryAt;
+    private long currentBuildId;
+
+    /** A task that builds a replica and starts a standby on it. */
+    interface Build {
+        Standby run() throws IOException, InterruptedException;
+    }
+
+    /** Receives the result of a build, on the build's thread. */
+    interface BuildListener {
+        void onBuilt(long buildId, Standby standby);
+
+        void onFailed(long buildId, String description, String reason);
+    }
+
+    /**
+     * @param clock returns nanoseconds since boot; a wall clock could be set back, which would postpone the retry of a
+     *     failed build
+     */
+    BuildExecutor(BuildListener listener, LongSupplier clock) {
+        this.listener = listener;
+        this.clock = clock;
+    }
+
+    /** Returns whether a build is running. */
+    boolean isBusy() {
+        return busy;
+    }
+
+    /**
+     * Starts a build, unless one is already running or the retry delay after a failure has not yet elapsed.
+     *
+     * @return whether the build was started
+     */
+    boolean tryStart(String description, Build build) {
+        if (busy || clock.getAsLong() < retryAt) {
+            return false;
+        }
+        busy = true;
+        long buildId = ++currentBuildId;
+        LOG.log(Level.INFO, "building a replica {0}", description);
+        Thread.ofVirtual().name("replica-builder").start(() -> runBuild(buildId, description, build));
+        return true;
+    }
+
+    private void runBuild(long buildId, String description, Build build) {
+        try {
+            listener.onBuilt(buildId, build.run());
+        } catch (IOException | RuntimeException | Error e) {
+            LOG.log(Level.WARNING, "could not build a replica " + description, e);
+            listener.onFailed(buildId, description, String.valueOf(e.getMessage()));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Abandons the running build. It continues, but {@link #finish} reports its result as obsolete. */
+    void abandon() {
+        currentBuildId++;
+        busy = false;
+    }
+
+    /** Postpones the next build by the retry delay. */
+    void backOff() {
+        retryAt = clock.getAsLong() + RETRY_NANOS;
+    }
+
+    /**
+     * Records that a build has finished.
+     *
+     * @return whether its result is still needed; false if the build was abandoned
+     */
+    boolean finish(long buildId, boolean succeeded) {
+        if (buildId != currentBuildId) {
+            return false;
+        }
+        busy = false;
+        retryAt = 0;
+        if (!succeeded) {
+            backOff();
+        }
+        return true;
+    }
+}

@@ -1,0 +1,65 @@
+package org.mfsha.agent.replication;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import org.mfsha.agent.storage.QuarantineMarker;
+import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.core.history.Lineage;
+
+/**
+ * Undoes the on-disk effects of a takeover that failed before it served any client: removes the new epoch from the
+ * replica's lineage and marks the entries appended in that epoch as invalid. The takeover may have failed because the
+ * disk is full, so the rollback is retried until it succeeds. Used only on the {@link ReplicaThread}.
+ */
+final class EpochRollback {
+    private static final Logger LOG = System.getLogger(EpochRollback.class.getName());
+
+    private final ReplicaDirStore store;
+    private final Queue<Rollback> pending = new ArrayDeque<>();
+    private boolean failed;
+
+    private record Rollback(Path replicaDir, QuarantineMarker marker, Lineage previousLineage) {}
+
+    EpochRollback(ReplicaDirStore store) {
+        this.store = store;
+    }
+
+    /**
+     * Queues the removal of an epoch from a replica and makes the first attempt.
+     *
+     * @param marker specifies the first version that is not part of the committed history
+     * @param previousLineage the lineage without the removed epoch
+     */
+    void add(Path replicaDir, QuarantineMarker marker, Lineage previousLineage) {
+        pending.add(new Rollback(replicaDir, marker, previousLineage));
+        writePending();
+    }
+
+    /** Writes all pending rollbacks. Those that fail remain queued. */
+    void writePending() {
+        try {
+            for (Rollback next = pending.peek(); next != null; next = pending.peek()) {
+                write(next);
+                pending.remove();
+            }
+            failed = false;
+        } catch (IOException e) {
+            if (!failed) {
+                LOG.log(Level.ERROR, "could not roll back a failed takeover on disk; retrying", e);
+            }
+            failed = true;
+        }
+    }
+
+    private void write(Rollback rollback) throws IOException {
+        if (Files.exists(rollback.replicaDir())) { // Otherwise the whole directory is already in quarantine.
+            rollback.marker().write(rollback.replicaDir());
+            store.saveLineage(rollback.replicaDir(), rollback.previousLineage());
+        }
+    }
+}

@@ -1,0 +1,252 @@
+package org.mfsha.agent.replication;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.mfsha.agent.master.MasterLauncher;
+import org.mfsha.agent.master.MasterVersions;
+import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.agent.storage.progress.FileReadTracker;
+import org.mfsha.agent.storage.progress.Progress;
+import org.mfsha.core.history.Lineage;
+import org.mfsha.core.replica.Leader;
+import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.files.ReplicaDir;
+import org.mfsha.moosefs.files.ReplicaDirAssembler;
+import org.mfsha.moosefs.files.ReplicaDirSource;
+import org.mfsha.moosefs.wire.CheckpointDownload;
+
+/**
+ * Builds a new replica directory and starts a standby that loads it. This is slow, so it must not run on the core
+ * thread or on the {@link ReplicaThread}.
+ */
+final class ReplicaBuilder {
+    private static final Logger LOG = System.getLogger(ReplicaBuilder.class.getName());
+
+    /** A save that takes longer is not cancelled, and the next attempt uses its result. */
+    private static final Duration SAVE_TIMEOUT = Duration.ofMinutes(1);
+
+    private static final Duration DOWNLOAD_STEP_TIMEOUT = Duration.ofSeconds(10);
+
+    private final ReplicaDirStore store;
+    private final MasterLauncher launcher;
+    private final LogFetchClient peers;
+    private final Progress progress = new Progress();
+
+    ReplicaBuilder(ReplicaDirStore store, MasterLauncher launcher, LogFetchClient peers) {
+        this.store = store;
+        this.launcher = launcher;
+        this.peers = peers;
+    }
+
+    /** Returns the progress of the current build as text, or empty if there is none to report. */
+    Optional<String> progress() {
+        return progress.format();
+    }
+
+    /**
+     * Returns the MooseFS version of the most recently started mfsmaster, or an empty string if none has been started.
+     */
+    String masterVersion() {
+        return launcher.version();
+    }
+
+    /**
+     * Returns the MooseFS versions, where known, of this node's installed and running mfsmaster and of the leader's.
+     */
+    MasterVersions versions(Optional<String> leaderVersion) {
+        return MasterVersions.parse(launcher.installedVersion(), launcher.version(), leaderVersion);
+    }
+
+    /**
+     * Builds a replica from the local files of a former standby or leader, without modifying them.
+     *
+     * @param untilVersion the first version to exclude, if the entries from that version on are not part of the
+     *     committed history
+     */
+    Standby fromLocal(DiskData data, OptionalLong untilVersion) throws IOException, InterruptedException {
+        ReplicaDirSource source = ReplicaDirSource.scan(data.directory());
+        for (Path leaderLogFile : data.leaderLogFiles()) {
+            source = source.plus(leaderLogFile);
+        }
+        return assembleAndLoad(source, data.lineage(), untilVersion);
+    }
+
+    /**
+     * Builds a replica from the data directory of an existing MooseFS installation, without modifying it. The
+     * installation's mfsmaster must be stopped.
+     */
+    Standby fromInstallation(Path directory) throws IOException, InterruptedException {
+        try (InstallationLock lock = InstallationLock.acquire(directory)) {
+            LOG.log(Level.INFO, "importing the metadata of the MooseFS installation in {0}", lock.directory());
+            return assembleAndLoad(ReplicaDirSource.scan(directory), Lineage.EMPTY, OptionalLong.empty());
+        }
+    }
+
+    /**
+     * Builds a replica from a checkpoint downloaded from the leader's mfsmaster.
+     *
+     * <p>Checks twice with the leader's agent that it serves the log of the expected epoch. The check before the
+     * download is needed because a takeover in progress can still be rolled back, and its entries would then never be
+     * committed. The check after the download is needed because the node may have lost and regained the leadership
+     * since this node started to follow it. Its mfsmaster would then write a different log, and valid entries would be
+     * treated as diverged. Epochs only increase, so a node that serves the epoch's log after the download cannot have
+     * served a later log during it.
+     */
+    Standby fromLeader(FollowedLeader followedLeader) throws IOException, InterruptedException {
+        Leader leader = followedLeader.leader();
+        Path download = store.runDirectory().resolve("download");
+        clearDirectory(download);
+        peers.requireServingLogOf(leader.id(), leader.epoch());
+        requireUsableCheckpoint(followedLeader.master());
+        CheckpointDownload.Result result = download(download, followedLeader.master());
+        if (!(result instanceof CheckpointDownload.Result.Complete)) {
+            throw new IOException("could not download a checkpoint from the leader: " + result);
+        }
+        peers.requireServingLogOf(leader.id(), leader.epoch());
+        Standby standby = assembleAndLoad(ReplicaDirSource.scan(download), leader.lineage(), OptionalLong.empty());
+        clearDirectory(download);
+        return standby;
+    }
+
+    /**
+     * Requests a new metadata save from mfsmaster if its latest checkpoint precedes an entry that cannot be replayed.
+     */
+    private void requireUsableCheckpoint(InetSocketAddress master) throws IOException, InterruptedException {
+        long minVersion = store.rejectedEntries().minCheckpointVersion();
+        long preferredVersion = store.rejectedEntries().preferredCheckpointVersion();
+        long deadline = System.nanoTime() + SAVE_TIMEOUT.toNanos();
+        if (preferredVersion > 1
+                && launcher.saveRequest()
+                        .await(preferredVersion, master, () -> System.nanoTime() - deadline < 0)
+                        .filter(saved -> saved.version() >= minVersion)
+                        .isEmpty()) {
+            throw new IOException("waiting for mfsmaster to save its metadata; MooseFS 3 does so only on the hour");
+        }
+    }
+
+    /**
+     * Builds a replica from the unmanaged mfsmaster that is serving on this host.
+     *
+     * @param master the address of its metalogger port
+     * @param installation its data directory
+     */
+    Standby fromUnmanagedMaster(InetSocketAddress master, Path installation) throws IOException, InterruptedException {
+        Path download = store.runDirectory().resolve("download");
+        clearDirectory(download);
+        launcher.saveRequest().await(1, master, () -> true);
+        requireUsableCheckpoint(master);
+        if (!(download(download, master) instanceof CheckpointDownload.Result.Complete(var checkpoint))) {
+            throw new IOException(
+                    "the unmanaged mfsmaster has never saved its metadata: wait for the save at the next full hour, or restart it once");
+        }
+        requireSameMetadata(checkpoint, installation, master);
+        Standby standby = assembleAndLoad(ReplicaDirSource.scan(download), Lineage.EMPTY, OptionalLong.empty());
+        clearDirectory(download);
+        return standby;
+    }
+
+    private CheckpointDownload.Result download(Path directory, InetSocketAddress master) throws IOException {
+        try {
+            return CheckpointDownload.into(
+                    directory,
+                    master,
+                    DOWNLOAD_STEP_TIMEOUT,
+                    bytes -> progress.start(
+                            "downloading the metadata", bytes, () -> FileReadTracker.directorySize(directory)));
+        } finally {
+            progress.stop();
+        }
+    }
+
+    /**
+     * Verifies that the mfsmaster at the given address is the one that uses the data directory, by comparing metadata
+     * IDs.
+     */
+    private static void requireSameMetadata(MetadataFile downloaded, Path installation, InetSocketAddress master)
+            throws IOException {
+        Path saved = installation.resolve(ReplicaDir.CHECKPOINT_NAME);
+        if (Files.exists(saved) && MetadataFile.open(saved).metadataId() != downloaded.metadataId()) {
+            throw new IOException("the mfsmaster at " + master + " has a different metadata ID than " + saved
+                    + ": MASTER_CFG and MASTER_DATA_PATH must refer to the same mfsmaster");
+        }
+    }
+
+    /** Builds a replica of a new, empty file system. */
+    Standby fromEmptyMetadata() throws IOException, InterruptedException {
+        Path fresh = store.runDirectory().resolve("fresh");
+        clearDirectory(fresh);
+        launcher.createEmptyMetadata(fresh);
+        return assembleAndLoad(ReplicaDirSource.scan(fresh), Lineage.EMPTY, OptionalLong.empty());
+    }
+
+    private Standby assembleAndLoad(ReplicaDirSource source, Lineage lineage, OptionalLong untilVersion)
+            throws IOException, InterruptedException {
+        source.ignored()
+                .forEach(reason -> LOG.log(Level.WARNING, "ignoring a file while building the replica: {0}", reason));
+        Path directory = store.nextReplicaDir();
+        boolean complete = false;
+        try {
+            long changelogBytes = source.changelogs().stream()
+                    .mapToLong(FileReadTracker::size)
+                    .sum();
+            progress.start(
+                    "merging the changelogs",
+                    changelogBytes,
+                    () -> FileReadTracker.size(directory.resolve(ReplicaDir.CHANGELOG_NAME)));
+            ReplicaDir replica = ReplicaDirAssembler.assemble(source, directory, untilVersion);
+            replica.filesWithPartialLine()
+                    .forEach(
+                            file -> LOG.log(Level.WARNING, "ignoring the incomplete last line of changelog {0}", file));
+            progress.start(
+                    "loading the metadata",
+                    FileReadTracker.byChild(List.of(replica.checkpoint(), replica.changelog())));
+            Standby standby = Standby.load(replica, lineage, store, launcher);
+            try {
+                // Saving the lineage makes the replica valid. Do it last, so that a replica that failed to load is not
+                // used after a restart.
+                store.saveLineage(replica.directory(), lineage);
+                complete = true;
+                return standby;
+            } finally {
+                if (!complete) {
+                    standby.close(); // For example, the disk is full. Nothing else would stop this mfsmaster.
+                }
+            }
+        } finally {
+            progress.stop();
+            if (!complete) {
+                discard(directory);
+            }
+        }
+    }
+
+    /** Deletes the directory of a failed build. It contains only copies of files that still exist at their source. */
+    private static void discard(Path directory) throws IOException {
+        if (Files.exists(directory)) {
+            clearDirectory(directory);
+            Files.delete(directory);
+        }
+    }
+
+    /**
+     * Creates the directory if necessary and deletes its files. Only for directories that contain nothing but copies,
+     * such as downloads.
+     */
+    private static void clearDirectory(Path directory) throws IOException {
+        Files.createDirectories(directory);
+        try (var files = Files.list(directory)) {
+            for (Path file : files.toList()) {
+                Files.delete(file);
+            }
+        }
+    }
+}

@@ -1,0 +1,402 @@
+package org.mfsha.agent.replication;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.mfsha.agent.backup.archive.ActiveFiles;
+import org.mfsha.agent.backup.archive.ArchiveService;
+import org.mfsha.agent.backup.verify.VerifyService;
+import org.mfsha.agent.backup.verify.VerifyTarget;
+import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
+import org.mfsha.agent.cluster.status.RecoveryStatus;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.master.MasterVersions;
+import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.serving.ActiveMaster;
+import org.mfsha.agent.storage.RejectedEntries;
+import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.history.Lineage;
+import org.mfsha.core.history.Position;
+import org.mfsha.core.protocol.Action;
+import org.mfsha.core.protocol.Event;
+import org.mfsha.core.protocol.ReplicaStatus;
+import org.mfsha.moosefs.files.ChangelogEntry;
+
+/**
+ * Owns a candidate's metadata: executes the core's actions on it and reports its state. {@link StandbyController} implements
+ * the standby role and {@link LeaderController} the leader role. Both run on the {@link ReplicaThread} and keep the current
+ * state in {@link SharedState}, so actions do not block the caller. Thread-safe.
+ */
+public final class ReplicaController
+        implements VerifyService.VerifySource, ArchiveService.ArchiveSource, AutoCloseable {
+    private static final Logger LOG = System.getLogger(ReplicaController.class.getName());
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+    private static final int SCAN_TIMEOUT_MINUTES = 10;
+
+    private volatile Config config;
+    private final ReplicaDirStore store;
+    private final ReplicaBuilder builder;
+    private final LeaderServices leaderServices;
+    private final UnmanagedMaster unmanagedMaster;
+    private final Cluster cluster;
+    private final SharedState shared;
+    private final ReplicaThread thread;
+    private final StandbyReadiness readiness;
+    private final StandbyController standbyController;
+    private final LeaderController leaderController;
+
+    ReplicaController(
+            Config config,
+            ReplicaDirStore store,
+            ReplicaBuilder builder,
+            LogFetchClient logFetchClient,
+            LeaderServices leaderServices,
+            UnmanagedMaster unmanagedMaster,
+            Cluster cluster,
+            Supplier<Optional<String>> blocker) {
+        this.config = config;
+        this.store = store;
+        this.builder = builder;
+        this.leaderServices = leaderServices;
+        this.unmanagedMaster = unmanagedMaster;
+        this.cluster = cluster;
+        this.shared = new SharedState(cluster.peers());
+        this.thread = new ReplicaThread(cluster.failed()::countDown);
+        var rollback = new EpochRollback(store);
+        var backoff = new TakeoverBackoff();
+        this.readiness = new StandbyReadiness(
+                cluster.peers()::leaderPosition,
+                () -> backoff.blocker()
+                        .or(blocker)
+                        .or(this::outdatedMasterReason)
+                        .or(unmanagedMaster::blocker));
+        this.standbyController = new StandbyController(
+                () -> this.config,
+                shared,
+                thread,
+                store,
+                builder,
+                logFetchClient,
+                leaderServices,
+                unmanagedMaster,
+                rollback,
+                readiness,
+                cluster);
+        this.leaderController = new LeaderController(
+                () -> this.config,
+                shared,
+                thread,
+                standbyController,
+                leaderServices,
+                unmanagedMaster,
+                rollback,
+                backoff,
+                cluster.events());
+    }
+
+    /**
+     * Returns a reason not to take over if this node's mfsmaster is older than the leader's. An older mfsmaster may not
+     * understand the data that a newer one wrote, or the messages of newer clients and chunkservers.
+     */
+    private Optional<String> outdatedMasterReason() {
+        String running = builder.masterVersion();
+        Optional<String> leaderVersion = shared.leaderMasterVersion();
+        return leaderVersion.filter(running::equals).isPresent()
+                ? Optional.empty() // Fast path for the usual case; this is called many times per second.
+                : MasterVersions.parse("", running, leaderVersion).runningTooOldReason();
+    }
+
+    /**
+     * Scans the data on disk and starts building a replica from it. Returns when the scan is complete. The node must
+     * not vote before then, because other nodes would assume that it has no data.
+     *
+     * @throws IOException if the scan takes longer than {@link #SCAN_TIMEOUT_MINUTES} minutes
+     */
+    public void start() throws IOException {
+        var scanned = new CountDownLatch(1);
+        thread.run("scan the replicas on disk", () -> {
+            try {
+                store.newestReplicaDir().ifPresent(standbyController::loadFromDisk);
+            } finally {
+                scanned.countDown();
+            }
+            standbyController.reconcile();
+        });
+        try {
+            if (!scanned.await(SCAN_TIMEOUT_MINUTES, TimeUnit.MINUTES)) {
+                throw new IOException("could not read the newest replica within " + SCAN_TIMEOUT_MINUTES + " minutes");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted while scanning the replicas on disk", e);
+        }
+        thread.repeat(CHECK_INTERVAL, "run the periodic replica check", standbyController::check);
+    }
+
+    /**
+     * Executes an action of the core that concerns this node's data. If the {@link Action} specifies a result event,
+     * that event is posted later.
+     */
+    public void execute(Action action) {
+        switch (action) {
+            case Action.Follow(NodeId leader, Lineage lineage) -> standbyController.follow(leader, lineage);
+            case Action.LoseLeader _ -> standbyController.onLeaderLost();
+            case Action.FetchTail(NodeId from, Position upTo) -> standbyController.fetchTail(from, upTo);
+            case Action.ExtendLease(long until) -> leaderServices.extendLease(until);
+            case Action.ShortenLease(long epoch, long serial, long until) ->
+                leaderServices.shortenLease(
+                        until, () -> cluster.events().post(new Event.LeaseShortened(epoch, serial)));
+            case Action.Suspend _ -> leaderController.suspend();
+            case Action.Resume(long until) -> leaderController.resume(until);
+            case Action.BumpEpoch(Lineage lineage) -> leaderController.bumpEpoch(lineage);
+            case Action.Drain(long epoch) -> leaderController.drain(epoch);
+            case Action.Undrain _ -> leaderController.undrain();
+            case Action.Salvage(long epoch) -> leaderController.salvage(epoch);
+            case Action.AwaitAcks(long _, Set<NodeId> standbys) ->
+                shared.state.ifServing().ifPresent(activeMaster -> activeMaster.onInSyncSetAgreed(standbys));
+            case Action.KillMaster(long _, String reason) -> {
+                LOG.log(Level.ERROR, "killing mfsmaster because it is hung: {0}", reason);
+                leaderServices.killHungMaster();
+            }
+            case Action.StopServing(long _, String reason) -> {
+                LOG.log(Level.WARNING, "this node stops serving as the leader: {0}", reason);
+                leaderController.stopServing(reason);
+            }
+            default -> throw new IllegalArgumentException("action is not handled by the replica controller: " + action);
+        }
+    }
+
+    /** Starts the takeover that makes this node's standby the serving master. */
+    public void startServing(TakeoverRequest start) {
+        leaderController.startServing(start);
+    }
+
+    /** Fsyncs the standby's changelog, on the calling thread. */
+    public void fsync() throws IOException {
+        StandbySwap.fsync(() -> shared.state.ifHot());
+    }
+
+    /** Runs a task as soon as the most recently killed mfsmaster can no longer reply to clients. */
+    public void runWhenStopped(Runnable task) {
+        leaderServices.runWhenStopped(task);
+    }
+
+    /** Returns the replica status that this node reports to the core and to other nodes. */
+    public ReplicaStatus status() {
+        return standbyController.status();
+    }
+
+    /** Returns why this node cannot take over immediately, or an empty string if it can or is already serving. */
+    public String notReadyReason() {
+        return switch (shared.state) {
+            case ReplicaState.Hot _ -> readiness.notReadyReason().orElse("");
+            case ReplicaState.Serving _ -> "";
+            default ->
+                store.rejectedEntries()
+                                .blocking()
+                                .map(entry -> entry.describe() + ", see `mfsha skip-entry --help`; ")
+                                .orElse("")
+                        + shared.notReadyReason
+                        + builder.progress()
+                                .map(progress -> " (" + progress + ")")
+                                .orElse("");
+        };
+    }
+
+    /** Returns the changelog entries that this node's mfsmaster cannot replay. */
+    public RejectedEntries rejectedEntries() {
+        return store.rejectedEntries();
+    }
+
+    /** Applies a reloaded configuration. Some settings take effect immediately, others at the next takeover. */
+    public void reconfigure(Config newConfig) {
+        config = newConfig;
+        leaderServices.reconfigure(newConfig);
+        thread.run("apply the reloaded replication settings", () -> {
+            standbyController.prepareTakeover();
+            shared.state
+                    .ifServing()
+                    .ifPresent(activeMaster ->
+                            activeMaster.setSyncMode(newConfig.master().synchronous()));
+        });
+    }
+
+    /**
+     * Returns the recent mean time that a reply to a client waited for synchronous standbys, or empty if it was not
+     * measured.
+     */
+    public Optional<Long> meanReplyWaitMicros() {
+        return shared.state.ifServing().flatMap(ActiveMaster::meanReplyWaitMicros);
+    }
+
+    /** Returns the state of the recovery after this node's takeover, or empty if this node is not serving. */
+    public Optional<RecoveryReport> recovery() {
+        return shared.state
+                .ifServing()
+                .map(activeMaster -> new RecoveryReport(activeMaster.takeoverEpoch(), activeMaster.recovery()));
+    }
+
+    /**
+     * Signals the serving mfsmaster, if any, to reload its configuration if that has changed. A takeover in progress
+     * finishes first.
+     *
+     * @return a future that completes when the signal has been sent
+     */
+    public CompletableFuture<Void> reloadMaster() {
+        var done = new CompletableFuture<Void>();
+        thread.run("reload mfsmaster's configuration", () -> {
+            try {
+                Optional<ActiveMaster> activeMaster = shared.state.ifServing();
+                if (activeMaster.isPresent()) {
+                    leaderServices.reloadIfChanged(activeMaster.get());
+                }
+                done.complete(null);
+            } catch (IOException e) {
+                done.completeExceptionally(e);
+            }
+        });
+        return done;
+    }
+
+    /** Returns the timestamp of this node's last changelog entry in Unix seconds, or empty if it is unknown. */
+    public OptionalLong lastEntryTimeSeconds() {
+        ReplicaState state = shared.state;
+        try {
+            return state.availableLog().readFrom(state.position().version() - 1).stream()
+                    .findFirst()
+                    .map(ChangelogEntry::seconds)
+                    .orElse(OptionalLong.empty());
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not read the last changelog entry", e);
+            return OptionalLong.empty();
+        }
+    }
+
+    /** Returns the MooseFS version of this node's mfsmaster, or an empty string if none has been started. */
+    public String masterVersion() {
+        return builder.masterVersion();
+    }
+
+    /** Returns whether this node has no data that could become the cluster's metadata. */
+    public boolean isBlank() {
+        return shared.state instanceof ReplicaState.NoData
+                && !standbyController.isBuildingReplica()
+                && !unmanagedMaster.hasInstallation();
+    }
+
+    /**
+     * Returns whether an existing MooseFS installation on this host may become the cluster's metadata but is not loaded
+     * yet, so that its log position cannot be reported.
+     */
+    public boolean isImportingInstallation() {
+        return shared.state instanceof ReplicaState.NoData
+                && unmanagedMaster.mayImportData()
+                && unmanagedMaster.hasInstallation();
+    }
+
+    /**
+     * Returns the current problems of the serving master, or on a standby those that would affect clients after a
+     * takeover.
+     */
+    public List<String> problems() {
+        ReplicaState state = shared.state;
+        return state.ifServing()
+                .map(ActiveMaster::problems)
+                .orElseGet(
+                        () -> state.ifHot().flatMap(Standby::problem).stream().toList());
+    }
+
+    /** Returns why this node's serving mfsmaster terminated, if it did so within the last day and was not killed. */
+    public Optional<String> recentTermination() {
+        return leaderServices.recentTermination();
+    }
+
+    /** Returns the service that acknowledges changelog entries to the leader. */
+    AckService ackService() {
+        return standbyController.ackService();
+    }
+
+    /** Returns the changelog entries that other nodes can fetch from this node. */
+    AvailableLog availableLog() {
+        return shared.state.availableLog();
+    }
+
+    /** Returns the files to archive, or empty if this node is neither a hot standby nor the leader. */
+    @Override
+    public Optional<ActiveFiles> activeFiles() {
+        return shared.state.activeFiles();
+    }
+
+    @Override
+    public Optional<Duration> registrationDuration() {
+        return recovery()
+                .map(RecoveryReport::status)
+                .filter(status -> status.phase() == RecoveryStatus.Phase.REGISTRATION)
+                .map(status -> Duration.ofMillis(status.elapsedMillis()));
+    }
+
+    /** Deletes the segments of the leader log that contain only entries before {@code version}. */
+    @Override
+    public void dropEntriesBefore(long version) throws IOException {
+        Optional<ActiveMaster> activeMaster = shared.state.ifServing();
+        if (activeMaster.isPresent()) {
+            activeMaster.get().dropEntriesBefore(version);
+        }
+    }
+
+    /**
+     * Returns the hot standby to verify and the leader to compare it with, or empty if this node is not a hot standby
+     * that follows a leader.
+     */
+    @Override
+    public Optional<VerifyTarget> verifyTarget() {
+        return shared.state
+                .ifHot()
+                .flatMap(standby -> shared.followedLeader.map(leader -> new VerifyTarget(
+                        standby.replica().directory(),
+                        standby.replica().checkpointVersion(),
+                        standby.nextVersion(),
+                        standby.replica().metadataId(),
+                        standby.pid(),
+                        leader.leader().id().name(),
+                        leader.master())));
+    }
+
+    @Override
+    public boolean isPaused() {
+        return cluster.isPaused();
+    }
+
+    @Override
+    public void markCorrupt(Path replicaDir) {
+        thread.run(
+                "quarantine a replica that differs from the leader's metadata",
+                () -> standbyController.markCorrupt(replicaDir));
+    }
+
+    /** Stops all mfsmaster processes. The files remain on disk. */
+    @Override
+    public void close() throws IOException {
+        leaderServices.killNow();
+        thread.close(() -> {
+            standbyController.close();
+            switch (shared.state) {
+                case ReplicaState.Hot(Standby standby) -> standby.close();
+                case ReplicaState.Serving(var activeMaster) -> activeMaster.close();
+                default -> {}
+            }
+        });
+    }
+}

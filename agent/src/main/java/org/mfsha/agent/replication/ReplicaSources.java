@@ -1,0 +1,108 @@
+package org.mfsha.agent.replication;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.mfsha.agent.master.InstallationFiles;
+import org.mfsha.agent.master.MasterProcess;
+import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.core.replica.Step;
+import org.mfsha.moosefs.files.ReplicaDir;
+import org.mfsha.moosefs.takeover.LostChange;
+
+/**
+ * Translates the replica source that the core has chosen into a build task. Used on the {@link ReplicaThread}; the
+ * returned tasks run on another thread.
+ */
+final class ReplicaSources {
+    private static final Logger LOG = System.getLogger(ReplicaSources.class.getName());
+
+    private final UnmanagedMaster unmanagedMaster;
+    private final ReplicaBuilder builder;
+    private final LostChangeListener lostChangeListener;
+
+    /** Receives the entries that were lost because they never became part of the committed history. */
+    interface LostChangeListener {
+        void onLost(long epoch, List<LostChange> changes);
+    }
+
+    /** A build task, with a description of its source that completes the phrase "building a replica ...". */
+    record BuildRequest(String description, BuildExecutor.Build build) {}
+
+    ReplicaSources(UnmanagedMaster unmanagedMaster, ReplicaBuilder builder, LostChangeListener lostChangeListener) {
+        this.unmanagedMaster = unmanagedMaster;
+        this.builder = builder;
+        this.lostChangeListener = lostChangeListener;
+    }
+
+    /**
+     * Returns the build task for a step.
+     *
+     * @param data this node's local files, if it has any
+     * @param followedLeader the leader that this node follows, if any
+     */
+    BuildRequest buildRequest(
+            Step.BuildReplica step, Optional<DiskData> data, Optional<FollowedLeader> followedLeader) {
+        return switch (step.source()) {
+            case LOCAL_FILES ->
+                new BuildRequest(
+                        "from this node's local files", () -> buildFromLocalFiles(data.orElseThrow(), step.lost()));
+            case LEADER -> {
+                FollowedLeader leader = followedLeader.orElseThrow();
+                yield new BuildRequest("from " + leader.leader().id(), () -> {
+                    data.ifPresent(localData -> step.lost().ifPresent(lost -> tryReportLostChanges(localData, lost)));
+                    return builder.fromLeader(leader);
+                });
+            }
+            case UNMANAGED_MASTER -> {
+                MasterProcess running = unmanagedMaster.master().orElseThrow();
+                yield new BuildRequest(
+                        "from the unmanaged mfsmaster (pid " + running.pid() + ")",
+                        () -> unmanagedMaster.buildReplica(builder, running));
+            }
+            case INSTALLATION -> {
+                Path installation = unmanagedMaster.installation();
+                yield new BuildRequest(
+                        "from the MooseFS installation in " + installation,
+                        () -> builder.fromInstallation(installation));
+            }
+            case EMPTY -> new BuildRequest("of a new, empty file system", builder::fromEmptyMetadata);
+        };
+    }
+
+    private Standby buildFromLocalFiles(DiskData data, Optional<Step.Lost> lost)
+            throws IOException, InterruptedException {
+        boolean hasLostEntries = lost.isPresent() && reportLostChanges(data, lost.get());
+        return builder.fromLocal(
+                data, hasLostEntries ? OptionalLong.of(lost.get().fromVersion()) : OptionalLong.empty());
+    }
+
+    /**
+     * Reports the uncommitted entries in the local files before the files are replaced. Errors are only logged, so that
+     * they do not prevent building a standby.
+     */
+    void tryReportLostChanges(DiskData data, Step.Lost lost) {
+        try {
+            reportLostChanges(data, lost);
+        } catch (IOException e) {
+            LOG.log(Level.ERROR, "could not list the lost changelog entries that exist only on this node", e);
+        }
+    }
+
+    /** Reports the uncommitted entries in the local files and returns whether there were any. */
+    private boolean reportLostChanges(DiskData data, Step.Lost lost) throws IOException {
+        List<Path> files = new ArrayList<>(InstallationFiles.changelogs(data.directory()));
+        files.addAll(data.leaderLogFiles());
+        List<LostChange> changes = LostChangeReporter.collect(
+                data.directory().resolve(ReplicaDir.CHECKPOINT_NAME), files, lost.fromVersion());
+        if (!changes.isEmpty() && lost.epoch() > 0) {
+            lostChangeListener.onLost(lost.epoch(), changes);
+        }
+        return !changes.isEmpty();
+    }
+}

@@ -1,0 +1,245 @@
+package org.mfsha.agent.replication;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.Inet4Address;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.OptionalInt;
+import org.mfsha.agent.master.MasterProcess;
+import org.mfsha.agent.master.standby.ChangelogStream;
+import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.serving.Adoption;
+import org.mfsha.core.history.Lineage;
+import org.mfsha.core.replica.Leader;
+import org.mfsha.linux.net.AckSender;
+import org.mfsha.linux.net.ChangelogReceiver;
+import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.wire.MetaloggerClient;
+import org.mfsha.moosefs.wire.PacketChannel;
+
+/**
+ * Replicates changelog entries into a standby from one leader, or from the unmanaged mfsmaster before the first leader
+ * is elected, until the session is closed.
+ */
+final class ReplicationSession implements Adoption.ReplicationSource {
+    private static final Logger LOG = System.getLogger(ReplicationSession.class.getName());
+
+    /** The time for which entries are batched under load, and thus the maximum lag that batching adds. */
+    private static final Duration BATCH_DELAY = Duration.ofMillis(3);
+
+    private final InetSocketAddress master;
+    private final AckSender ackSender;
+    private final Listener listener;
+    private final ChangelogStream stream;
+    private volatile boolean closed;
+
+    /** Receives the events of a session, on the session's thread. */
+    interface Listener {
+        /** Called after new entries have been appended to the standby. */
+        void onAdvanced();
+
+        /**
+         * Called when replication cannot continue, because the standby has diverged from its source or entries are
+         * missing.
+         */
+        void onFailed(String reason, boolean diverged);
+    }
+
+    private ReplicationSession(
+            InetSocketAddress master,
+            Standby standby,
+            AckSender ackSender,
+            ChangelogStream.GapFiller gapFiller,
+            Listener listener) {
+        this.master = master;
+        this.ackSender = ackSender;
+        this.listener = listener;
+        this.stream = ChangelogStream.start(
+                master,
+                port -> MetaloggerClient.over(new AcknowledgingConnection(ackSender, port)),
+                standby,
+                gapFiller,
+                new StreamListener(),
+                BATCH_DELAY);
+    }
+
+    /**
+     * Starts replicating from the leader.
+     *
+     * @param ackSender tracks which entries have arrived on this host
+     */
+    static ReplicationSession start(
+            FollowedLeader followedLeader,
+            Standby standby,
+            AckSender ackSender,
+            LogFetchClient logFetchClient,
+            Listener listener) {
+        return new ReplicationSession(
+                followedLeader.master(),
+                standby,
+                ackSender,
+                new LeaderAgentGapFiller(
+                        followedLeader.leader(),
+                        followedLeader.usesSecondaryAddress(),
+                        standby,
+                        logFetchClient,
+                        listener),
+                listener);
+    }
+
+    /**
+     * Starts replicating from the unmanaged mfsmaster. There is no agent to fill gaps, so entries that this mfsmaster
+     * no longer has in memory are unavailable.
+     */
+    static ReplicationSession startFromUnmanagedMaster(
+            MasterProcess running, InetSocketAddress port, Standby standby, AckSender ackSender, Listener listener) {
+        return new ReplicationSession(
+                port,
+                standby,
+                ackSender,
+                _ -> {
+                    if (!running.isAlive()) { // A different mfsmaster may be listening on the port by now.
+                        throw new IOException("the unmanaged mfsmaster (pid " + running.pid() + ") has exited");
+                    }
+                    return List::of;
+                },
+                listener);
+    }
+
+    @Override
+    public long drain(long deadlineNanos) throws IOException, InterruptedException {
+        return stream.drain(deadlineNanos);
+    }
+
+    /** Returns the address of the metalogger port that this session replicates from. */
+    InetSocketAddress master() {
+        return master;
+    }
+
+    /** Returns whether the session is still replicating or trying to reconnect. */
+    boolean isAlive() {
+        return stream.isAlive();
+    }
+
+    /** Stops the session. No further entries are appended to the standby. */
+    @Override
+    public void close() {
+        try {
+            stream.close();
+        } catch (IOException e) {
+            LOG.log(Level.ERROR, "could not stop the replication stream", e);
+        } finally {
+            closed = true;
+        }
+    }
+
+    /**
+     * Fetches missing entries from the leader's agent. It is always called before the stream from the leader's
+     * mfsmaster starts, because the standby enters the leader's epoch only after that agent has confirmed that it is
+     * serving in exactly that epoch.
+     */
+    private record LeaderAgentGapFiller(
+            Leader leader,
+            boolean fetchesBeforeConnect,
+            Standby standby,
+            LogFetchClient logFetchClient,
+            Listener listener)
+            implements ChangelogStream.GapFiller {
+        @Override
+        public ChangelogStream.FetchResult fetch(long version) throws IOException {
+            LogFetchClient.LogFetchReply reply = logFetchClient.fetch(leader.id(), version);
+            return () -> acceptReply(reply);
+        }
+
+        private List<ChangelogEntry> acceptReply(LogFetchClient.LogFetchReply reply) throws IOException {
+            if (!reply.isServingIn(leader.epoch())) {
+                throw LogFetchClient.notServing(leader.id(), leader.epoch());
+            }
+            if (!standby.lineage().equals(leader.lineage())) {
+                if (!(leader.lineage().relationOf(standby.position()) instanceof Lineage.Relation.Prefix)) {
+                    // An earlier stream that was blocked on disk I/O has resumed and appended more entries.
+                    String reason = "entries from an earlier leader were appended after this node started to follow "
+                            + leader.id();
+                    listener.onFailed(reason, false);
+                    throw new IOException(reason);
+                }
+                standby.enterEpoch(leader.lineage());
+            }
+            return reply.lines();
+        }
+    }
+
+    /**
+     * A connection to mfsmaster that tracks entries on arrival, so that they can be acknowledged before the agent reads
+     * them.
+     */
+    private static final class AcknowledgingConnection implements PacketChannel.Connection {
+        private final InetSocketAddress master;
+        private final ChangelogReceiver receiver;
+
+        AcknowledgingConnection(AckSender ackSender, InetSocketAddress master) throws IOException {
+            if (!(master.getAddress() instanceof Inet4Address)) {
+                throw new IOException(
+                        "mfsmaster does not support IPv6; fetching changelog entries from its agent instead");
+            }
+            this.master = master;
+            this.receiver = ChangelogReceiver.connect(ackSender, master, MetaloggerClient.CONNECT_TIMEOUT);
+        }
+
+        @Override
+        public OptionalInt read(byte[] into, int offset, int length, int timeoutMillis) throws IOException {
+            return receiver.read(into, offset, length, timeoutMillis);
+        }
+
+        @Override
+        public void write(byte[] bytes) throws IOException {
+            receiver.write(bytes);
+        }
+
+        @Override
+        public boolean hasInput() {
+            return receiver.hasInput();
+        }
+
+        @Override
+        public void close() throws IOException {
+            receiver.close();
+        }
+
+        @Override
+        public String toString() {
+            return master.toString();
+        }
+    }
+
+    private final class StreamListener implements ChangelogStream.Listener {
+        @Override
+        public void onConnectionChanged(boolean connected) {
+            LOG.log(
+                    Level.INFO,
+                    connected
+                            ? "replicating from the serving mfsmaster"
+                            : "replication is disconnected from the serving mfsmaster");
+        }
+
+        @Override
+        public void onAdvanced() {
+            listener.onAdvanced();
+        }
+
+        @Override
+        public void onStored(long nextVersion) {
+            if (!closed) { // A closed stream that was blocked on disk I/O may resume while the next session runs.
+                ackSender.setStoredVersion(nextVersion);
+            }
+        }
+
+        @Override
+        public void onFailed(String reason, boolean diverged) {
+            listener.onFailed(reason, diverged);
+        }
+    }
+}

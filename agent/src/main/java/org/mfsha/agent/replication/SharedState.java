@@ -1,0 +1,32 @@
+package org.mfsha.agent.replication;
+
+import java.util.Optional;
+import org.mfsha.agent.cluster.PeerTable;
+
+/**
+ * The state that the standby and leader roles share: this node's metadata and the leader that it follows. Written only
+ * on the {@link ReplicaThread}; any thread may read it.
+ */
+final class SharedState {
+    volatile ReplicaState state = new ReplicaState.NoData();
+
+    /** The reason why this node has no hot standby. Meaningful only while it has none. */
+    volatile String notReadyReason = "starting";
+
+    /**
+     * The leader that the core last instructed this node to follow. Kept when that leader becomes unreachable, and
+     * cleared when this node takes over.
+     */
+    volatile Optional<FollowedLeader> followedLeader = Optional.empty();
+
+    private final PeerTable peers;
+
+    SharedState(PeerTable peers) {
+        this.peers = peers;
+    }
+
+    /** Returns the MooseFS version of the followed leader's mfsmaster, or empty if it is unknown. */
+    Optional<String> leaderMasterVersion() {
+        return followedLeader.map(leader -> leader.leader().id()).flatMap(peers::masterVersion);
+    }
+}

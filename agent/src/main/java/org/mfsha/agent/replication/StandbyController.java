@@ -1,0 +1,697 @@
+package org.mfsha.agent.replication;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.EventQueue;
+import org.mfsha.agent.cluster.PeerTable;
+import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.agent.cluster.transport.Link;
+import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.master.MasterProcess;
+import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.serving.ActiveMaster;
+import org.mfsha.agent.storage.QuarantineMarker;
+import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.history.Lineage;
+import org.mfsha.core.history.Position;
+import org.mfsha.core.protocol.Event;
+import org.mfsha.core.protocol.ReplicaStatus;
+import org.mfsha.core.replica.Leader;
+import org.mfsha.core.replica.LocalData;
+import org.mfsha.core.replica.ReplicaCoordinator;
+import org.mfsha.core.replica.ReplicaInputs;
+import org.mfsha.core.replica.Step;
+import org.mfsha.linux.BootClock;
+
+/**
+ * Implements the standby role by executing the steps that the core's {@link ReplicaCoordinator} chooses: builds
+ * replicas and replicates the leader's changelog into them. Used only on the {@link ReplicaThread}, except for the
+ * status queries and for {@link #follow}, {@link #onLeaderLost}, {@link #fetchTail} and {@link #abandonFetch}, which
+ * return immediately.
+ */
+final class StandbyController {
+    private static final Logger LOG = System.getLogger(StandbyController.class.getName());
+
+    private final Supplier<Config> config;
+    private final SharedState shared;
+    private final ReplicaThread thread;
+    private final ReplicaDirStore store;
+    private final ReplicaBuilder builder;
+    private final LogFetchClient logFetchClient;
+    private final LeaderServices leaderServices;
+    private final UnmanagedMaster unmanagedMaster;
+    private final EpochRollback rollback;
+    private final StandbyReadiness readiness;
+    private final Cluster cluster;
+    private final PeerTable peers;
+    private final EventQueue events;
+    private final ReplicaSources sources;
+    private final ReplicaCoordinator coordinator = new ReplicaCoordinator();
+    private final ReplicaInputs inputs = new AgentReplicaInputs();
+    private final BuildExecutor buildExecutor = new BuildExecutor(buildListener(), BootClock::nanos);
+    private final BackgroundSync backgroundSync = new BackgroundSync();
+
+    private final AckService ackService;
+
+    /**
+     * Incremented whenever the core names a new source of changelog entries. A fetch from an earlier generation is
+     * abandoned.
+     */
+    private final AtomicInteger fetchGeneration = new AtomicInteger();
+
+    private Optional<ReplicationSession> session = Optional.empty();
+    private Optional<Step.Lost> reportedLoss = Optional.empty();
+    private boolean closed;
+
+    StandbyController(
+            Supplier<Config> config,
+            SharedState shared,
+            ReplicaThread thread,
+            ReplicaDirStore store,
+            ReplicaBuilder builder,
+            LogFetchClient logFetchClient,
+            LeaderServices leaderServices,
+            UnmanagedMaster unmanagedMaster,
+            EpochRollback rollback,
+            StandbyReadiness readiness,
+            Cluster cluster) {
+        this.config = config;
+        this.shared = shared;
+        this.thread = thread;
+        this.store = store;
+        this.builder = builder;
+        this.logFetchClient = logFetchClient;
+        this.leaderServices = leaderServices;
+        this.unmanagedMaster = unmanagedMaster;
+        this.rollback = rollback;
+        this.readiness = readiness;
+        this.cluster = cluster;
+        this.peers = cluster.peers();
+        this.events = cluster.events();
+        this.sources = new ReplicaSources(unmanagedMaster, builder, cluster.history()::recordLoss);
+        this.ackService = new AckService(cluster.network());
+    }
+
+    /** Sets the initial state from the newest replica directory that the agent found at startup. */
+    void loadFromDisk(Path replicaDir) {
+        try {
+            Lineage lineage = store.lineage(replicaDir);
+            shared.state = new ReplicaState.OnDisk(DiskData.scan(replicaDir, store.leaderLogs(lineage), lineage));
+        } catch (IOException e) {
+            shared.notReadyReason = "could not use the newest replica on disk: " + e.getMessage();
+            LOG.log(Level.ERROR, shared.notReadyReason, e);
+        }
+    }
+
+    /** Starts following a leader and replicating its data. */
+    void follow(NodeId leader, Lineage lineage) {
+        LOG.log(Level.INFO, "{0} is the leader in epoch {1}", leader, String.valueOf(lineage.epoch()));
+        abandonFetch();
+        thread.run("follow " + leader, () -> {
+            shared.followedLeader = Optional.of(locate(new Leader(leader, lineage)));
+            Optional<MasterProcess> unmanaged = unmanagedMaster.disableAdoption();
+            if (unmanaged.isPresent()) {
+                leaderServices.removeVirtualIpFrom(unmanaged.get());
+            }
+            readiness.onNewLeader();
+            store.rejectedEntries().clear();
+            reconcile();
+        });
+    }
+
+    /**
+     * Handles the loss of contact with the leader. Replication from its mfsmaster continues for as long as entries
+     * arrive.
+     */
+    void onLeaderLost() {
+        LOG.log(Level.INFO, "no leader is reachable");
+        thread.run("handle the loss of the leader", () -> {
+            readiness.onLeaderLost();
+            events.selfChanged();
+        });
+    }
+
+    /** Resolves the currently best address of the leader's metalogger port. */
+    private FollowedLeader locate(Leader leader) throws IOException {
+        Link link = cluster.network().linkTo(leader.id());
+        int port = peers.of(leader.id())
+                .map(peer -> peer.status().masterPorts())
+                .orElse(config.get().master().ports())
+                .metaloggers();
+        boolean usesSecondaryAddress =
+                !link.equals(cluster.network().linksTo(leader.id()).all().getFirst());
+        return new FollowedLeader(
+                leader, new InetSocketAddress(link.remote().getAddress(), port), usesSecondaryAddress);
+    }
+
+    /**
+     * Fetches entries from another node until the standby reaches {@code upTo}, or until a later action supersedes the
+     * fetch.
+     */
+    void fetchTail(NodeId from, Position upTo) {
+        int generation = fetchGeneration.incrementAndGet();
+        thread.run("fetch changelog entries from " + from, () -> {
+            Event result;
+            try {
+                Standby standby = shared.state
+                        .ifHot()
+                        .orElseThrow(() -> new IOException("this node no longer has a hot standby"));
+                new TailFetch(logFetchClient, from, upTo).applyTo(standby, () -> generation == fetchGeneration.get());
+                result = new Event.TailFetched(status());
+            } catch (IOException e) {
+                result = new Event.TailFailed(from, String.valueOf(e.getMessage()));
+            }
+            if (generation
+                    == fetchGeneration.get()) { // Otherwise the core would mistake it for the result of a later fetch.
+                events.post(result);
+            }
+        });
+    }
+
+    /**
+     * Executes the steps that bring the local data in line with the followed leader, and notifies the core of the
+     * resulting status.
+     */
+    void reconcile() throws IOException {
+        executeSteps();
+        events.selfChanged();
+    }
+
+    private void executeSteps() throws IOException {
+        boolean more = true;
+        while (more) {
+            more = switch (nextStep()) {
+                case Step.NoChange _ -> false;
+                case Step.Wait(String reason) -> {
+                    shared.notReadyReason = reason;
+                    yield false;
+                }
+                case Step.BuildReplica build -> {
+                    startBuild(build);
+                    yield false;
+                }
+                case Step.Replicate _ -> {
+                    boolean hadSession =
+                            session.isPresent(); // Closing a session can append more entries, so decide again
+                    // afterwards.
+                    stopReplicating();
+                    if (!hadSession) {
+                        replicate(shared.state.ifHot().orElseThrow());
+                    }
+                    yield hadSession;
+                }
+                case Step.StopReplicating _ -> {
+                    stopReplicating();
+                    yield true;
+                }
+                case Step.Discard(String reason, boolean committed) -> {
+                    Standby standby = shared.state.ifHot().orElseThrow();
+                    if (committed) {
+                        stopStandby(standby, reason);
+                    } else {
+                        quarantine(standby, ReplicaDirStore.DIVERGED, reason);
+                    }
+                    yield true;
+                }
+            };
+        }
+    }
+
+    private Step nextStep() {
+        return coordinator.next(
+                localData(), shared.followedLeader.map(FollowedLeader::leader), inputs, BootClock.nanos());
+    }
+
+    private LocalData localData() {
+        return switch (shared.state) {
+            case ReplicaState.NoData _ -> new LocalData.None();
+            case ReplicaState.OnDisk(DiskData data) -> data.toLocalData();
+            case ReplicaState.Hot(Standby standby) ->
+                new LocalData.Standby(standby.position(), standby.replica().metadataId(), isReplicating());
+            case ReplicaState.Serving _ -> new LocalData.Served();
+        };
+    }
+
+    /** Supplies the facts that the {@link ReplicaCoordinator} bases its decisions on. */
+    private final class AgentReplicaInputs implements ReplicaInputs {
+        @Override
+        public boolean isServing(Leader leader) {
+            // A leader reports its log position as soon as it is serving. Before that, it rejects replication.
+            return peers.leaderPosition()
+                    .filter(position -> position.epoch() >= leader.epoch())
+                    .isPresent();
+        }
+
+        @Override
+        public boolean hasServed(Leader leader) {
+            return peers.latestServedEpoch() >= leader.epoch();
+        }
+
+        @Override
+        public OptionalLong leaderMetadataId() {
+            return peers.leaderMetadataId().stream().mapToLong(Long::longValue).findFirst();
+        }
+
+        @Override
+        public boolean isStandbyOutdated() {
+            return !cluster.isPaused()
+                    && shared.state.ifHot().filter(this::isOld).isPresent();
+        }
+
+        private boolean isOld(Standby standby) {
+            Instant expiry = standby.loadedAt()
+                    .plus(Duration.ofHours(config.get().master().replicaMaxAgeHours()));
+            return Instant.now().isAfter(expiry)
+                    || builder.versions(shared.leaderMasterVersion()).isReplaced();
+        }
+
+        @Override
+        public boolean isFromUnmanagedMaster() {
+            return shared.state.ifHot().flatMap(unmanagedMaster::sourceOf).isPresent();
+        }
+
+        @Override
+        public boolean hasUnfollowedUnmanagedMaster() {
+            return unmanagedMaster.isRunningButNotSourceOf(shared.state.ifHot());
+        }
+
+        @Override
+        public boolean mayImportMetadata() {
+            return unmanagedMaster.mayImportData();
+        }
+
+        @Override
+        public boolean hasInstallation() {
+            return unmanagedMaster.hasInstallation();
+        }
+
+        @Override
+        public boolean mayCreateMetadata() {
+            ClusterConfig nodes = config.get().cluster();
+            List<PeerStatus> others = peers.reachable();
+            return others.size() == nodes.peers().size()
+                    && others.stream().allMatch(PeerStatus::blank)
+                    && nodes.candidates().getFirst().equals(nodes.self());
+        }
+    }
+
+    private void replicate(Standby standby) throws IOException {
+        ackService.follow(shared.followedLeader.map(FollowedLeader::leader));
+        session = Optional.of(
+                shared.followedLeader.isPresent()
+                        ? ReplicationSession.start(
+                                shared.followedLeader.get(),
+                                standby,
+                                ackService.ackSender(),
+                                logFetchClient,
+                                sessionListener(standby, shared.followedLeader))
+                        : ReplicationSession.startFromUnmanagedMaster(
+                                unmanagedMaster.sourceOf(standby).orElseThrow(),
+                                unmanagedMaster.metaloggerAddress(),
+                                standby,
+                                ackService.ackSender(),
+                                sessionListener(standby, Optional.empty())));
+    }
+
+    /**
+     * Returns whether a session is running against the leader's current address. The address can change, because a
+     * leader may become known before its ports do, and a network link can fail.
+     */
+    private boolean isReplicating() {
+        return session.filter(ReplicationSession::isAlive)
+                .filter(open -> shared.followedLeader.isEmpty()
+                        || open.master().equals(shared.followedLeader.get().master()))
+                .isPresent();
+    }
+
+    AckService ackService() {
+        return ackService;
+    }
+
+    /** Stops replication. No entry from a leader reaches the standby after this returns. */
+    void stopReplicating() {
+        ackService.stop(); // Stop acknowledging first: entries that arrive while the session closes may be lost.
+        session.ifPresent(ReplicationSession::close);
+        session = Optional.empty();
+        ackService.follow(Optional.empty());
+    }
+
+    private void stopStandby(Standby standby, String reason) throws IOException {
+        stopReplicating();
+        LOG.log(
+                Level.WARNING,
+                "stopping the standby on replica {0}: {1}",
+                standby.replica().directory(),
+                reason);
+        shared.notReadyReason = "rebuilding the replica: " + reason;
+        standby.stop();
+        shared.state = new ReplicaState.OnDisk(DiskData.of(standby));
+    }
+
+    /**
+     * Stops the standby and quarantines its replica, which is not part of the committed history. The replica must not
+     * be used for a takeover or as a source of changelog entries.
+     */
+    private void quarantine(Standby standby, String label, String reason) throws IOException {
+        stopReplicating();
+        shared.state = new ReplicaState.NoData();
+        shared.notReadyReason = "rebuilding the replica: " + reason;
+        try { // The marker invalidates the replica even if the agent exits before the directory is moved.
+            new QuarantineMarker(0, reason).write(standby.replica().directory());
+        } catch (IOException e) {
+            LOG.log(Level.ERROR, "could not write the quarantine marker into an invalid replica directory", e);
+        }
+        standby.close();
+        Path quarantinePath = store.archive(standby.replica().directory(), label);
+        LOG.log(
+                Level.ERROR,
+                "quarantined replica {0} as {1}: {2}",
+                standby.replica().directory(),
+                quarantinePath,
+                reason);
+    }
+
+    private ReplicationSession.Listener sessionListener(Standby standby, Optional<FollowedLeader> leader) {
+        return new ReplicationSession.Listener() {
+            @Override
+            public void onAdvanced() {
+                events.selfChanged();
+            }
+
+            @Override
+            public void onFailed(String reason, boolean diverged) {
+                thread.run("replace a standby that cannot continue to replicate", () -> {
+                    if (!shared.followedLeader.map(FollowedLeader::leader).equals(leader.map(FollowedLeader::leader))
+                            || !shared.state.ifHot().equals(Optional.of(standby))) {
+                        return; // The standby has already been replaced, or the leader has changed.
+                    }
+                    if (diverged) {
+                        quarantine(standby, ReplicaDirStore.DIFFERS, reason);
+                        reconcile();
+                    } else {
+                        onStandbyFailed(standby, reason);
+                    }
+                });
+            }
+        };
+    }
+
+    private void startBuild(Step.BuildReplica step) {
+        Optional<String> reason = builder.versions(shared.leaderMasterVersion()).installedTooOldReason();
+        if (reason.isPresent()) {
+            shared.notReadyReason =
+                    reason.get(); // mfsmaster would exit every time it tried to load the leader's checkpoint.
+        } else if (!closed) {
+            Optional<DiskData> data = shared.state instanceof ReplicaState.OnDisk(DiskData localData)
+                    ? Optional.of(localData)
+                    : Optional.empty();
+            ReplicaSources.BuildRequest request = sources.buildRequest(step, data, shared.followedLeader);
+            String description = shared.state.ifHot().isPresent()
+                    ? request.description() + " to replace the current replica"
+                    : request.description();
+            if (buildExecutor.tryStart(description, request.build())) {
+                shared.notReadyReason = "building a replica " + description;
+                reportedLoss = step.lost();
+            }
+        }
+    }
+
+    private BuildExecutor.BuildListener buildListener() {
+        return new BuildExecutor.BuildListener() {
+            @Override
+            public void onBuilt(long buildId, Standby standby) {
+                thread.run("activate the new replica", () -> StandbyController.this.onBuildSucceeded(buildId, standby));
+            }
+
+            @Override
+            public void onFailed(long buildId, String description, String reason) {
+                thread.run("record a failed replica build", () -> onBuildFailed(buildId, description, reason));
+            }
+        };
+    }
+
+    private void onBuildSucceeded(long buildId, Standby standby) throws IOException {
+        if (!buildExecutor.finish(buildId, true) || !isStillNeeded(standby)) {
+            discard(standby, "it is no longer needed");
+            return;
+        }
+        if (shared.state instanceof ReplicaState.Hot) {
+            stopReplicating();
+        }
+        if (!copyLocalEntriesTo(standby)) {
+            discard(standby, "it is missing changelog entries that this node already has");
+            buildExecutor.backOff();
+            coordinator.onBuildFailed();
+            reconcile();
+            return;
+        }
+        ReplicaState before = shared.state;
+        Optional<Step.Lost> unreportedLoss = lostChanges().filter(lost -> !reportedLoss.equals(Optional.of(lost)));
+        coordinator.onReplicaBuilt();
+        store.rejectedEntries().clear();
+        shared.state = new ReplicaState.Hot(standby);
+        release(before); // Only after the state has changed: until then, other threads may use the old data.
+        shared.notReadyReason = "";
+        LOG.log(
+                Level.INFO,
+                "hot standby is loaded at log position {0}, replica {1}",
+                standby.position(),
+                standby.replica().directory());
+        var _ = standby.exited()
+                .thenAccept(reason ->
+                        thread.run("handle the exit of the standby mfsmaster", () -> onStandbyFailed(standby, reason)));
+        Thread.ofVirtual().name("quarantine").start(() -> {
+            if (unreportedLoss.isPresent() && before instanceof ReplicaState.OnDisk(DiskData data)) {
+                sources.tryReportLostChanges(data, unreportedLoss.get());
+            }
+            thread.run("quarantine the replaced replicas", () -> quarantineOtherReplicas(standby));
+        });
+        reconcile();
+        prepareTakeover();
+    }
+
+    /**
+     * Prepares a takeover in advance if there is a hot standby. Does nothing while the standby waits to adopt an
+     * unmanaged mfsmaster, which must not be disturbed.
+     */
+    void prepareTakeover() throws IOException {
+        if (shared.state
+                .ifHot()
+                .filter(standby -> unmanagedMaster.sourceOf(standby).isEmpty())
+                .isPresent()) {
+            leaderServices.prepareForTakeover();
+        }
+    }
+
+    private void discard(Standby standby, String reason) throws IOException {
+        LOG.log(
+                Level.INFO,
+                "discarding the new replica {0}: {1}",
+                standby.replica().directory(),
+                reason);
+        standby.close();
+        store.archive(standby.replica().directory(), "unused");
+    }
+
+    /**
+     * Appends the committed entries that this node has and the new replica lacks. Returns whether the new replica may
+     * replace the current data.
+     */
+    private boolean copyLocalEntriesTo(Standby newStandby) {
+        try {
+            return switch (shared.state) {
+                case ReplicaState.Hot(Standby oldStandby) ->
+                    StandbySwap.catchUp(shared.state.availableLog(), oldStandby.nextVersion(), newStandby);
+                case ReplicaState.OnDisk(DiskData data)
+                when data.lineage().relationOf(newStandby.position()) instanceof Lineage.Relation.Prefix -> {
+                    Optional<Leader> leader = shared.followedLeader.map(FollowedLeader::leader);
+                    long end = ReplicaCoordinator.endOfHistory(data.toLocalData(), leader, inputs);
+                    yield StandbySwap.catchUp(
+                                    shared.state.availableLog(), Math.min(end, data.nextVersion()), newStandby)
+                            || leader.filter(inputs::isServing).isPresent();
+                }
+                default -> true;
+            };
+        } catch (IOException e) {
+            LOG.log(Level.ERROR, "could not append this node's changelog entries to the new replica", e);
+            return false;
+        }
+    }
+
+    /**
+     * Returns the uncommitted entries in this node's current files. They may have been identified only after the last
+     * build started, and thus not have been reported yet.
+     */
+    private Optional<Step.Lost> lostChanges() {
+        return nextStep() instanceof Step.BuildReplica(Step.Source _, Optional<Step.Lost> lost)
+                ? lost
+                : Optional.empty();
+    }
+
+    /**
+     * Returns whether a newly built standby can be used. It cannot if this node has become the leader, or if the
+     * current standby now follows a different history.
+     */
+    private boolean isStillNeeded(Standby newStandby) {
+        return !closed
+                && !(shared.state instanceof ReplicaState.Serving)
+                && shared.state
+                        .ifHot()
+                        .filter(oldStandby -> !newStandby.isPrefixOf(oldStandby))
+                        .isEmpty();
+    }
+
+    private static void release(ReplicaState former) {
+        try {
+            switch (former) {
+                case ReplicaState.Hot(Standby oldStandby) -> oldStandby.close();
+                case ReplicaState.OnDisk(DiskData data) -> data.close();
+                default -> {}
+            }
+        } catch (IOException e) {
+            LOG.log(Level.ERROR, "could not close the replaced replica", e);
+        }
+    }
+
+    private void onBuildFailed(long buildId, String description, String reason) {
+        if (buildExecutor.finish(buildId, false)) {
+            shared.notReadyReason = "could not build a replica " + description + " (" + reason + "); retrying";
+            coordinator.onBuildFailed();
+            events.selfChanged();
+        }
+    }
+
+    /** Stops and rebuilds a standby whose mfsmaster has exited or that cannot continue to replicate. */
+    void onStandbyFailed(Standby standby, String reason) throws IOException {
+        boolean current = shared.state instanceof ReplicaState.Hot(Standby hot) && hot == standby;
+        if (current && !closed) {
+            recordRejectedEntry(standby);
+            stopStandby(standby, reason);
+            coordinator.onStandbyFailed();
+            reconcile();
+        }
+    }
+
+    /** Records the changelog entry, if any, that made the standby's mfsmaster exit. */
+    void recordRejectedEntry(Standby standby) {
+        standby.master().rejectedEntry().ifPresent(store.rejectedEntries()::rejected);
+    }
+
+    /** Moves all replica directories except the current one to the quarantine. Metadata is never deleted here. */
+    private void quarantineOtherReplicas(Standby current) throws IOException {
+        if (!shared.state.ifHot().equals(Optional.of(current))) {
+            return; // The standby has already been stopped, so the other replicas may still be needed.
+        }
+        rollback.writePending(); // Write pending markers first, so that they move with their directories.
+        for (Path other : store.replicaDirsExcept(List.of(current.replica().directory()))) {
+            LOG.log(Level.INFO, "moved a replaced replica to {0}", store.archive(other, "replaced"));
+        }
+    }
+
+    /**
+     * Polls for conditions that raise no event: the replica is due for a rebuild, the leader has become reachable, or
+     * the initial metadata may now be created or imported.
+     */
+    void check() throws IOException {
+        rollback.writePending();
+        Optional<Leader> leader = shared.followedLeader
+                .map(FollowedLeader::leader)
+                .filter(known -> config.get().cluster().node(known.id().name()).isPresent());
+        if (leader.isPresent()) {
+            shared.followedLeader = Optional.of(locate(leader.get()));
+        }
+        ReplicaState before = shared.state;
+        executeSteps();
+        fsyncInBackground();
+        boolean readinessChanged =
+                shared.state instanceof ReplicaState.Hot(Standby standby) && readiness.check(standby);
+        if (readinessChanged || !shared.state.equals(before)) {
+            events.selfChanged();
+        }
+    }
+
+    private void fsyncInBackground() {
+        switch (shared.state) {
+            case ReplicaState.Hot(Standby standby) ->
+                backgroundSync.fsync(
+                        standby.changelog(),
+                        reason -> thread.run(
+                                "replace a standby after a failed fsync", () -> onStandbyFailed(standby, reason)));
+            case ReplicaState.Serving(ActiveMaster activeMaster) ->
+                backgroundSync.fsync(activeMaster.changelogs().getLast(), activeMaster::markLeaderLogUnsynced);
+            default -> {}
+        }
+    }
+
+    /**
+     * Handles a replica that verification found to differ from the leader's metadata. If the hot standby still uses it,
+     * the replica is quarantined and a new one is built from the leader. The replica must not be used for a takeover or
+     * as a source of changelog entries.
+     */
+    void markCorrupt(Path replicaDir) throws IOException {
+        if (shared.state instanceof ReplicaState.Hot(Standby standby)
+                && standby.replica().directory().equals(replicaDir)) {
+            quarantine(
+                    standby,
+                    ReplicaDirStore.DIFFERS,
+                    "verification found that the replica differs from the leader's metadata");
+            reconcile();
+        }
+    }
+
+    /**
+     * Returns the replica status that this node reports. The log position includes entries that have arrived but are
+     * not appended yet: they are appended before another node fetches them or this node takes over.
+     */
+    ReplicaStatus status() {
+        ReplicaStatus status = shared.state.status();
+        Position appended = status.position();
+        return new ReplicaStatus(
+                new Position(
+                        appended.epoch(),
+                        Math.max(appended.version(), ackService.ackSender().receivedVersion())),
+                status.metadataId(),
+                status.hot() && readiness.isReady(),
+                status.hot() && readiness.isCaughtUp());
+    }
+
+    /** Abandons the fetch in progress, if any. Its result is not posted to the core. */
+    void abandonFetch() {
+        fetchGeneration.incrementAndGet();
+    }
+
+    /** Returns whether a replica build is running. */
+    boolean isBuildingReplica() {
+        return buildExecutor.isBusy();
+    }
+
+    /** Forgets the followed leader and abandons any replica build, because this node is about to take over. */
+    void leaveStandbyRole() {
+        buildExecutor.abandon();
+        shared.followedLeader = Optional.empty();
+    }
+
+    /** Returns the current replication session, which must exist. */
+    ReplicationSession session() {
+        return session.orElseThrow();
+    }
+
+    /** Stops replication. Builds that finish later are discarded. */
+    void close() {
+        closed = true;
+        stopReplicating();
+    }
+}

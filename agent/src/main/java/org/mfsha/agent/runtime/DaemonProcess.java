@@ -1,0 +1,60 @@
+package org.mfsha.agent.runtime;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import org.mfsha.agent.cli.Daemon;
+import org.mfsha.agent.cli.ExitStatus;
+import org.mfsha.agent.config.Config;
+
+/** Runs an agent until the process receives a termination signal or a fatal error occurs. */
+public final class DaemonProcess implements Daemon {
+    private static final Logger LOG = System.getLogger(DaemonProcess.class.getName());
+
+    /** Simulated elections in the training run for the AOT cache: enough to make the election code hot. */
+    private static final int TRAINING_ELECTIONS = 20;
+
+    /** Simulated elections at startup. With the AOT cache, they only have to link the remaining code. */
+    private static final int STARTUP_ELECTIONS = 2;
+
+    @Override
+    public int run(Config config) {
+        Logging.install(config.local().logLevel());
+        try (Agent agent = startAgent(config)) {
+            Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> close(agent)));
+            agent.awaitFailure();
+            // After a fatal error, exit without an orderly shutdown; the guard stops mfsmaster.
+            Runtime.getRuntime().halt(ExitStatus.FAILED);
+            return ExitStatus.FAILED;
+        } catch (IOException e) {
+            LOG.log(Level.ERROR, "could not start the agent: " + e.getMessage(), e);
+            return ExitStatus.FAILED;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return ExitStatus.FAILED;
+        }
+    }
+
+    private Agent startAgent(Config config) throws IOException {
+        runWarmup(STARTUP_ELECTIONS);
+        return Agent.start(config);
+    }
+
+    @Override
+    public void warmUp() throws IOException {
+        runWarmup(TRAINING_ELECTIONS);
+    }
+
+    private static void runWarmup(int elections) throws IOException {
+        ClassPreloader.load();
+        JitWarmup.run(elections);
+    }
+
+    private static void close(Agent agent) {
+        try {
+            agent.close();
+        } catch (IOException e) {
+            LOG.log(Level.ERROR, "could not shut down the agent cleanly", e);
+        }
+    }
+}

@@ -1,0 +1,130 @@
+package org.mfsha.agent.runtime;
+
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.mfsha.agent.admin.operations.Maintenance;
+import org.mfsha.agent.cluster.CurrentView;
+import org.mfsha.agent.cluster.Role;
+import org.mfsha.agent.cluster.TakeoverHistory;
+import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.agent.cluster.status.TakeoverRecord;
+import org.mfsha.agent.replication.ReplicaController;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.election.Coordinator;
+import org.mfsha.core.election.LogComparison.Verdict.Ineligible;
+import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.config.MasterPorts;
+
+/** Builds the status that this node sends to its peers in heartbeats. Thread-safe. */
+final class HeartbeatBuilder {
+    private final CurrentView view;
+    private final boolean candidate;
+    private final Optional<ReplicaController> replicaManager;
+    private final Optional<VirtualIpMonitor> virtualIpMonitor;
+    private final Optional<Maintenance> maintenance;
+    private final TakeoverHistory history;
+    private final String self;
+    private final MasterPorts ports;
+    private volatile Optional<SerializedTakeover> cachedTakeover = Optional.empty();
+
+    private record SerializedTakeover(TakeoverRecord takeover, String line) {}
+
+    /**
+     * @param view the core's current view, updated by the core thread
+     * @param self this node's name
+     * @param ports the ports on which this node's mfsmaster listens when it serves
+     */
+    HeartbeatBuilder(
+            CurrentView view,
+            String self,
+            MasterPorts ports,
+            boolean candidate,
+            Optional<ReplicaController> replicaManager,
+            Optional<VirtualIpMonitor> virtualIpMonitor,
+            Optional<Maintenance> maintenance,
+            TakeoverHistory history) {
+        this.view = view;
+        this.self = self;
+        this.ports = ports;
+        this.candidate = candidate;
+        this.replicaManager = replicaManager;
+        this.virtualIpMonitor = virtualIpMonitor;
+        this.maintenance = maintenance;
+        this.history = history;
+    }
+
+    PeerStatus build() {
+        Coordinator.View current = view.get();
+        long now = BootClock.nanos();
+        Optional<String> maintenanceReason = maintenance.flatMap(Maintenance::blocker);
+        boolean inMaintenance =
+                maintenanceReason.isPresent() && current.leading().isEmpty();
+        Optional<String> ineligible = ineligibleReason(current);
+        return new PeerStatus(
+                (inMaintenance ? Role.MAINTENANCE : Role.of(current, candidate)).label(),
+                current.leader().isPresent() ? current.leaderEpoch() : 0,
+                current.localStatus().position(),
+                current.localStatus().metadataId(),
+                current.voterState().accepted().records().isEmpty()
+                        && replicaManager.map(ReplicaController::isBlank).orElse(true),
+                current.localStatus().hot() && ineligible.isEmpty(),
+                notReadyReason(maintenanceReason, ineligible),
+                virtualIpMonitor.map(VirtualIpMonitor::isAssignedWithLink).orElse(false),
+                virtualIpMonitor.map(VirtualIpMonitor::hardwareAddress).orElse(""),
+                replicaManager.map(ReplicaController::masterVersion).orElse(""),
+                ports,
+                System.currentTimeMillis(),
+                current.leaseUntil()
+                        .map(until -> Math.max(0, until - now) / 1_000_000)
+                        .orElse(0L),
+                localTakeover());
+    }
+
+    /**
+     * Returns all reasons why this node cannot take over. For example, a node in maintenance mode may also be lagging.
+     */
+    private String notReadyReason(Optional<String> maintenanceReason, Optional<String> ineligible) {
+        Optional<String> dataReason = replicaManager
+                .map(ReplicaController::notReadyReason)
+                .filter(reason -> !reason.isEmpty() && !maintenanceReason.equals(Optional.of(reason)))
+                .or(() -> ineligible);
+        return Stream.of(maintenanceReason, dataReason)
+                .flatMap(Optional::stream)
+                .collect(Collectors.joining("; "));
+    }
+
+    /** Returns the reason why this node would not be elected even though its mfsmaster is ready. */
+    private Optional<String> ineligibleReason(Coordinator.View current) {
+        if (current.ineligible().isPresent()) {
+            return current.ineligible().map(HeartbeatBuilder::format);
+        }
+        return current.inSync().mayContain(new NodeId(self))
+                ? Optional.empty()
+                : Optional.of("the node may be missing changelog entries; nodes that have all entries: "
+                        + current.inSync().names());
+    }
+
+    private static String format(Ineligible ineligible) {
+        return ineligible.reason()
+                + (ineligible.onlyDataLoss() ? " (or run `mfsha failover` on that node to accept the data loss)" : "");
+    }
+
+    /**
+     * Returns the latest takeover in serialized form if this node performed it. The result is cached, because it is
+     * sent twice a second.
+     */
+    private Optional<String> localTakeover() {
+        Optional<TakeoverRecord> latest = history.last().filter(this::isLocal);
+        Optional<SerializedTakeover> cached = cachedTakeover;
+        if (!cached.map(SerializedTakeover::takeover).equals(latest)) {
+            cached = latest.map(takeover -> new SerializedTakeover(takeover, TakeoverHistory.serialize(takeover)));
+            cachedTakeover = cached;
+        }
+        return cached.map(SerializedTakeover::line);
+    }
+
+    private boolean isLocal(TakeoverRecord takeover) {
+        return takeover.leader().equals(self);
+    }
+}

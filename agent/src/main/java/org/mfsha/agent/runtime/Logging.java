@@ -1,0 +1,83 @@
+package org.mfsha.agent.runtime;
+
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.logging.ConsoleHandler;
+import java.util.logging.Formatter;
+import java.util.logging.Level;
+import java.util.logging.LogManager;
+import java.util.logging.LogRecord;
+import java.util.logging.Logger;
+import java.util.stream.Collectors;
+
+/**
+ * Writes the agent's log to standard error. Lines start with a syslog priority under journald, and with a timestamp
+ * otherwise.
+ */
+final class Logging extends Formatter {
+    /** The log manager keeps only weak references to loggers. */
+    private static final Logger PROJECT = Logger.getLogger("org.mfsha");
+
+    private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSZ", Locale.ROOT)
+            .withZone(ZoneId.systemDefault());
+
+    private final boolean journal;
+
+    Logging(boolean journal) {
+        this.journal = journal;
+    }
+
+    /** Replaces the default handler. systemd sets JOURNAL_STREAM if the output goes to the journal (systemd.exec(5)). */
+    static void install(System.Logger.Level level) {
+        var handler = new ConsoleHandler();
+        handler.setLevel(Level.ALL);
+        handler.setFormatter(new Logging(System.getenv("JOURNAL_STREAM") != null));
+        LogManager.getLogManager().reset();
+        Logger.getLogger("").addHandler(handler);
+        setLevel(level);
+    }
+
+    static void setLevel(System.Logger.Level level) {
+        PROJECT.setLevel(Level.parse(Integer.toString(level.getSeverity())));
+    }
+
+    @Override
+    public String format(LogRecord record) {
+        var text = new StringWriter();
+        int severity = record.getLevel().intValue();
+        // syslog(3) priorities, which journald takes from the start of each line (sd-daemon(3)).
+        int priority = severity >= Level.SEVERE.intValue()
+                ? 3
+                : severity >= Level.WARNING.intValue() ? 4 : severity >= Level.INFO.intValue() ? 6 : 7;
+        String name = switch (priority) {
+            case 3 -> "ERROR";
+            case 4 -> "WARNING";
+            case 6 -> "INFO";
+            default -> "DEBUG";
+        };
+        formatIntegersPlainly(record);
+        text.append(name).append(' ').append(formatMessage(record)).append('\n');
+        if (record.getThrown() != null) {
+            record.getThrown().printStackTrace(new PrintWriter(text));
+        }
+        return journal
+                ? text.toString()
+                        .lines()
+                        .map(line -> "<" + priority + ">" + line + "\n")
+                        .collect(Collectors.joining())
+                : TIME.format(record.getInstant()) + " " + text;
+    }
+
+    /** MessageFormat would group the digits, so that a PID or a version could not be copied into a command. */
+    private static void formatIntegersPlainly(LogRecord record) {
+        if (record.getParameters() != null) {
+            record.setParameters(Arrays.stream(record.getParameters())
+                    .map(value -> value instanceof Long || value instanceof Integer ? value.toString() : value)
+                    .toArray());
+        }
+    }
+}

@@ -1,0 +1,198 @@
+package org.mfsha.agent.runtime;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.mfsha.agent.admin.doctor.Check;
+import org.mfsha.agent.admin.doctor.EmergencySavesCheck;
+import org.mfsha.agent.admin.doctor.Finding;
+import org.mfsha.agent.admin.doctor.MasterConfigCheck;
+import org.mfsha.agent.admin.doctor.VersionsCheck;
+import org.mfsha.agent.cluster.Role;
+import org.mfsha.agent.cluster.crypto.DropReason;
+import org.mfsha.agent.cluster.status.NodeStatus;
+import org.mfsha.agent.cluster.status.PauseStatus;
+import org.mfsha.agent.cluster.status.Status;
+import org.mfsha.agent.cluster.status.TakeoverRecord;
+import org.mfsha.agent.cluster.transport.RejectedPeer;
+import org.mfsha.agent.cluster.transport.TransportHealth;
+import org.mfsha.agent.config.Addresses;
+import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.ConfigReader;
+import org.mfsha.agent.config.NodeKind;
+import org.mfsha.agent.config.Problem;
+
+/** Collects the problems that need the operator's attention, as messages that include a remedy. */
+final class ProblemCollector {
+    private static final long RECENT_NANOS = 60_000_000_000L;
+    private static final long MAX_LAG_ENTRIES = 10_000;
+    /**
+     * How long lost entries are reported. MooseFS deletes chunks that belong to no file after seven days
+     * (UNUSED_DELETE_TIMEOUT, chunks.c, 3.0.117).
+     */
+    private static final long LOSS_REPORT_MILLIS = Duration.ofDays(7).toMillis();
+
+    private final Supplier<Config> currentConfig;
+    private final Supplier<TransportHealth> transport;
+    private final Supplier<List<Problem>> warnings;
+    private final Supplier<Check> emergencySaves;
+
+    /**
+     * Caches a result for one minute. The problems are requested every second, and the checked directories can be very
+     * large.
+     */
+    private static final class CachingSupplier<T> implements Supplier<T> {
+        private final Supplier<T> source;
+        private Optional<T> cached = Optional.empty();
+        private long atNanos;
+
+        CachingSupplier(Supplier<T> source) {
+            this.source = source;
+        }
+
+        @Override
+        public synchronized T get() {
+            long now = System.nanoTime();
+            if (cached.isEmpty() || now - atNanos >= RECENT_NANOS) {
+                cached = Optional.of(source.get());
+                atNanos = now;
+            }
+            return cached.get();
+        }
+    }
+
+    /** @param root the root directory of the host's file system */
+    ProblemCollector(Supplier<Config> currentConfig, Supplier<TransportHealth> transport, Path root) {
+        this.currentConfig = currentConfig;
+        this.transport = transport;
+        this.warnings = new CachingSupplier<>(() -> new ConfigReader().recheck(currentConfig.get()));
+        this.emergencySaves = new CachingSupplier<>(
+                () -> EmergencySavesCheck.of(root, currentConfig.get().master().cfg()));
+    }
+
+    /**
+     * Returns the current problems.
+     *
+     * @param mismatchedPeers the nodes whose settings hash differs from this node's
+     */
+    List<String> list(List<NodeStatus> nodes, List<String> mismatchedPeers, Optional<TakeoverRecord> lastTakeover) {
+        Config config = currentConfig.get();
+        List<String> problems = new ArrayList<>();
+        for (String peer : mismatchedPeers) {
+            problems.add(
+                    peer
+                            + " and this node ignore each other in elections because their CANDIDATES, WITNESSES or LEASE_MILLIS differ: make the settings identical and restart that node's agent");
+        }
+        warnings.get().forEach(warning -> problems.add(warning.toString()));
+        if (config.cluster().self().kind() == NodeKind.CANDIDATE) {
+            Stream.of(
+                            MasterConfigCheck.of(
+                                    config.master(), config.cluster().self().masterAddress()),
+                            emergencySaves.get())
+                    .flatMap(check -> check.findings().stream())
+                    .map(Finding::toMessage)
+                    .forEach(problems::add);
+        }
+        for (NodeStatus node : nodes) {
+            addNodeProblems(node, problems);
+        }
+        VersionsCheck.of(StatusCollector.leader(nodes), nodes, Map.of())
+                .nextStep()
+                .map(Finding::toMessage)
+                .ifPresent(problems::add);
+        if (nodes.stream().noneMatch(NodeStatus::hot)
+                && nodes.stream().anyMatch(node -> node.role().equals(Role.LEADER.label()))) {
+            problems.add(Status.NO_STANDBY);
+        }
+        rejectedPeers(transport.get().rejectedPeers(), config.cluster()).forEach(problems::add);
+        lastTakeover
+                .filter(takeover -> takeover.lostCount() > 0
+                        && !takeover.hasAllAcked() // Otherwise none of them was acknowledged to clients.
+                        && System.currentTimeMillis() - takeover.startedAt().toEpochMilli() < LOSS_REPORT_MILLIS)
+                .ifPresent(takeover -> problems.add(takeover.lostCount()
+                        + (takeover.lostCount() == 1 ? " changelog entry was" : " changelog entries were")
+                        + " lost in the takeover of epoch "
+                        + takeover.epoch() + ": run `mfsha history --lost " + takeover.epoch() + "` for details"));
+        return List.copyOf(problems);
+    }
+
+    /** Returns a problem report for each peer whose messages were rejected in the last minute. */
+    static List<String> rejectedPeers(List<RejectedPeer> rejectedPeers, ClusterConfig cluster) {
+        return rejectedPeers.stream()
+                .filter(peer -> System.nanoTime() - peer.lastNanos() < RECENT_NANOS)
+                .map(peer -> {
+                    String source = Addresses.format(peer.source());
+                    if (peer.reason() != DropReason.UNDECRYPTABLE) {
+                        return "ignoring messages from " + source + " (" + peer.count()
+                                + " so far): its agent was started from an old copy of DATA_PATH and has lost its promises, or another agent uses the same node name. See \"A node with a lost disk\" in /usr/share/doc/mfsha/docs/how-to/troubleshooting.md";
+                    }
+                    return cluster.hasNodeAt(peer.source())
+                            ? "could not decrypt messages from " + source + " (" + peer.count()
+                                    + " so far): copy the cluster's key file to that node"
+                            : source + " is not a cluster node and sends messages without the cluster key ("
+                                    + peer.count() + " so far): restrict access to AGENT_PORT to the cluster nodes";
+                })
+                .toList();
+    }
+
+    private static void addNodeProblems(NodeStatus node, List<String> problems) {
+        if (!node.reachable()) {
+            problems.add(
+                    node.name()
+                            + " is not reachable: check that its agent is running (`systemctl status mfsha` on that node), that its network is up, and that AGENT_PORT is open in all firewalls");
+        }
+        node.degradations()
+                .forEach(degradation -> problems.add(node.name() + " is degraded: " + degradation.message()));
+        node.notReadyReason()
+                .filter(_ -> node.reachable())
+                .ifPresent(reason -> problems.add(node.name() + " is not a hot standby: " + reason));
+        if (node.lagEntries().orElse(0L) > MAX_LAG_ENTRIES) {
+            problems.add(node.name() + " is " + node.lagEntries().get() + " changelog entries behind the leader");
+        }
+    }
+
+    private static String maintenanceHints(List<NodeStatus> nodes) {
+        return nodes.stream()
+                .filter(node -> node.role().equals(Role.MAINTENANCE.label()))
+                .map(node -> "; " + node.name() + " is in maintenance mode (end it with `mfsha maintenance "
+                        + node.name() + " off`)")
+                .collect(Collectors.joining());
+    }
+
+    /** Returns the reason why the cluster has no leader. */
+    static String noLeaderReason(ClusterConfig cluster, List<NodeStatus> nodes, Optional<PauseStatus> pause) {
+        if (pause.isPresent()) {
+            return "the cluster is paused " + pause.get().formatExpiry()
+                    + ": no node takes over until the pause expires or `mfsha resume` is run";
+        }
+        List<String> missing = nodes.stream()
+                .filter(node -> !node.reachable())
+                .map(NodeStatus::name)
+                .toList();
+        if (cluster.isExternal()) {
+            return nodes.stream().noneMatch(NodeStatus::hot)
+                    ? "no node is ready to become the leader"
+                    : "the external failover manager has not promoted any reachable node: check its log, and run `mfsha external-check` on each node";
+        }
+        int present = nodes.size() - missing.size();
+        if (present < cluster.quorumSize()) {
+            return "only " + present + " of " + nodes.size() + " nodes are reachable, but a quorum requires "
+                    + cluster.quorumSize() + "; unreachable: " + String.join(", ", missing);
+        }
+        boolean firstStart = nodes.stream().allMatch(node -> node.epoch() == 0);
+        if (firstStart && !missing.isEmpty()) {
+            return "the first election requires all nodes; unreachable: " + String.join(", ", missing);
+        }
+        if (nodes.stream().noneMatch(NodeStatus::hot)) {
+            return "no node is ready to become the leader" + maintenanceHints(nodes);
+        }
+        return "an election is in progress";
+    }
+}

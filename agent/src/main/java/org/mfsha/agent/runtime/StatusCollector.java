@@ -1,0 +1,241 @@
+package org.mfsha.agent.runtime;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.CurrentView;
+import org.mfsha.agent.cluster.HealthTable;
+import org.mfsha.agent.cluster.Members;
+import org.mfsha.agent.cluster.PauseTracker;
+import org.mfsha.agent.cluster.PeerTable;
+import org.mfsha.agent.cluster.PeerTable.LastSeen;
+import org.mfsha.agent.cluster.Role;
+import org.mfsha.agent.cluster.TakeoverHistory;
+import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.agent.cluster.status.NodeStatus;
+import org.mfsha.agent.cluster.status.PauseStatus;
+import org.mfsha.agent.cluster.status.RecoveryStatus;
+import org.mfsha.agent.cluster.status.Status;
+import org.mfsha.agent.cluster.status.SynchronousStatus;
+import org.mfsha.agent.config.Node;
+import org.mfsha.agent.config.NodeKind;
+import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.election.Coordinator;
+import org.mfsha.core.history.Position;
+import org.mfsha.core.replica.SynchronousStandbys;
+import org.mfsha.moosefs.wire.MooseVersion;
+
+/** Builds the cluster status as seen from this node, for the CLI and the HTTP server. Thread-safe. */
+final class StatusCollector {
+    private static final String UNREACHABLE = "unreachable";
+
+    private final Members members;
+    private final PeerTable peers;
+    private final HealthTable health;
+    private final HeartbeatBuilder heartbeat;
+    private final CurrentView view;
+    private final ProblemCollector problems;
+    private final TakeoverHistory history;
+    private final PauseTracker pauses;
+    private final Supplier<List<String>> localProblems;
+    private final Supplier<Optional<Long>> waitMicros;
+    private final Function<String, Optional<RecoveryStatus>> recovery;
+
+    /**
+     * @param localProblems supplies the problems that this agent's components report
+     * @param waitMicros supplies how long this node's clients wait for synchronous standbys
+     * @param recovery returns the state of a leader's recovery, given the leader's name
+     */
+    StatusCollector(
+            Cluster cluster,
+            HeartbeatBuilder heartbeat,
+            PauseTracker pauses,
+            Supplier<List<String>> localProblems,
+            Supplier<Optional<Long>> waitMicros,
+            Function<String, Optional<RecoveryStatus>> recovery) {
+        this.members = cluster.members();
+        this.peers = cluster.peers();
+        this.health = cluster.health();
+        this.heartbeat = heartbeat;
+        this.view = cluster.view();
+        this.problems = new ProblemCollector(members::config, cluster.network()::health, Path.of("/"));
+        this.history = cluster.history();
+        this.pauses = pauses;
+        this.localProblems = localProblems;
+        this.waitMicros = waitMicros;
+        this.recovery = recovery;
+    }
+
+    Status collect() {
+        Coordinator.View current = view.get();
+        PeerStatus local = heartbeat.build();
+        List<NodeStatus> nodes = new ArrayList<>();
+        Optional<Position> leaderPosition = leaderPosition(local);
+        for (Node node : members.cluster().nodes()) {
+            nodes.add(
+                    node.equals(members.cluster().self())
+                            ? describe(node, local, true, Optional.empty(), Optional.empty(), leaderPosition)
+                            : describePeer(node, leaderPosition));
+        }
+        Optional<String> leader = leader(nodes);
+        Optional<String> virtualIpHolder = virtualIpHolder(local);
+        Optional<PauseStatus> pause = pauses.status();
+        Optional<SynchronousStatus> synchronous = synchronous(leader);
+        return new Status(
+                members.cluster().self().name(),
+                leader,
+                leader.isPresent()
+                        ? Optional.empty()
+                        : Optional.of(ProblemCollector.noLeaderReason(members.cluster(), nodes, pause)),
+                Math.max(current.leaderEpoch(), current.voterState().accepted().epoch()),
+                local.leaseMillis(),
+                members.config().virtualIp().map(VirtualIpConfig::cidr),
+                virtualIpHolder,
+                nodes,
+                history.last(),
+                allProblems(nodes, pause, leader.flatMap(_ -> synchronous)),
+                pause,
+                synchronous,
+                leader.flatMap(recovery));
+    }
+
+    /**
+     * Returns the state of synchronous replication. The leader is authoritative and sends it to all nodes ten times a
+     * second.
+     */
+    private Optional<SynchronousStatus> synchronous(Optional<String> leader) {
+        List<String> standbys = view.synchronousNodes().stream()
+                .map(NodeId::name)
+                .filter(name -> !leader.equals(Optional.of(name)))
+                .toList();
+        if (standbys.isEmpty() && mode() == SynchronousStandbys.Mode.OFF) {
+            return Optional.empty();
+        }
+        return Optional.of(new SynchronousStatus(standbys, view.synchronousSince(), waitMicros.get()));
+    }
+
+    private SynchronousStandbys.Mode mode() {
+        return members.config().master().synchronous();
+    }
+
+    /**
+     * Returns the leader with the highest epoch. A failed leader's last heartbeat stays valid for two seconds, so two
+     * nodes can appear as the leader.
+     */
+    static Optional<String> leader(List<NodeStatus> nodes) {
+        return nodes.stream()
+                .filter(node -> node.role().equals(Role.LEADER.label()))
+                .max(Comparator.comparingLong(NodeStatus::epoch))
+                .map(NodeStatus::name);
+    }
+
+    private List<String> allProblems(
+            List<NodeStatus> nodes, Optional<PauseStatus> pause, Optional<SynchronousStatus> synchronous) {
+        List<String> mismatchedPeers =
+                peers.mismatchedPeers().stream().map(NodeId::name).toList();
+        List<String> all = new ArrayList<>();
+        pause.flatMap(PauseStatus::problem)
+                .ifPresent(problem ->
+                        all.add("the cluster is paused " + pause.get().formatExpiry() + ", and " + problem));
+        all.addAll(problems.list(nodes, mismatchedPeers, history.last()));
+        boolean noSynchronousStandby =
+                synchronous.filter(status -> status.standbys().isEmpty()).isPresent();
+        if (noSynchronousStandby && pause.isEmpty()) { // Synchronous replication is not guaranteed during a pause.
+            all.add(mode() == SynchronousStandbys.Mode.STRICT ? Status.CLIENTS_BLOCKED : Status.NOT_SYNCHRONOUS);
+        }
+        health.current().forEach((node, report) -> {
+            if (!report.termination().isEmpty()) {
+                all.add(node + ": " + report.termination());
+            }
+        });
+        all.addAll(localProblems.get());
+        return all;
+    }
+
+    private NodeStatus describePeer(Node node, Optional<Position> leaderPosition) {
+        Optional<LastSeen> lastSeen = peers.of(new NodeId(node.name()));
+        if (lastSeen.isEmpty()) {
+            return new NodeStatus(
+                    node.name(),
+                    kind(node),
+                    UNREACHABLE,
+                    false,
+                    false,
+                    Optional.of("no heartbeat received since this agent started"),
+                    0,
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty(),
+                    List.of());
+        }
+        LastSeen entry = lastSeen.get();
+        return describe(
+                node,
+                entry.status(),
+                entry.isReachable(),
+                Optional.of(entry.ageMillis()),
+                Optional.of(entry.skewMillis()),
+                leaderPosition);
+    }
+
+    private NodeStatus describe(
+            Node node,
+            PeerStatus status,
+            boolean reachable,
+            Optional<Long> ageMillis,
+            Optional<Long> skewMillis,
+            Optional<Position> leaderPosition) {
+        boolean candidate = node.kind() == NodeKind.CANDIDATE;
+        boolean isLeader = status.role().equals(Role.LEADER.label());
+        boolean hot = reachable && status.hot();
+        String reason = reachable
+                ? status.notReadyReason()
+                : "no heartbeat received for " + ageMillis.orElse(0L) / 1_000 + " s";
+        return new NodeStatus(
+                node.name(),
+                kind(node),
+                reachable ? status.role() : UNREACHABLE,
+                reachable,
+                hot,
+                candidate && !hot && !isLeader && !reason.isEmpty() ? Optional.of(reason) : Optional.empty(),
+                status.epoch(),
+                candidate && status.metadataId() != 0 ? Optional.of(status.position()) : Optional.empty(),
+                candidate && status.metadataId() != 0
+                        ? leaderPosition.map(at ->
+                                Math.max(0, at.version() - status.position().version()))
+                        : Optional.empty(),
+                MooseVersion.parse(status.masterVersion()).map(MooseVersion::toString),
+                ageMillis,
+                skewMillis,
+                reachable ? health.degradationsOf(node.name()) : List.of());
+    }
+
+    private Optional<Position> leaderPosition(PeerStatus local) {
+        return local.role().equals(Role.LEADER.label()) ? Optional.of(local.position()) : peers.leaderPosition();
+    }
+
+    private Optional<String> virtualIpHolder(PeerStatus local) {
+        if (local.holdsVirtualIp()) {
+            return Optional.of(members.cluster().self().name());
+        }
+        return members.cluster().peers().stream()
+                .filter(peer -> peers.of(new NodeId(peer.name()))
+                        .filter(LastSeen::isReachable)
+                        .filter(entry -> entry.status().holdsVirtualIp())
+                        .isPresent())
+                .map(Node::name)
+                .findFirst();
+    }
+
+    private static String kind(Node node) {
+        return node.kind() == NodeKind.CANDIDATE ? "candidate" : "witness";
+    }
+}

@@ -1,0 +1,47 @@
+package org.mfsha.agent.runtime;
+
+import java.util.Locale;
+import java.util.Optional;
+import org.mfsha.agent.serving.PhaseTimer;
+import org.mfsha.core.election.Coordinator;
+import org.mfsha.linux.BootClock;
+
+/** Measures the duration of each campaign stage by observing the core's view after each event. Not thread-safe. */
+final class TakeoverTimer {
+    private Optional<String> stage = Optional.empty();
+    private boolean isLeader;
+    private long startedAtMillis;
+    private PhaseTimer phases = new PhaseTimer();
+
+    /** Records stage transitions. Called after the core has handled an event. */
+    void observe(Coordinator.View view) {
+        // With external election, a promotion that does not have to wait has no campaign stages.
+        if (view.leading().isPresent() && !isLeader && stage.isEmpty()) {
+            start();
+        }
+        isLeader = view.leading().isPresent();
+        if (!view.campaignStage().equals(stage)) {
+            if (stage.isEmpty()) {
+                start();
+            } else {
+                phases.endPhase(stage.get().toLowerCase(Locale.ROOT));
+            }
+            stage = view.campaignStage();
+        }
+    }
+
+    private void start() {
+        startedAtMillis = System.currentTimeMillis();
+        phases = new PhaseTimer(BootClock.nanos());
+    }
+
+    /** Returns the wall-clock time at which the campaign started, in milliseconds since 1970. */
+    long startedAtMillis() {
+        return startedAtMillis;
+    }
+
+    /** Returns the timer with the stages so far. The caller adds the remaining takeover phases to it. */
+    PhaseTimer phases() {
+        return phases;
+    }
+}

@@ -1,0 +1,302 @@
+package org.mfsha.agent.runtime;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.Inet4Address;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.mfsha.agent.cluster.HealthTable;
+import org.mfsha.agent.cluster.PeerTable;
+import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.agent.config.Host;
+import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.agent.replication.UnmanagedMaster;
+import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.linux.BootClock;
+import org.mfsha.linux.net.InterfaceAddresses;
+import org.mfsha.moosefs.config.MasterPorts;
+
+/**
+ * Detects conflicts on the virtual IP and on this node's mfsmaster ports. A host outside the cluster that uses the
+ * virtual IP, or another program that listens on those ports, would receive the clients' traffic. A node that detects
+ * either does not campaign.
+ *
+ * <p>The leader defends the virtual IP: it answers another host's ARP claim with a gratuitous ARP (RFC 5227, 2.4).
+ * Otherwise clients would use the wrong host until their ARP entries expire, which can take more than a minute. The
+ * leader also defends against other cluster nodes, because a node whose agent and guard were both killed keeps the
+ * virtual IP without serving.
+ *
+ * <p>Before each defence, a quorum must renew the leader's lease. The leader may be a virtual machine that was frozen
+ * together with its clock, and another node may have taken over in the meantime.
+ */
+final class VirtualIpMonitor {
+    private static final Logger LOG = System.getLogger(VirtualIpMonitor.class.getName());
+    private static final Duration PROBE_TIMEOUT = Duration.ofMillis(200);
+
+    /** Minimum interval between defences. Prevents an ARP storm if the other host also defends the address. */
+    private static final long DEFENCE_INTERVAL_MILLIS = 500;
+
+    /** Interval for polling whether the lease was renewed, which happens several times a second. */
+    private static final long RENEWAL_POLL_MILLIS = 10;
+
+    /**
+     * Interval for checking whether this node has acquired the virtual IP. A new leader can miss claims for this long,
+     * but repeats its own announcement during that time.
+     */
+    private static final long IDLE_POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final VirtualIpConfig config;
+    private final VirtualIp virtualIp;
+    private final Supplier<Inet4Address> nodeAddress;
+    private final PeerTable peers;
+    private final HealthTable health;
+    private final LongSupplier leaseUntil;
+    private final long leaseNanos;
+    private final UnmanagedMaster unmanagedMaster;
+    private volatile String hardwareAddress;
+    private volatile List<String> hardwareAddresses = List.of();
+    private volatile Optional<String> conflictingHost = Optional.empty();
+    private volatile Optional<String> portsInUse = Optional.empty();
+    private volatile Optional<String> linkProblem = Optional.empty();
+    private volatile Optional<String> previousClaimant = Optional.empty();
+
+    /** Whether the first check found no conflict, or a second check has completed. */
+    private volatile boolean initialCheckDone;
+
+    /**
+     * @param nodeAddress supplies this node's address, which must be on the host for the guard to let mfsmaster serve
+     * @param leaseUntil supplies the expiry of this node's lease ({@code CLOCK_BOOTTIME}); 0 if it has no lease
+     * @param lease the lease duration, counted from the time the renewal request is sent
+     * @param unmanagedMaster the unmanaged mfsmaster, which is allowed to listen on this node's ports
+     */
+    VirtualIpMonitor(
+            VirtualIpConfig config,
+            VirtualIp virtualIp,
+            Supplier<Inet4Address> nodeAddress,
+            PeerTable peers,
+            HealthTable health,
+            LongSupplier leaseUntil,
+            Duration lease,
+            UnmanagedMaster unmanagedMaster) {
+        this.config = config;
+        this.virtualIp = virtualIp;
+        this.nodeAddress = nodeAddress;
+        this.peers = peers;
+        this.health = health;
+        this.leaseUntil = leaseUntil;
+        this.leaseNanos = lease.toNanos();
+        this.unmanagedMaster = unmanagedMaster;
+        this.hardwareAddress = readHardwareAddress();
+    }
+
+    /**
+     * Probes the virtual IP once, which takes 200 ms. A conflict is reported only if two consecutive probes find it:
+     * shortly after this agent starts or a node joins, the hardware address of a cluster node may still be unknown.
+     */
+    void check(CountDownLatch stopped) throws InterruptedException {
+        try {
+            checkLink();
+            hardwareAddresses =
+                    InterfaceAddresses.macs().stream().map(Object::toString).toList();
+            Optional<String> claimant = foreignClaimant(virtualIp.probeOwner(PROBE_TIMEOUT));
+            if (claimant.isPresent() || previousClaimant.isPresent()) {
+                defend(stopped); // Also once after the claim ends: ARP caches may still hold it.
+            }
+            Optional<String> confirmed = claimant.filter(claim -> previousClaimant.equals(Optional.of(claim)));
+            initialCheckDone = initialCheckDone || claimant.isEmpty() || previousClaimant.isPresent();
+            previousClaimant = claimant;
+            if (confirmed.isPresent() && !confirmed.equals(conflictingHost)) {
+                LOG.log(
+                        Level.ERROR,
+                        "virtual IP {0} is in use by {1}, which is not the leader",
+                        config.cidr(),
+                        claimant.get());
+            }
+            conflictingHost = confirmed;
+            // On the leader, the ports are used by its own mfsmaster.
+            portsInUse = isAssigned() || unmanagedMaster.isRunning() ? Optional.empty() : virtualIp.portsInUse();
+            virtualIp.restoreRules();
+        } catch (IOException e) {
+            initialCheckDone = true; // A failed check does not prevent this node from becoming the leader.
+            LOG.log(Level.WARNING, "could not check which host uses the virtual IP: {0}", e.getMessage());
+        }
+    }
+
+    /**
+     * Listens for ARP claims until the next check is due. While this node has the virtual IP, defends it immediately
+     * against other hosts.
+     */
+    void listen(Duration duration, CountDownLatch stopped) throws InterruptedException {
+        long deadline = System.nanoTime() + duration.toNanos();
+        for (long remainingNanos = duration.toNanos();
+                remainingNanos > 0 && stopped.getCount() > 0;
+                remainingNanos = deadline - System.nanoTime()) {
+            try {
+                // Do not listen without the virtual IP: each ARP reply of the leader would wake this thread.
+                if (config.isRouted() || !isAssigned()) {
+                    stopped.await(Math.min(remainingNanos, IDLE_POLL_NANOS), TimeUnit.NANOSECONDS);
+                    checkLink();
+                    continue;
+                }
+                Optional<String> claimant = foreignClaimant(virtualIp.nextClaim(Duration.ofNanos(remainingNanos)));
+                if (claimant.isPresent()) {
+                    if (defend(stopped)) {
+                        LOG.log(
+                                Level.WARNING,
+                                "host {0} claimed virtual IP {1}; defended it with a gratuitous ARP",
+                                claimant.get(),
+                                config.cidr());
+                    }
+                    stopped.await(DEFENCE_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+                }
+            } catch (IOException e) {
+                LOG.log(Level.WARNING, "could not listen for ARP claims on the virtual IP: {0}", e.getMessage());
+                stopped.await(remainingNanos, TimeUnit.NANOSECONDS);
+            }
+        }
+    }
+
+    private void checkLink() throws IOException {
+        Inet4Address local = nodeAddress.get();
+        if (Host.local().hasAddress(local)) {
+            linkProblem = virtualIp.hasLink() ? Optional.empty() : Optional.of(virtualIp.linkDownMessage());
+        } else { // The node may still be reachable through another network.
+            linkProblem = Optional.of("the node's host does not have the configured address " + local.getHostAddress()
+                    + ": restore the address, or see `mfsha member --help`");
+        }
+    }
+
+    private boolean defend(CountDownLatch stopped) throws IOException, InterruptedException {
+        long claimedAtNanos = BootClock.nanos();
+        boolean isLeader = holdsLease(); // False while an unmanaged mfsmaster has the virtual IP.
+        while (isLeader && !isRenewedSince(claimedAtNanos, leaseUntil.getAsLong(), leaseNanos)) {
+            if (!holdsLease() || stopped.await(RENEWAL_POLL_MILLIS, TimeUnit.MILLISECONDS)) {
+                return false;
+            }
+        }
+        return virtualIp.defend();
+    }
+
+    /** Returns whether the current lease was requested at or after the given time ({@code CLOCK_BOOTTIME}). */
+    static boolean isRenewedSince(long sinceNanos, long leaseUntil, long leaseNanos) {
+        return leaseUntil - leaseNanos >= sinceNanos;
+    }
+
+    private boolean holdsLease() {
+        return leaseUntil.getAsLong() > BootClock.nanos();
+    }
+
+    private Optional<String> foreignClaimant(Optional<String> claim) {
+        hardwareAddress = readHardwareAddress();
+        return claim.map(owner -> owner.toLowerCase(Locale.ROOT))
+                .filter(owner -> !owner.equals(hardwareAddress) && !hardwareAddresses.contains(owner))
+                .filter(owner ->
+                        holdsLease() || nodeWith(owner).isEmpty()); // Without a lease, a peer may be the leader.
+    }
+
+    private Optional<String> nodeWith(String hardwareAddress) {
+        return peers.nameOf(hardwareAddress).or(() -> health.ownerOf(hardwareAddress));
+    }
+
+    /**
+     * Returns the hardware addresses of all interfaces of this host that may answer ARP requests for the virtual IP.
+     * The value is at most a few seconds old.
+     */
+    List<String> hardwareAddresses() {
+        return hardwareAddresses;
+    }
+
+    /** Returns a problem report if another cluster node has the virtual IP while this node is the leader. */
+    Optional<String> problem() {
+        return conflictingHost
+                .flatMap(this::nodeWith)
+                .map(name -> name + " has the virtual IP " + config.cidr()
+                        + " but is not the leader: start its agent, or remove the address from that host");
+    }
+
+    /** Returns the reason why this node cannot serve at the virtual IP; empty if it can. */
+    Optional<String> blocker() {
+        return conflictingHost
+                .filter(host -> nodeWith(host).isEmpty())
+                .map(host -> "the virtual IP " + config.cidr() + " is in use by " + host
+                        + ", which is not a node of this cluster: remove the address from that host")
+                .or(() -> linkProblem)
+                .or(() -> portsInUse)
+                .or(() -> peers.latestLeader().flatMap(leader -> portMismatch(leader, virtualIp.ports())))
+                .or(this::pendingCheckBlocker);
+    }
+
+    /**
+     * Returns a reason not to serve if this node's mfsmaster ports differ from those of the latest leader. Clients and
+     * chunkservers keep connecting to that leader's ports.
+     */
+    static Optional<String> portMismatch(PeerStatus leader, MasterPorts local) {
+        return leader.masterPorts().equals(local)
+                ? Optional.empty()
+                : Optional.of(
+                        "clients could not connect to the node's mfsmaster, because the leader uses different ports ("
+                                + leader.masterPorts()
+                                + "): set the same ports in the node's mfsmaster.cfg and restart its agent");
+    }
+
+    /**
+     * Prevents a newly started node from becoming the leader before the initial check is complete. Until the second
+     * probe, a claim that was seen once counts as a conflict, unless a cluster node has since reported that hardware
+     * address as its own.
+     */
+    private Optional<String> pendingCheckBlocker() {
+        if (initialCheckDone) {
+            return Optional.empty();
+        }
+        return previousClaimant.isEmpty()
+                ? Optional.of("still checking whether another host uses the virtual IP " + config.cidr())
+                : previousClaimant
+                        .filter(host -> nodeWith(host).isEmpty())
+                        .map(host ->
+                                "the virtual IP " + config.cidr() + " may be in use by " + host + "; checking again");
+    }
+
+    /**
+     * Returns the hardware address of the interface for the virtual IP, as six hexadecimal bytes; empty if it has none.
+     * The value is at most a few seconds old.
+     */
+    String hardwareAddress() {
+        return hardwareAddress;
+    }
+
+    /** Too expensive to call for each heartbeat: Java enumerates all interfaces, and a hypervisor can have hundreds. */
+    private String readHardwareAddress() {
+        try {
+            return InterfaceAddresses.mac(config.interfaceName())
+                    .map(Object::toString)
+                    .orElse("");
+        } catch (IOException _) {
+            return ""; // The interface is currently missing.
+        }
+    }
+
+    /** Returns whether the virtual IP is assigned to this node's interface. */
+    boolean isAssigned() {
+        try {
+            return InterfaceAddresses.has(config.interfaceName(), config.address());
+        } catch (IOException _) {
+            return false; // The interface is currently missing, so it has no addresses.
+        }
+    }
+
+    /** Returns whether the virtual IP is assigned to this node's interface and the link is up. */
+    boolean isAssignedWithLink() {
+        try {
+            return InterfaceAddresses.hasWithLink(config.interfaceName(), config.address());
+        } catch (IOException _) {
+            return false; // The interface is currently missing.
+        }
+    }
+}

@@ -1,0 +1,155 @@
+package org.mfsha.agent.serving;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.function.LongSupplier;
+import org.mfsha.agent.cluster.KnownConnections;
+import org.mfsha.agent.master.MasterProcess;
+import org.mfsha.agent.master.standby.ChangelogStream;
+import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.linux.BootClock;
+import org.mfsha.linux.net.Firewall;
+
+/**
+ * Stops the unmanaged mfsmaster on this host so that a {@link Takeover} can replace it. Its clients notice only a short
+ * delay.
+ *
+ * <p>Until the process is killed, every step is reversible and safe against a crash of the agent: the firewall rule
+ * that blocks clients expires automatically, the virtual IP stays in place, and the standby has not entered the new
+ * epoch. After the kill, this node would recover from the unmanaged mfsmaster's data directory.
+ */
+public final class Adoption {
+    private static final Logger LOG = System.getLogger(Adoption.class.getName());
+    private static final Duration DRAIN_TIMEOUT = Duration.ofMillis(1_500);
+    /** The kernel can take seconds to free the memory of a large process. Must be shorter than the takeover timeout. */
+    private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(20);
+
+    private final MasterProcess master;
+    private final ReplicationSource replication;
+    private final VirtualIp virtualIp;
+    private final KnownConnections knownConnections;
+
+    /** The replication stream from the unmanaged mfsmaster to the standby. */
+    public interface ReplicationSource extends AutoCloseable {
+        /** Waits until mfsmaster has no more entries to send; see {@link ChangelogStream#drain}. */
+        long drain(long deadlineNanos) throws IOException, InterruptedException;
+
+        /** Stops the stream. No entry reaches the standby after this returns. */
+        @Override
+        void close();
+    }
+
+    /**
+     * Prepares the adoption of an unmanaged mfsmaster.
+     *
+     * @param master the unmanaged mfsmaster, which may already have exited
+     * @param replication the replication stream from it; closed once it has stopped
+     */
+    public Adoption(
+            MasterProcess master,
+            ReplicationSource replication,
+            VirtualIp virtualIp,
+            KnownConnections knownConnections) {
+        this.master = master;
+        this.replication = replication;
+        this.virtualIp = virtualIp;
+        this.knownConnections = knownConnections;
+    }
+
+    /**
+     * Kills the unmanaged mfsmaster, unless it has already exited, and transfers its remaining entries to the standby.
+     *
+     * @param epoch the epoch in which the standby will serve
+     * @param lease supplies the current lease expiry on {@code CLOCK_BOOTTIME}; the lease is renewed concurrently
+     * @param phases records the duration of each step
+     * @throws IOException if the adoption fails; if the unmanaged mfsmaster is still alive, it keeps serving unaffected
+     */
+    public void run(Standby standby, long epoch, LongSupplier lease, PhaseTimer phases)
+            throws IOException, InterruptedException {
+        boolean hasAllAcked = master.isAlive() && drainAndKill(standby, epoch, lease, phases);
+        // No master is serving from here on, so the failure of an optional step must not abort the takeover.
+        runAndLogFailure("block clients until the new mfsmaster is listening", virtualIp::blockClientsUntilTakeover);
+        replication.close();
+        if (!hasAllAcked || !tryFreePorts()) {
+            master.awaitExit(EXIT_TIMEOUT);
+            Salvage.appendTail(master.directory(), standby::nextVersion, standby::append);
+            standby.flush();
+        }
+        phases.endPhase("free-ports");
+    }
+
+    /**
+     * Blocks the clients, drains the remaining entries and kills the unmanaged mfsmaster.
+     *
+     * @return whether the standby is guaranteed to have every entry that was acknowledged to clients
+     */
+    private boolean drainAndKill(Standby standby, long epoch, LongSupplier lease, PhaseTimer phases)
+            throws IOException, InterruptedException {
+        master.prepareKill();
+        long blockedUntil = BootClock.nanos() + Firewall.BLOCK_TIMEOUT.toNanos();
+        boolean killed = false;
+        try {
+            virtualIp.blockClients();
+            phases.endPhase("block-clients");
+            long deadline = BootClock.nanos() + DRAIN_TIMEOUT.toNanos();
+            replication.drain(deadline);
+            standby.fsync();
+            replication.drain(
+                    deadline); // Collect entries that mfsmaster generated on its own during the fsync, so that no other
+            // metalogger is ahead.
+            phases.endPhase("drain");
+            requireBefore(blockedUntil, "the agent stalled, and the firewall rule that blocks clients has expired");
+            requireBefore(lease.getAsLong(), "the lease of this node has expired");
+            knownConnections.replace(epoch, virtualIp.destroyConnections(), Duration.ZERO);
+            master.kill();
+            killed = true;
+        } finally {
+            if (!killed) { // If unblocking fails, the firewall rule expires automatically.
+                runAndLogFailure("unblock the clients", virtualIp::unblockClients);
+            }
+        }
+        boolean blockedThroughout = BootClock.nanos() < blockedUntil;
+        phases.endPhase("kill-unmanaged-master");
+        LOG.log(Level.INFO, "killed the unmanaged mfsmaster (pid {0}) to take over from it", master.pid());
+        // Use a platform thread: waiting for a process would pin the carrier of a virtual thread.
+        Thread.ofPlatform().daemon().name("unmanaged-master-exit").start(this::awaitExit);
+        return blockedThroughout;
+    }
+
+    private boolean tryFreePorts() {
+        try {
+            return virtualIp.freePorts();
+        } catch (IOException e) {
+            LOG.log(
+                    Level.WARNING,
+                    "could not free the ports of the unmanaged mfsmaster; waiting for it to exit: {0}",
+                    e.getMessage());
+            return false;
+        }
+    }
+
+    private static void runAndLogFailure(String description, RetryUntilDone.Attempt attempt) {
+        try {
+            attempt.run();
+        } catch (IOException e) {
+            LOG.log(Level.ERROR, "could not " + description, e);
+        }
+    }
+
+    private void awaitExit() {
+        try {
+            master.awaitExit(EXIT_TIMEOUT);
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "the unmanaged mfsmaster was killed but has not exited: {0}", e.getMessage());
+        }
+    }
+
+    private static void requireBefore(long untilNanos, String message) throws IOException {
+        if (BootClock.nanos() >= untilNanos) {
+            throw new IOException(message);
+        }
+    }
+}

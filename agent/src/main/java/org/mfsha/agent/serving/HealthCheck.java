@@ -1,0 +1,177 @@
+package org.mfsha.agent.serving;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.wire.MasterProbe;
+
+/**
+ * Detects a hung mfsmaster by periodically sending it a request that only a working process can answer. Checking that
+ * the process exists or that its port accepts connections is not enough: the kernel also accepts connections for a
+ * stopped process.
+ */
+final class HealthCheck implements AutoCloseable {
+    private static final long PROBE_INTERVAL_MILLIS = 500;
+    /** A probe without a reply is repeated after this time, so that the hang detection runs often enough. */
+    private static final Duration MAX_PROBE_TIMEOUT = Duration.ofSeconds(1);
+
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
+
+    private final InetSocketAddress master;
+    private final Supplier<Duration> cpuTime;
+    private final HangDetector hangDetector;
+    private final Duration probeTimeout;
+    private final Consumer<String> whileHung;
+    private final Runnable onRecovered;
+    private final BooleanSupplier repliesHeld;
+    private final LongConsumer onVersion;
+    private final Semaphore closed = new Semaphore(0);
+    private final Thread thread;
+    private Duration lastCpuTime = Duration.ZERO;
+    private volatile boolean suspended;
+    private volatile boolean resetPending;
+    private volatile boolean responsive = true;
+    private volatile long repliedAt = BootClock.nanos();
+    private volatile Optional<Duration> busyFor = Optional.empty();
+
+    /**
+     * @param master the client port at the virtual IP
+     * @param cpuTime supplies the total CPU time of the mfsmaster process
+     * @param hangTimeout how long mfsmaster may fail to reply while it uses no CPU time
+     * @param consecutiveFailures the number of consecutive mfsmaster failures that preceded this leadership
+     * @param whileHung called repeatedly, with the reason, while mfsmaster is hung
+     * @param onRecovered called when mfsmaster is no longer hung
+     * @param repliesHeld returns whether mfsmaster's replies are being held back, in which case a missing reply does not
+     *     indicate a hang
+     * @param onVersion receives the version of mfsmaster's next changelog entry after each reply
+     */
+    HealthCheck(
+            InetSocketAddress master,
+            Supplier<Duration> cpuTime,
+            Duration hangTimeout,
+            int consecutiveFailures,
+            Consumer<String> whileHung,
+            Runnable onRecovered,
+            BooleanSupplier repliesHeld,
+            LongConsumer onVersion) {
+        this.master = master;
+        this.cpuTime = cpuTime;
+        this.hangDetector = new HangDetector(hangTimeout, consecutiveFailures, BootClock.nanos());
+        this.probeTimeout = hangTimeout.compareTo(MAX_PROBE_TIMEOUT) < 0 ? hangTimeout : MAX_PROBE_TIMEOUT;
+        this.whileHung = whileHung;
+        this.onRecovered = onRecovered;
+        this.repliesHeld = repliesHeld;
+        this.onVersion = onVersion;
+        // A platform thread: on a virtual thread, each probe would wake three other threads.
+        this.thread = Thread.ofPlatform().daemon().name("health-check").start(this::run);
+    }
+
+    /**
+     * Turns hang detection off or on again. While the lease is lost, mfsmaster is suspended on purpose and cannot
+     * reply.
+     */
+    void setSuspended(boolean value) {
+        resetPending = true;
+        suspended = value;
+    }
+
+    /** Returns a message for the operator if mfsmaster has been busy with a single request for a long time. */
+    Optional<String> problem() {
+        return busyFor.map(
+                duration -> "mfsmaster has been busy with a single request for " + duration.toSeconds()
+                        + " s, and all clients are waiting; a snapshot or a recursive operation on many files can take this long");
+    }
+
+    /** Returns the time since mfsmaster's last reply if the latest probe failed for any reason, and zero otherwise. */
+    Duration unresponsiveFor() {
+        return responsive ? Duration.ZERO : Duration.ofNanos(BootClock.nanos() - repliedAt);
+    }
+
+    private void run() {
+        Optional<MasterProbe> probe = Optional.empty();
+        boolean hung = false;
+        try {
+            while (!closed.tryAcquire(PROBE_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
+                probe = sendProbe(probe);
+                responsive = probe.isPresent();
+                if (responsive) {
+                    repliedAt = BootClock.nanos();
+                }
+                boolean wasHung = hung;
+                hung = isHung();
+                if (hung) {
+                    whileHung.accept("mfsmaster has not replied on port " + master.getPort() + " for "
+                            + hangDetector.timeSinceReply(BootClock.nanos()).toMillis() + " ms");
+                } else if (wasHung) {
+                    onRecovered.run();
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            probe.ifPresent(HealthCheck::close);
+        }
+    }
+
+    private boolean isHung() {
+        long now = BootClock.nanos();
+        Duration previousCpuTime = lastCpuTime;
+        lastCpuTime = cpuTime.get();
+        if (lastCpuTime.compareTo(previousCpuTime) > 0) {
+            hangDetector.recordProgress(now);
+        }
+        if (suspended || resetPending || repliesHeld.getAsBoolean()) {
+            resetPending = false;
+            hangDetector.recordReply(now);
+        }
+        boolean hung = hangDetector.isHung(now);
+        busyFor = hangDetector.isReplyOverdue(now) && !hung
+                ? Optional.of(hangDetector.timeSinceReply(now))
+                : Optional.empty();
+        return hung;
+    }
+
+    private Optional<MasterProbe> sendProbe(Optional<MasterProbe> existing) {
+        Optional<MasterProbe> probe = existing;
+        try {
+            if (probe.isEmpty()) {
+                probe = Optional.of(MasterProbe.connectLocally(master, probeTimeout));
+            }
+            probe.get().version();
+            hangDetector.recordReply(BootClock.nanos());
+            onVersion.accept(probe.get().info().metaVersion());
+            return probe;
+        } catch (IOException _) {
+            // A single failure is not an error; the hang detector evaluates how long the failures last.
+            probe.ifPresent(HealthCheck::close);
+            return Optional.empty();
+        }
+    }
+
+    private static void close(MasterProbe probe) {
+        try {
+            probe.close();
+        } catch (IOException _) {
+            // The connection is being discarded, so nothing is lost.
+        }
+    }
+
+    @Override
+    public void close() {
+        closed.release();
+        thread.interrupt();
+        try {
+            thread.join(CLOSE_TIMEOUT);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

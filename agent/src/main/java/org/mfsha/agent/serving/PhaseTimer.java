@@ -1,0 +1,38 @@
+package org.mfsha.agent.serving;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.mfsha.agent.cluster.status.TakeoverRecord.Phase;
+import org.mfsha.linux.BootClock;
+
+/** Measures the durations of the consecutive, named phases of a takeover. Not thread-safe. */
+public final class PhaseTimer {
+    private final List<Phase> phases = new ArrayList<>();
+    private long lastEndNanos;
+
+    /** Starts the first phase now. */
+    public PhaseTimer() {
+        this(BootClock.nanos());
+    }
+
+    /** Starts the first phase at the given {@code CLOCK_BOOTTIME} time, in nanoseconds. */
+    public PhaseTimer(long startNanos) {
+        this.lastEndNanos = startNanos;
+    }
+
+    /** Ends the current phase now, records it under the given name, and starts the next one. */
+    public void endPhase(String name) {
+        endPhase(name, BootClock.nanos());
+    }
+
+    /** Ends the current phase at the given time, records it under the given name, and starts the next one. */
+    public void endPhase(String name, long atNanos) {
+        phases.add(new Phase(name, Math.max(0, atNanos - lastEndNanos) / 1_000));
+        lastEndNanos = atNanos;
+    }
+
+    /** Returns the phases completed so far. */
+    public List<Phase> phases() {
+        return List.copyOf(phases);
+    }
+}

@@ -1,0 +1,76 @@
+package org.mfsha.agent.serving;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Retries operations that a leader must complete but that can fail temporarily, for example because the disk is full or
+ * nftables is busy. Each operation is retried until it succeeds or this node stops serving. Until then, it is reported
+ * to the operator as a problem. Thread-safe.
+ */
+final class RetryUntilDone {
+    private static final Logger LOG = System.getLogger(RetryUntilDone.class.getName());
+    private static final long RETRY_MILLIS = 200;
+
+    private final CountDownLatch stopped;
+    private final Map<String, String> failures = new ConcurrentHashMap<>();
+
+    /** A single attempt at an operation. */
+    interface Attempt {
+        void run() throws IOException;
+    }
+
+    /** @param stopped is released when this node stops serving */
+    RetryUntilDone(CountDownLatch stopped) {
+        this.stopped = stopped;
+    }
+
+    /**
+     * Runs an operation until it succeeds or this node stops serving. Does not run it at all if the node has already
+     * stopped.
+     *
+     * @param problem describes the problem while the operation fails; a clause without final punctuation
+     */
+    void run(String problem, Attempt attempt) throws InterruptedException {
+        for (long wait = 0; !stopped.await(wait, TimeUnit.MILLISECONDS); wait = RETRY_MILLIS) {
+            try {
+                attempt.run();
+                failures.remove(problem);
+                return;
+            } catch (IOException | RuntimeException e) {
+                String reason = String.valueOf(e.getMessage());
+                if (!reason.equals(failures.put(problem, reason))) {
+                    LOG.log(Level.ERROR, problem + "; retrying", e);
+                }
+            }
+        }
+    }
+
+    /** Like {@link #run}, but in the background and after a delay. */
+    void runAfter(Duration delay, String problem, Attempt attempt) {
+        Thread.ofVirtual().name("retry").start(() -> {
+            try {
+                if (!stopped.await(delay.toMillis(), TimeUnit.MILLISECONDS)) {
+                    run(problem, attempt);
+                }
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        });
+    }
+
+    /** Returns a message for each operation that is currently failing. */
+    List<String> problems() {
+        return failures.entrySet().stream()
+                .map(entry -> entry.getKey() + ": " + entry.getValue() + "; retrying")
+                .sorted()
+                .toList();
+    }
+}

@@ -1,0 +1,358 @@
+package org.mfsha.agent.serving;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.replica.SynchronousStandbys;
+import org.mfsha.linux.BootClock;
+import org.mfsha.linux.net.AckKey;
+import org.mfsha.linux.net.ReplyQueue;
+
+/**
+ * The leader side of synchronous replication: releases a reply of mfsmaster only after every synchronous standby has
+ * acknowledged all entries that precede the reply. {@link ReplyQueue} queues the replies; this class decides which
+ * standbys they wait for. Thread-safe.
+ */
+final class SyncReplication implements AutoCloseable {
+    private static final Logger LOG = System.getLogger(SyncReplication.class.getName());
+
+    /**
+     * The time that a standby has to acknowledge an entry. If a standby fails, clients wait this long, and then until a
+     * quorum has recorded the smaller in-sync set.
+     */
+    private static final Duration ACK_TIMEOUT = Duration.ofMillis(700);
+
+    private static final long CHECK_INTERVAL_MILLIS = 50;
+    private static final long RETRY_MILLIS = 200;
+    private static final long LONG_WAIT_NANOS = Duration.ofSeconds(3).toNanos();
+    private static final long STATS_WINDOW_NANOS = Duration.ofSeconds(5).toNanos();
+
+    private final VirtualIp virtualIp;
+    private final SyncContext context;
+    private final ReplyQueue replyQueue;
+    private final SynchronousStandbys standbys;
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private final Set<NodeId> subscribedStandbys = ConcurrentHashMap.newKeySet();
+
+    /**
+     * All standbys that have ever been subscribed to. The list index is the standby's slot number in the reply queue.
+     */
+    private final List<NodeId> slots = new ArrayList<>();
+
+    private volatile SynchronousStandbys.Mode mode;
+    private volatile Optional<String> failure = Optional.empty();
+    private Optional<Long> meanWaitMicros = Optional.empty();
+    private long windowStartNanos = BootClock.nanos();
+
+    /** The callbacks and queries that synchronous replication needs from the rest of the agent. */
+    interface SyncContext {
+        /** Returns the IDs of all candidates except this node. */
+        Set<NodeId> otherCandidates();
+
+        /**
+         * Subscribes to a standby's acknowledgements.
+         *
+         * @throws IOException if the standby does not follow this leader
+         */
+        AckSubscription subscribeToAcks(NodeId standby, AckKey key) throws IOException;
+
+        /** Proposes a new in-sync set to the core, which responds through {@link #onInSyncSetAgreed}. */
+        void proposeInSyncSet(SynchronousStandbys.Awaited awaited);
+
+        /** Returns whether mfsmaster has produced entries that are missing from its changelog file. */
+        boolean isChangelogIncomplete();
+
+        /** Returns the lease expiry on {@code CLOCK_BOOTTIME}. */
+        long leaseUntilNanos();
+    }
+
+    /**
+     * Starts queuing mfsmaster's replies.
+     *
+     * @param directory the directory of mfsmaster's changelog
+     * @param nextVersion the version of the first entry that may be new in that changelog
+     * @param firstUnackedVersion the version of the first entry that was not acknowledged to clients; empty if no replies have been
+     *     blocked so far
+     * @throws IOException if the kernel does not support the reply queue
+     */
+    SyncReplication(
+            SynchronousStandbys.Mode mode,
+            Path directory,
+            long nextVersion,
+            OptionalLong firstUnackedVersion,
+            VirtualIp virtualIp,
+            SyncContext context)
+            throws IOException {
+        this.virtualIp = virtualIp;
+        this.context = context;
+        this.mode = mode;
+        this.replyQueue = ReplyQueue.open(directory.resolve("changelog.0.mfs"), nextVersion);
+        try {
+            virtualIp.setReplyQueue(Optional.of(replyQueue)); // No reply is released before the first decision below.
+        } catch (IOException e) {
+            replyQueue.stop();
+            replyQueue.close();
+            throw e;
+        }
+        try (ReplyQueue.Lock lock = replyQueue.lock()) {
+            this.standbys = new SynchronousStandbys(
+                    mode, ACK_TIMEOUT.toNanos(), firstUnackedVersion.orElse(lock.nextVersion()));
+        }
+        withQueueLocked(_ -> true);
+        Thread.ofPlatform().daemon().name("sync-replication").start(() -> repeat(this::checkStandbys));
+        Thread.ofPlatform().daemon().name("firewall-check").start(() -> repeat(this::restoreFirewallRules));
+    }
+
+    private void repeat(Runnable work) {
+        try {
+            while (!closed.await(CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
+                try {
+                    work.run();
+                } catch (RuntimeException
+                        | Error e) { // Keep this thread alive: without it, clients would wait forever.
+                    LOG.log(Level.ERROR, "a periodic task of synchronous replication failed", e);
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /**
+     * Runs an action with the reply queue locked, and then updates the queue's release conditions. Each decision thus
+     * uses a consistent state and takes effect before any further reply is released.
+     */
+    private synchronized <T> T withQueueLocked(Function<ReplyQueue.Lock, T> action) {
+        try (ReplyQueue.Lock lock = replyQueue.lock()) {
+            long now = BootClock.nanos();
+            for (int i = 0; i < slots.size(); i++) {
+                if (lock.ackedVersion(i) > 0) {
+                    standbys.onAck(slots.get(i), lock.ackedVersion(i), now);
+                }
+            }
+            T result = action.apply(lock);
+            var awaited = new BitSet();
+            standbys.awaited().forEach(standby -> awaited.set(slots.indexOf(standby)));
+            if (isBlockedByError()) {
+                lock.setReleaseCondition(new BitSet(), 0, 0);
+            } else {
+                lock.setReleaseCondition(awaited, standbys.releaseLimit(), context.leaseUntilNanos());
+            }
+            return result;
+        }
+    }
+
+    /**
+     * Returns whether all replies must be held, because the mode is strict and an error makes it unknown which entries
+     * a reply depends on.
+     */
+    private boolean isBlockedByError() {
+        return mode == SynchronousStandbys.Mode.STRICT && failure.isPresent();
+    }
+
+    /** Applies a mode that the operator has changed. */
+    synchronized void setMode(SynchronousStandbys.Mode newMode) {
+        if (newMode != SynchronousStandbys.Mode.STRICT) {
+            failure = Optional.empty();
+        }
+        mode = newMode;
+        withQueueLocked(lock -> {
+            standbys.setMode(newMode, lock.nextVersion());
+            return true;
+        });
+    }
+
+    /**
+     * Returns whether synchronous replication is off and no acknowledgements are required, so that this object can be
+     * closed.
+     */
+    synchronized boolean isFinished() {
+        return standbys.isDisabled();
+    }
+
+    /** Returns whether at least one reply is waiting in the queue. */
+    boolean isHoldingReplies() {
+        return replyQueue.heldSinceNanos().isPresent();
+    }
+
+    /** Returns the recent mean time that a reply waited in the queue, or empty if mfsmaster sent no replies. */
+    synchronized Optional<Long> meanReplyWaitMicros() {
+        return meanWaitMicros;
+    }
+
+    /** Returns a message for the operator if strict mode is blocking clients indefinitely. */
+    Optional<String> problem() {
+        return isBlockedByError()
+                ? failure.map(reason ->
+                        "clients are blocked because SYNCHRONOUS is strict and synchronous replication has failed ("
+                                + reason
+                                + "): switch over to another node, or set SYNCHRONOUS to on and run `mfsha reload`")
+                : longWaitProblem();
+    }
+
+    private Optional<String> longWaitProblem() {
+        return replyQueue
+                .heldSinceNanos()
+                .filter(since -> BootClock.nanos() - since > LONG_WAIT_NANOS)
+                .map(
+                        _ ->
+                                "clients are waiting for a standby because SYNCHRONOUS is strict: restore a standby, or set SYNCHRONOUS to on and run `mfsha reload`");
+    }
+
+    /** Returns the error that made synchronous replication fail, if any. */
+    Optional<String> failure() {
+        return failure;
+    }
+
+    /** Called when the core reports that a quorum has recorded the in-sync set. */
+    synchronized void onInSyncSetAgreed(Set<NodeId> awaited) {
+        Set<NodeId> before = standbys.synchronous();
+        Set<NodeId> after = withQueueLocked(_ -> {
+            standbys.onAgreed(awaited);
+            return standbys.synchronous();
+        });
+        if (!after.equals(before)) {
+            LOG.log(
+                    Level.INFO,
+                    after.isEmpty()
+                            ? "synchronous replication is not active: there are no synchronous standbys"
+                            : "synchronous replication is active; synchronous standbys: " + after);
+        }
+    }
+
+    private void checkStandbys() {
+        Set<NodeId> candidates = context.otherCandidates();
+        withQueueLocked(lock -> checkStandbys(lock, candidates)).ifPresent(context::proposeInSyncSet);
+        startSubscriptions(candidates);
+    }
+
+    private Optional<SynchronousStandbys.Awaited> checkStandbys(ReplyQueue.Lock lock, Set<NodeId> candidates) {
+        long now = BootClock.nanos();
+        if (now - windowStartNanos >= STATS_WINDOW_NANOS) {
+            windowStartNanos = now;
+            meanWaitMicros = lock.meanWaitMicros();
+        }
+        Optional<String> reason = context.isChangelogIncomplete()
+                ? Optional.of("mfsmaster could not write all entries to its changelog")
+                : lock.problem();
+        boolean strict = mode == SynchronousStandbys.Mode.STRICT;
+        if (reason.isPresent() && failure.isEmpty()) {
+            LOG.log(
+                    Level.ERROR,
+                    "synchronous replication failed, so clients {0}: {1}",
+                    strict ? "are blocked" : "no longer wait for standbys",
+                    reason.get());
+            if (!strict) {
+                standbys.setMode(SynchronousStandbys.Mode.OFF, lock.nextVersion());
+            }
+        }
+        failure = strict ? reason : failure.or(() -> reason);
+        return standbys.update(lock.nextVersion(), now, candidates);
+    }
+
+    /** Reinstalls the firewall rules if the ruleset was flushed, which would let all replies bypass the queue. */
+    private void restoreFirewallRules() {
+        try {
+            virtualIp.restoreRules();
+        } catch (IOException e) {
+            LOG.log(Level.DEBUG, "could not check or restore the firewall rules", e);
+        }
+    }
+
+    /**
+     * Starts a subscription thread for each candidate that has none. The thread runs as long as the node is a
+     * candidate.
+     */
+    private void startSubscriptions(Set<NodeId> candidates) {
+        for (NodeId standby : candidates) {
+            if (subscribedStandbys.add(standby)) {
+                Thread.ofPlatform().daemon().name("acks-" + standby).start(() -> runSubscriptionLoop(standby));
+            }
+        }
+    }
+
+    private void runSubscriptionLoop(NodeId standby) {
+        try {
+            while (closed.getCount() > 0 && context.otherCandidates().contains(standby)) {
+                if (!runSubscription(standby)) {
+                    onStandbyDisconnected(standby);
+                    boolean _ = closed.await(RETRY_MILLIS, TimeUnit.MILLISECONDS);
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            onStandbyDisconnected(standby);
+            subscribedStandbys.remove(standby);
+        }
+    }
+
+    /**
+     * Subscribes to a standby and reads its keepalives until the reply stream ends. A reply stream is limited, so the
+     * caller subscribes again immediately. Returns false if no keepalive arrived.
+     */
+    private boolean runSubscription(NodeId standby) {
+        boolean receivedKeepalive = false;
+        var key = AckKey.random();
+        try (AckSubscription subscription = context.subscribeToAcks(standby, key)) {
+            registerStandby(standby, subscription, key);
+            while (closed.getCount() > 0 && subscription.keepalives().read() >= 0) {
+                receivedKeepalive = true;
+            }
+        } catch (IOException e) {
+            LOG.log(Level.DEBUG, () -> standby + " is not acknowledging changelog entries: " + e.getMessage());
+        }
+        return receivedKeepalive;
+    }
+
+    private synchronized void registerStandby(NodeId standby, AckSubscription subscription, AckKey key)
+            throws IOException {
+        if (!slots.contains(standby)) {
+            if (slots.size() == ReplyQueue.MAX_STANDBYS) {
+                throw new IOException(
+                        "synchronous replication supports at most " + ReplyQueue.MAX_STANDBYS + " standbys");
+            }
+            slots.add(standby);
+        }
+        try (ReplyQueue.Lock lock = replyQueue.lock()) {
+            lock.listen(slots.indexOf(standby), subscription.localAddress(), subscription.standbyAddress(), key);
+        }
+    }
+
+    private synchronized void onStandbyDisconnected(NodeId standby) {
+        int slot = slots.indexOf(standby);
+        if (slot >= 0) {
+            withQueueLocked(lock -> {
+                lock.stopListening(slot);
+                standbys.onDisconnected(standby);
+                return true;
+            });
+        }
+    }
+
+    /** Removes the reply queue. The kernel drops the packets that are still queued. */
+    @Override
+    public void close() throws IOException {
+        closed.countDown();
+        replyQueue.stop();
+        try {
+            virtualIp.setReplyQueue(Optional.empty());
+        } finally { // If the rule remains, it accepts all packets once the queue has no listener.
+            replyQueue.close();
+        }
+    }
+}

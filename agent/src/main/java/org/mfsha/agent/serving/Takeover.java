@@ -1,0 +1,199 @@
+package org.mfsha.agent.serving;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.core.history.EpochRecord;
+import org.mfsha.core.history.Lineage;
+import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.files.ChangelogFile;
+import org.mfsha.moosefs.files.ChangelogFollower;
+import org.mfsha.moosefs.takeover.InheritedState;
+import org.mfsha.moosefs.takeover.TakeoverEntries;
+
+/**
+ * Promotes a standby to the serving master. This is the final part of a takeover: it starts after a quorum has accepted
+ * the new epoch, and ends when mfsmaster is listening.
+ */
+public final class Takeover {
+    private static final Logger LOG = System.getLogger(Takeover.class.getName());
+    private static final long MILLIS_PER_SECOND = 1_000;
+    private static final Duration LISTEN_POLL_INTERVAL = Duration.ofMillis(10);
+    private static final Duration VIRTUAL_IP_TIMEOUT = Duration.ofSeconds(1);
+
+    private final VirtualIp virtualIp;
+    private final Duration startTimeout;
+    private final boolean afterAdoption;
+
+    /**
+     * Prepares a takeover.
+     *
+     * @param virtualIp the virtual IP
+     * @param startTimeout how long mfsmaster may take to start listening after the gate is opened
+     * @param afterAdoption whether an {@link Adoption} has transferred all entries of the previous master to the standby
+     */
+    public Takeover(VirtualIp virtualIp, Duration startTimeout, boolean afterAdoption) {
+        this.virtualIp = virtualIp;
+        this.startTimeout = startTimeout;
+        this.afterAdoption = afterAdoption;
+    }
+
+    /**
+     * The result of a successful takeover.
+     *
+     * @param leaderLog the first segment of the leader log, still empty
+     * @param inherited the activity of the previous master's clients
+     */
+    public record TakeoverResult(ChangelogFile leaderLog, InheritedState inherited) {}
+
+    /** The leader's lease, which continues to be renewed during the takeover. */
+    public interface Lease {
+        /** Returns the current lease expiry on {@code CLOCK_BOOTTIME}. */
+        long expiryNanos();
+
+        /**
+         * Called when the guard has started to enforce the lease. Later renewals must be sent directly to the guard.
+         */
+        void onGuardArmed();
+    }
+
+    /**
+     * Promotes the standby. Returns when its mfsmaster is listening and the virtual IP has been announced.
+     *
+     * @param lineage the lineage, whose last epoch is the one to serve in
+     * @param lease supplies the current lease expiry, and is notified when the guard has received it
+     * @param leaderLogFile the file in which to start the leader log
+     * @param proxied whether the recovery proxy intercepts the clients' connections
+     * @param phases records the duration of each step
+     * @return the state that is needed to start serving
+     * @throws IOException if a step failed and no client was served; the caller must roll back the epoch
+     */
+    public TakeoverResult run(
+            Standby standby, Lineage lineage, Lease lease, Path leaderLogFile, boolean proxied, PhaseTimer phases)
+            throws IOException, InterruptedException {
+        EpochRecord epoch = lineage.last().orElseThrow();
+        // The epoch may have been bumped before the node could serve. The record of a bumped epoch has no first version
+        // of its own.
+        long firstVersion = lineage.firstVersionOf(epoch.epoch());
+        if (standby.nextVersion() < firstVersion) {
+            throw new IOException("the standby was replaced during the election: its log ends at version "
+                    + standby.nextVersion() + ", but this node was elected with version " + firstVersion);
+        }
+        Optional<String> inUse = virtualIp.portsInUse();
+        if (inUse.isPresent()) {
+            // Once the virtual IP is on this host, clients would mistake that program for the master until our
+            // mfsmaster fails to bind.
+            throw new IOException(inUse.get());
+        }
+        if (lease.expiryNanos() <= BootClock.nanos()) {
+            // Another node may be the leader by now, and would have to be informed that nothing was served in this
+            // epoch.
+            throw new IOException("the lease expired before the takeover could start for epoch " + epoch.epoch());
+        }
+        // Persist the epoch before serving in it. If a leader's data has an older epoch, that proves that it never
+        // served in this one.
+        standby.enterEpoch(lineage);
+        phases.endPhase("enter-epoch");
+
+        standby.master().serve(lease.expiryNanos());
+        lease.onGuardArmed();
+        standby.master().awaitVirtualIp(VIRTUAL_IP_TIMEOUT);
+        phases.endPhase("add-virtual-ip");
+
+        boolean tailMayBeMissing = !afterAdoption
+                && !lineage.latestLogStart().orElseThrow().reason().isLossless();
+        TakeoverEntries.Plan plan = standby.appendTakeoverEntries(
+                System.currentTimeMillis() / MILLIS_PER_SECOND, tailMayBeMissing, proxied);
+        // All steps that can fail must precede the opening of the gate: once clients are served, entries can be
+        // salvaged but not rolled back.
+        ChangelogFile leaderLog = ChangelogFile.open(leaderLogFile, standby.nextVersion());
+        phases.endPhase("append-takeover-entries");
+
+        boolean listening = false;
+        try {
+            standby.openGate();
+            awaitListeningOrServed(standby);
+            listening = true;
+        } finally {
+            if (!listening) {
+                leaderLog.close();
+            }
+        }
+        phases.endPhase("open-gate-to-listening");
+
+        unblockClients();
+        virtualIp.announce();
+        phases.endPhase("announce");
+        return new TakeoverResult(leaderLog, plan.inherited());
+    }
+
+    /**
+     * Unblocks the clients that were blocked during an adoption. A failure is only logged, because the epoch must no
+     * longer be rolled back.
+     */
+    private void unblockClients() {
+        try {
+            virtualIp.unblockClients();
+        } catch (IOException e) {
+            LOG.log(Level.ERROR, "could not remove the firewall rule that blocks clients; it expires automatically", e);
+        }
+    }
+
+    /**
+     * Waits until mfsmaster is listening. Also succeeds if mfsmaster has written changelog entries: it may have
+     * acknowledged them to clients, even if it died before it was seen listening.
+     */
+    private void awaitListeningOrServed(Standby standby) throws IOException, InterruptedException {
+        try {
+            awaitListening(standby);
+        } catch (IOException e) {
+            if (!hasWrittenEntries(standby, e)) {
+                throw e;
+            }
+            LOG.log(
+                    Level.WARNING,
+                    "mfsmaster was not seen listening, but it has written changelog entries, so the epoch is not rolled back: {0}",
+                    e.getMessage());
+        }
+    }
+
+    private static boolean hasWrittenEntries(Standby standby, IOException failure) {
+        try (var reader = ChangelogFollower.from(standby.replica().directory(), standby.nextVersion())) {
+            return !reader.next().isEmpty();
+        } catch (IOException unreadable) {
+            failure.addSuppressed(unreadable);
+            return false;
+        }
+    }
+
+    /**
+     * Polls the client port, which is the last one that mfsmaster opens (init.h, 3.0.117 to 4.59.2). mfsmaster's
+     * startup log line only shortens the wait.
+     */
+    private void awaitListening(Standby standby) throws IOException, InterruptedException {
+        long deadline = BootClock.nanos() + startTimeout.toNanos();
+        while (!standby.master().awaitInitialized(LISTEN_POLL_INTERVAL) && !isListening(standby)) {
+            if (BootClock.nanos() - deadline >= 0) {
+                throw new IOException("mfsmaster did not start listening within " + startTimeout.toMillis() + " ms");
+            }
+        }
+    }
+
+    /**
+     * Returns whether mfsmaster is listening. Fails with an unchecked exception, because an {@link IOException} would
+     * signal that no client was served, which is unknown in that case.
+     */
+    private boolean isListening(Standby standby) {
+        try {
+            return virtualIp.isListening(standby.pid());
+        } catch (IOException e) {
+            throw new UncheckedIOException("could not determine whether mfsmaster is listening", e);
+        }
+    }
+}

@@ -1,0 +1,19 @@
+/**
+ * Promotes a hot standby to the serving master, and runs the leader's tasks while it serves.
+ *
+ * <p>{@link org.mfsha.agent.serving.Takeover} implements the final steps of the protocol, in this order: persist the
+ * epoch, add the virtual IP, append the takeover entries, open the gate, wait until mfsmaster is listening, and
+ * announce the virtual IP.
+ *
+ * <p>{@link org.mfsha.agent.serving.ActiveMaster} then maintains the leader log, preallocates disk space for it, checks
+ * that mfsmaster responds, broadcasts the list of connections that the next leader will need, and runs
+ * synchronous replication. {@link org.mfsha.agent.serving.RetryUntilDone} repeats operations that must
+ * eventually succeed.
+ *
+ * <p>{@link org.mfsha.agent.serving.Adoption} runs at most once per cluster, before the first takeover. It stops the
+ * mfsmaster that was serving before mfsha was set up, transparently for clients.
+ *
+ * <p>The subpackage {@link org.mfsha.agent.serving.vip} announces the virtual IP and manages the firewall rules.
+ * {@link org.mfsha.agent.serving.proxy} relays client connections during the recovery after a takeover.
+ */
+package org.mfsha.agent.serving;

@@ -1,0 +1,53 @@
+package org.mfsha.agent.serving.proxy;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.util.Optional;
+import org.mfsha.linux.net.TransparentProxy;
+
+/**
+ * Abstracts the privileged socket operations of the recovery proxy, as specified by {@link TransparentProxy}, so that
+ * tests can use ordinary sockets.
+ */
+interface Interceptor extends AutoCloseable {
+    ServerSocketChannel listener();
+
+    Optional<SocketChannel> accept() throws IOException;
+
+    SocketChannel connectAs(InetAddress client) throws IOException;
+
+    void makeCloseVisible(SocketChannel channel) throws IOException;
+
+    @Override
+    void close() throws IOException;
+
+    /** The production implementation, which delegates to {@link TransparentProxy}. */
+    record Transparent(TransparentProxy proxy) implements Interceptor {
+        @Override
+        public ServerSocketChannel listener() {
+            return proxy.listener();
+        }
+
+        @Override
+        public Optional<SocketChannel> accept() throws IOException {
+            return proxy.accept();
+        }
+
+        @Override
+        public SocketChannel connectAs(InetAddress client) throws IOException {
+            return proxy.connectAs(client);
+        }
+
+        @Override
+        public void makeCloseVisible(SocketChannel channel) throws IOException {
+            TransparentProxy.makeCloseVisible(channel);
+        }
+
+        @Override
+        public void close() throws IOException {
+            proxy.close();
+        }
+    }
+}

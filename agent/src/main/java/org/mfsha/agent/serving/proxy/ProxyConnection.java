@@ -1,0 +1,366 @@
+package org.mfsha.agent.serving.proxy;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.recovery.Client;
+import org.mfsha.moosefs.recovery.Framer;
+import org.mfsha.moosefs.recovery.RecoveryPolicy;
+import org.mfsha.moosefs.wire.Packet;
+import org.mfsha.moosefs.wire.ProtocolException;
+
+/**
+ * Relays one client connection and its upstream connection to mfsmaster through the {@link RecoveryPolicy}. Used only
+ * by the proxy's thread.
+ *
+ * <p>One socket is not read while the other socket's send buffer is full, which bounds memory use. The client sees the
+ * connection close only when it should reconnect. If mfsmaster closes the connection, the firewall hides that from the
+ * client, as it does without the proxy.
+ */
+final class ProxyConnection implements Client.Endpoint {
+    private static final Logger LOG = System.getLogger(ProxyConnection.class.getName());
+    private static final int BACKPRESSURE_BYTES = 16 * 1024;
+
+    /** The estimated heap size of an idle connection. */
+    private static final long IDLE_BYTES = 4_096;
+
+    /** Allows for one retransmitted SYN, in case mfsmaster's listen backlog was full. */
+    static final long CONNECT_TIMEOUT = Duration.ofSeconds(2).toNanos();
+
+    /**
+     * A healthy mfsmaster is assumed to have accepted a connection after this time, even if the client has sent no
+     * request that it would reply to.
+     */
+    private static final long ACCEPT_DELAY = Duration.ofMillis(50).toNanos();
+
+    /** How long a half-closed connection is kept. Both the client and mfsmaster drop an idle connection after 10 s. */
+    private static final long CLOSE_TIMEOUT = Duration.ofSeconds(10).toNanos();
+
+    private final Interceptor interceptor;
+    private final RecoveryPolicy policy;
+    private final Consumer<ProxyConnection> onOutput;
+    private final Client state;
+    private final Side client;
+    private final Side master;
+    private final InetSocketAddress peer;
+    private final long openedAt;
+    private long now;
+    private long deadline;
+    private boolean masterResponded;
+    private boolean refused;
+    private boolean handedOver;
+    private boolean closed;
+
+    /** One of the two sockets of a proxied connection, with its framing state and output buffer. */
+    private final class Side {
+        final SocketChannel channel;
+        final SelectionKey key;
+        final Framer framer;
+        final Outbox outbox = new Outbox();
+        boolean inputEnded;
+        boolean outputEnded;
+
+        Side(SocketChannel channel, Selector selector, Framer framer) throws IOException {
+            this.channel = channel;
+            this.framer = framer;
+            this.key = channel.register(selector, 0, ProxyConnection.this);
+        }
+
+        void read(ByteBuffer buffer) throws IOException {
+            if (channel.read(buffer.clear()) < 0) {
+                inputEnded = true;
+                deadline = now + CLOSE_TIMEOUT;
+            } else {
+                framer.feed(buffer.flip());
+            }
+        }
+
+        void write(boolean last) throws IOException {
+            if (!outputEnded) {
+                outbox.flush(channel);
+                if (last && outbox.readyBytes() == 0) {
+                    channel.shutdownOutput();
+                    outputEnded = true;
+                }
+            }
+        }
+
+        void select(Side other) {
+            boolean read = !inputEnded && (other.outputEnded || other.outbox.readyBytes() < BACKPRESSURE_BYTES);
+            boolean write = !outputEnded && outbox.readyBytes() > 0;
+            key.interestOps((read ? SelectionKey.OP_READ : 0) | (write ? SelectionKey.OP_WRITE : 0));
+        }
+    }
+
+    /**
+     * Starts relaying between an accepted client connection and mfsmaster.
+     *
+     * @param upstream a non-blocking channel that may still be connecting
+     * @param onOutput called when there is output for {@link #flush} to write
+     */
+    ProxyConnection(
+            SocketChannel downstream,
+            SocketChannel upstream,
+            Selector selector,
+            Interceptor interceptor,
+            RecoveryPolicy policy,
+            Consumer<ProxyConnection> onOutput)
+            throws IOException {
+        this.interceptor = interceptor;
+        this.policy = policy;
+        this.onOutput = onOutput;
+        this.peer = (InetSocketAddress) downstream.getRemoteAddress();
+        this.client = new Side(downstream, selector, new Framer(Framer.MAX_REQUEST_BYTES, new Requests()));
+        this.master = new Side(upstream, selector, new Framer(Integer.MAX_VALUE, new Replies()));
+        this.now = BootClock.nanos();
+        this.openedAt = now;
+        this.deadline = now + CONNECT_TIMEOUT;
+        this.state = policy.open(this, now);
+    }
+
+    /** Handles the readiness of one of this connection's sockets. The caller must {@link #flush} afterwards. */
+    void ready(SelectionKey key, ByteBuffer buffer, long time) {
+        now = time;
+        boolean connectable = key.isConnectable();
+        try {
+            if (connectable) {
+                master.channel.finishConnect();
+            } else if (key.isReadable()) {
+                (key.equals(client.key) ? client : master).read(buffer);
+            }
+        } catch (ProtocolException e) {
+            LOG.log(Level.WARNING, "recovery proxy: closing the connection from client {0}: {1}", peer, e.getMessage());
+            close(true);
+        } catch (IOException e) {
+            refused = connectable;
+            failed(e);
+        }
+    }
+
+    /**
+     * Writes the queued output, propagates end-of-stream in either direction, and updates the selector's interest sets.
+     */
+    void flush() {
+        if (closed) {
+            return;
+        }
+        try {
+            if (master.channel.isConnectionPending()) {
+                master.key.interestOps(SelectionKey.OP_CONNECT);
+                return;
+            }
+            master.write(client.inputEnded);
+            if (handedOver && !client.outputEnded) {
+                interceptor.makeCloseVisible(client.channel);
+            }
+            client.write(master.inputEnded || (handedOver && !client.outbox.isStreaming()));
+            if (client.inputEnded && master.inputEnded) {
+                policy.close(state, now);
+                closed = true;
+                release(false);
+            } else {
+                client.select(master);
+                master.select(client);
+            }
+        } catch (IOException e) {
+            failed(e);
+        }
+    }
+
+    /**
+     * Closes the connection after an I/O error. If mfsmaster has never replied, the close is made visible to the
+     * client, because the next leader does not know this connection and could not reset it.
+     */
+    private void failed(IOException e) {
+        LOG.log(Level.DEBUG, () -> "recovery proxy: the connection from client " + peer + " failed: " + e.getMessage());
+        close(!masterResponded);
+    }
+
+    /** Returns whether the upstream connection could not be established in time. */
+    boolean hasConnectTimedOut(long time) {
+        return master.channel.isConnectionPending() && time - deadline >= 0;
+    }
+
+    /** Returns whether establishing the upstream connection failed, in which case this connection is closed. */
+    boolean wasRefused() {
+        return refused;
+    }
+
+    /** Returns whether the connection has been half-closed or handed over for longer than {@link #CLOSE_TIMEOUT}. */
+    boolean hasCloseTimedOut(long time) {
+        return (client.inputEnded || master.inputEnded || handedOver) && time - deadline >= 0;
+    }
+
+    /** Returns whether the upstream connection may still be waiting in mfsmaster's listen backlog. */
+    boolean isConnecting(long time) {
+        return !masterResponded && time - openedAt < ACCEPT_DELAY;
+    }
+
+    boolean hasMasterResponded() {
+        return masterResponded;
+    }
+
+    boolean isProxiedSession() {
+        return state.isRegistered() && !handedOver;
+    }
+
+    /** Returns whether mfsmaster has authenticated the client. */
+    boolean isRegistered() {
+        return state.isRegistered();
+    }
+
+    OptionalLong resumedSession() {
+        return state.resumedSession();
+    }
+
+    InetAddress clientAddress() {
+        return peer.getAddress();
+    }
+
+    boolean isClosed() {
+        return closed;
+    }
+
+    long retainedBytes() {
+        return IDLE_BYTES
+                + state.retainedBytes()
+                + client.outbox.retainedBytes()
+                + client.framer.bufferedBytes()
+                + master.outbox.retainedBytes()
+                + master.framer.bufferedBytes();
+    }
+
+    /**
+     * Resets both sockets.
+     *
+     * @param visibly whether the client should see the reset and reconnect
+     */
+    void close(boolean visibly) {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        if (visibly) {
+            try {
+                interceptor.makeCloseVisible(client.channel);
+            } catch (IOException e) {
+                LOG.log(
+                        Level.WARNING,
+                        "recovery proxy: could not make the connection reset visible to client {0}, which will reconnect only after its timeout: {1}",
+                        peer,
+                        e.getMessage());
+            }
+        }
+        release(true);
+        policy.close(state, BootClock.nanos());
+    }
+
+    private void release(boolean reset) {
+        for (Side side : new Side[] {master, client}) {
+            try (SocketChannel channel = side.channel) {
+                if (reset && channel.isOpen()) {
+                    channel.setOption(StandardSocketOptions.SO_LINGER, 0);
+                }
+            } catch (IOException e) {
+                LOG.log(
+                        Level.DEBUG,
+                        () -> "recovery proxy: could not close a socket of client " + peer + ": " + e.getMessage());
+            }
+        }
+    }
+
+    @Override
+    public void toMaster(Packet packet) {
+        queue(master, packet);
+    }
+
+    @Override
+    public void toClient(Packet packet) {
+        queue(client, packet);
+    }
+
+    private void queue(Side side, Packet packet) {
+        if (!side.outputEnded) {
+            side.outbox.add(packet);
+            onOutput.accept(this);
+        }
+    }
+
+    @Override
+    public void handOver() {
+        handedOver = true;
+        deadline = BootClock.nanos() + CLOSE_TIMEOUT;
+        onOutput.accept(this);
+    }
+
+    @Override
+    public String toString() {
+        return peer.toString();
+    }
+
+    private final class Requests implements Framer.Sink {
+        private boolean forwarding;
+
+        @Override
+        public void message(Packet packet) throws ProtocolException {
+            policy.onRequest(state, packet, now);
+        }
+
+        @Override
+        public void streamStarts(int type, int id) throws ProtocolException {
+            forwarding = policy.onLongRequest(state, type, id, now);
+        }
+
+        @Override
+        public void streamBytes(ByteBuffer bytes) {
+            if (forwarding) {
+                master.outbox.stream(bytes);
+            }
+        }
+
+        @Override
+        public void streamEnds(int id) {
+            master.outbox.endStream();
+        }
+    }
+
+    private final class Replies implements Framer.Sink {
+        private boolean forwarding;
+
+        @Override
+        public void message(Packet packet) {
+            masterResponded = true;
+            policy.onReply(state, packet, now);
+        }
+
+        @Override
+        public void streamStarts(int type, int id) {
+            masterResponded = true;
+            forwarding = !handedOver;
+        }
+
+        @Override
+        public void streamBytes(ByteBuffer bytes) {
+            if (forwarding) {
+                client.outbox.stream(bytes);
+            }
+        }
+
+        @Override
+        public void streamEnds(int id) {
+            client.outbox.endStream();
+            policy.onLongReply(state, id, now);
+        }
+    }
+}

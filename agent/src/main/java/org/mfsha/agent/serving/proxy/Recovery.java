@@ -1,0 +1,354 @@
+package org.mfsha.agent.serving.proxy;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.Inet4Address;
+import java.net.InetSocketAddress;
+import java.nio.channels.Selector;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.stream.Stream;
+import org.mfsha.agent.cluster.codec.ClientConnection;
+import org.mfsha.agent.cluster.status.RecoveryStatus;
+import org.mfsha.agent.cluster.status.RecoveryStatus.Phase;
+import org.mfsha.agent.config.MasterConfig;
+import org.mfsha.linux.BootClock;
+import org.mfsha.linux.net.TcpConnections;
+import org.mfsha.linux.net.TransparentProxy;
+import org.mfsha.moosefs.recovery.RecoveryPolicy;
+import org.mfsha.moosefs.recovery.Registration;
+import org.mfsha.moosefs.takeover.InheritedState;
+import org.mfsha.moosefs.wire.MasterProbe;
+
+/**
+ * Manages the recovery of a newly promoted mfsmaster: proxies its clients, monitors chunk registration, and then
+ * enables chunk replication.
+ *
+ * <p>Call {@link #prepare} before the node acquires the virtual IP, {@link #start} when mfsmaster is listening, and
+ * {@link #close} when the node stops serving. A failure of the proxy never fails the takeover; it is reported by
+ * {@link #problems}. Thread-safe.
+ */
+public final class Recovery implements AutoCloseable {
+    private static final Logger LOG = System.getLogger(Recovery.class.getName());
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(3);
+
+    /**
+     * The outage duration that is assumed if the real one is unknown. It is long enough for clients to have reached
+     * their maximum retry delay.
+     */
+    private static final Duration UNKNOWN_OUTAGE = Duration.ofHours(1);
+
+    /**
+     * The last known state of the previous leader.
+     *
+     * @param chunkservers its last known connections to chunkservers
+     * @param clients its last known connections to clients
+     * @param lostHost its dotted IPv4 addresses if its host may be down, otherwise empty
+     * @param outage the time since it was last known to serve its clients; empty if it never reported its connections
+     */
+    public record Predecessor(
+            List<ClientConnection> chunkservers,
+            List<ClientConnection> clients,
+            Set<String> lostHost,
+            Optional<Duration> outage) {}
+
+    /** Enables chunk replication in mfsmaster. The call is retried after a failure. */
+    public interface ReplicationSwitch {
+        /** Enables replication. */
+        void enable() throws IOException;
+    }
+
+    /** The reasons why clients may temporarily be unable to reach mfsmaster. */
+    public enum Pause {
+        /** The lease has expired, and the guard has suspended mfsmaster. */
+        LEASE_LOST,
+        /** The firewall blocks the clients for a switchover. */
+        DRAINING
+    }
+
+    private record Running(long startedAt, RegistrationMonitor monitor, Optional<ProxyLoop> loop, Thread thread) {}
+
+    private final InetSocketAddress master;
+    private final List<ClientConnection> awaitedChunkservers;
+    private final List<ClientConnection> formerClients;
+    private final Registration.Expectation expectation;
+    private final Duration outage;
+    private final AbsentPeers absentPeers;
+    private final Optional<Interceptor> interceptor;
+    private final Set<Pause> pauses = EnumSet.noneOf(Pause.class);
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private volatile Optional<Running> running = Optional.empty();
+    private volatile Optional<String> proxyFailure = Optional.empty();
+    private volatile Optional<Duration> duration = Optional.empty();
+
+    private Recovery(InetSocketAddress master, Predecessor predecessor, MasterConfig config) {
+        this.master = master;
+        this.formerClients = predecessor.clients();
+        this.awaitedChunkservers = predecessor.chunkservers().stream()
+                .filter(connection -> !predecessor
+                        .lostHost()
+                        .contains(connection.client().getAddress().getHostAddress()))
+                .toList();
+        this.expectation = new Registration.Expectation(
+                awaitedChunkservers.size(),
+                predecessor.lostHost(),
+                Duration.ofMillis(config.chunkserverWaitMillis()),
+                Duration.ofSeconds(config.replicationsDelaySeconds()));
+        this.outage = predecessor.outage().orElse(UNKNOWN_OUTAGE);
+        this.absentPeers = new AbsentPeers(
+                Stream.concat(
+                                names("chunkserver", awaitedChunkservers, Set.of()),
+                                names("client", formerClients, predecessor.lostHost()))
+                        .toList(),
+                () -> connectedPeers(config.ports().chunkservers()));
+        this.interceptor = intercept();
+    }
+
+    private static Stream<String> names(String kind, List<ClientConnection> connections, Set<String> excluded) {
+        return connections.stream()
+                .map(connection -> connection.client().getAddress().getHostAddress())
+                .filter(address -> !excluded.contains(address))
+                .map(address -> kind + " " + address);
+    }
+
+    /**
+     * Lists the connected clients and chunkservers. A client counts only if it has a session, because a client that the
+     * exports refuse keeps reconnecting.
+     */
+    private List<String> connectedPeers(int chunkserverPort) throws IOException {
+        try (MasterProbe probe = MasterProbe.connectLocally(master, STOP_TIMEOUT)) {
+            return Stream.concat(
+                            probe.clients().clients().stream().map(client -> "client " + client.address()),
+                            TcpConnections.established((Inet4Address) master.getAddress(), Set.of(chunkserverPort))
+                                    .stream()
+                                    .map(connection -> "chunkserver "
+                                            + connection.remote().getAddress().getHostAddress()))
+                    .toList();
+        }
+    }
+
+    /** Starts intercepting connections to mfsmaster's client port. The connections are held until {@link #start}. */
+    public static Recovery prepare(InetSocketAddress master, Predecessor predecessor, MasterConfig config) {
+        return new Recovery(master, predecessor, config);
+    }
+
+    /** Loads and links the code that {@link #prepare} needs, so that this does not delay a takeover. */
+    public static void warmUp() {
+        try {
+            Selector.open().close();
+            TransparentProxy.warmUp();
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "the recovery proxy will not work on this host: {0}", e.getMessage());
+        }
+    }
+
+    private Optional<Interceptor> intercept() {
+        try {
+            return Optional.of(new Interceptor.Transparent(TransparentProxy.open(master)));
+        } catch (IOException e) {
+            proxyFailed(e);
+            return Optional.empty();
+        }
+    }
+
+    /** Returns whether client connections are intercepted. */
+    public boolean isProxying() {
+        return interceptor.isPresent();
+    }
+
+    /**
+     * Starts the recovery threads. Must be called only once.
+     *
+     * @param complete whether the changelog has every entry that the previous master acknowledged to clients
+     */
+    public void start(InheritedState inherited, boolean complete, ReplicationSwitch replication) {
+        long now = BootClock.nanos();
+        var monitor = new RegistrationMonitor(master, expectation, replication, closed);
+        Optional<ProxyLoop> loop = interceptor.map(sockets -> new ProxyLoop(
+                sockets,
+                new RecoveryPolicy(inherited, complete, outage, now),
+                monitor::progress,
+                formerClients.stream()
+                        .map(former -> former.client().getAddress())
+                        .toList()));
+        Thread polling = Thread.ofPlatform().daemon().name("registration").start(monitor::run);
+        Thread thread = Thread.ofPlatform().daemon().name("recovery-proxy").unstarted(() -> run(loop, polling, now));
+        running = Optional.of(new Running(now, monitor, loop, thread));
+        thread.start();
+        Thread.ofVirtual().name("absent-peers").start(() -> absentPeers.run(closed));
+    }
+
+    private void run(Optional<ProxyLoop> loop, Thread polling, long startedAt) {
+        try {
+            if (loop.isPresent()) {
+                loop.get().run();
+            }
+        } catch (IOException | RuntimeException e) {
+            proxyFailed(e);
+        } finally {
+            removeRules();
+        }
+        try {
+            while (closed.getCount() > 0 && !polling.join(Duration.ofMillis(100))) {
+                // Without the proxy, the recovery still lasts until registration has finished.
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        if (closed.getCount() > 0) {
+            duration = Optional.of(Duration.ofNanos(BootClock.nanos() - startedAt));
+            RecoveryStatus result = status();
+            LOG.log(
+                    Level.INFO,
+                    "recovery completed after {0} ms; all clients are connected directly; {1} requests were delayed",
+                    result.elapsedMillis(),
+                    result.delayedRequestsTotal());
+        }
+    }
+
+    private void proxyFailed(Exception e) {
+        LOG.log(Level.ERROR, "the recovery proxy failed; clients now connect to mfsmaster directly", e);
+        proxyFailure =
+                Optional.of(String.valueOf(e.getMessage()).lines().findFirst().orElse(e.toString()));
+    }
+
+    private void removeRules() {
+        try {
+            if (interceptor.isPresent()) {
+                interceptor.get().close();
+            }
+        } catch (IOException e) {
+            LOG.log(
+                    Level.WARNING,
+                    "could not remove the rules of the recovery proxy: {0}; clients that use source ports 512 to 1023 may be unable to connect until the agent is restarted",
+                    e.getMessage());
+        }
+    }
+
+    /** Returns the current progress, or the final result. Valid only after {@link #start}. */
+    public RecoveryStatus status() {
+        Running current = running.orElseThrow();
+        Optional<Duration> total = duration;
+        Registration.Progress progress = current.monitor().progress();
+        ProxyLoop.Counters counters = current.loop().map(ProxyLoop::counters).orElse(ProxyLoop.Counters.NONE);
+        Phase phase = total.isPresent()
+                ? Phase.COMPLETE
+                : counters.handingOver() ? Phase.HANDOVER : progress.settled() ? Phase.CLIENTS : Phase.REGISTRATION;
+        return new RecoveryStatus(
+                total.isEmpty(),
+                phase,
+                total.orElseGet(() -> Duration.ofNanos(BootClock.nanos() - current.startedAt()))
+                        .toMillis(),
+                current.monitor().duration().map(Duration::toMillis),
+                progress.chunkserversConnected(),
+                progress.chunkserversExpected(),
+                progress.copiesRegistered(),
+                progress.copiesExpected(),
+                progress.remaining().map(Duration::toMillis),
+                counters.proxiedClients(),
+                counters.proxiedClientsTotal(),
+                counters.delayedRequests(),
+                counters.delayedTotal(),
+                counters.resolvedCreates(),
+                proxyFailure);
+    }
+
+    /**
+     * Returns the problems to show to the operator. A failure of the proxy is listed for as long as this node is
+     * serving.
+     */
+    public List<String> problems() {
+        return Stream.concat(
+                        proxyFailure
+                                .map(
+                                        reason -> "the recovery proxy failed during this node's takeover (" + reason
+                                                + "): clients may have stalled, and concurrent appends may have overwritten each other; run `mfsha doctor` on this host")
+                                .stream(),
+                        Stream.concat(
+                                running.flatMap(current -> current.monitor().problem()).stream(),
+                                absentPeers.problem().stream()))
+                .toList();
+    }
+
+    /**
+     * Returns the established connections plus those of the previous leader's peers that are still expected to
+     * reconnect. If this leader also fails, its successor must wait for those peers as well.
+     */
+    public List<ClientConnection> withAwaitedPeers(List<ClientConnection> established) {
+        Running current = running.orElseThrow();
+        List<ClientConnection> awaited = new ArrayList<>();
+        if (!current.monitor().progress().finished()) {
+            awaited.addAll(awaitedChunkservers);
+        }
+        if (duration.isEmpty()
+                && !current.loop().map(loop -> loop.counters().handingOver()).orElse(false)) {
+            awaited.addAll(formerClients);
+        }
+        for (ClientConnection present : established) {
+            awaited.stream()
+                    .filter(former -> former.port() == present.port()
+                            && former.client()
+                                    .getAddress()
+                                    .equals(present.client().getAddress()))
+                    .findAny()
+                    .ifPresent(awaited::remove);
+        }
+        return Stream.concat(established.stream(), awaited.stream()).toList();
+    }
+
+    /**
+     * Returns the duration of the outage before this takeover while clients may still be in a retry delay caused by it,
+     * and zero afterwards. If this leader also fails, its successor must allow for those delays.
+     */
+    public Duration unresolvedOutage() {
+        return running.flatMap(Running::loop).filter(ProxyLoop::awaitsResends).isPresent() ? outage : Duration.ZERO;
+    }
+
+    /**
+     * Records that clients cannot reach mfsmaster for the given reason, or that this reason no longer applies. The
+     * proxy's timeouts are suspended while any reason applies.
+     */
+    public synchronized void paused(Pause reason, boolean isPaused) {
+        if (isPaused) {
+            pauses.add(reason);
+        } else {
+            pauses.remove(reason);
+        }
+        running.flatMap(Running::loop).ifPresent(loop -> loop.suspended(!pauses.isEmpty()));
+    }
+
+    /**
+     * Waits until the proxy has relayed everything that mfsmaster has sent so far, or until the deadline
+     * ({@code CLOCK_BOOTTIME}).
+     */
+    public void awaitRelayed(long deadlineNanos) throws InterruptedException {
+        Running current = running.orElseThrow();
+        if (current.loop().isPresent() && current.loop().get().counters().proxiedClients() > 0) {
+            current.loop().get().awaitRelayed(deadlineNanos);
+        }
+    }
+
+    /** Closes all proxied connections without notifying the clients, and removes the interception rules. */
+    @Override
+    public void close() {
+        closed.countDown();
+        running.ifPresentOrElse(Recovery::stop, this::removeRules);
+    }
+
+    private static void stop(Running current) {
+        current.loop().ifPresent(ProxyLoop::stop);
+        try {
+            if (!current.thread().join(STOP_TIMEOUT)) {
+                LOG.log(Level.WARNING, "the recovery proxy did not stop within {0} s", STOP_TIMEOUT.toSeconds());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,161 @@
+package org.mfsha.agent.serving.proxy;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.recovery.Registration;
+import org.mfsha.moosefs.wire.ChunkserverList;
+import org.mfsha.moosefs.wire.MasterProbe;
+import org.mfsha.moosefs.wire.ProtocolException;
+
+/**
+ * Polls mfsmaster for the progress of chunk registration, which mfsmaster does not announce, and enables chunk
+ * replication when registration has finished. {@link #run} needs a dedicated thread; the other methods may be called by
+ * any thread.
+ */
+final class RegistrationMonitor {
+    private static final Logger LOG = System.getLogger(RegistrationMonitor.class.getName());
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
+
+    /**
+     * The polling interval while chunkservers are connecting. It is short because client writes are delayed until a
+     * poll shows that all chunkservers are connected.
+     */
+    private static final long CONNECT_INTERVAL_MILLIS = 10;
+
+    private static final long INTERVAL_MILLIS = 100;
+
+    private final InetSocketAddress master;
+    private final Registration.Expectation expectation;
+    private final Recovery.ReplicationSwitch replication;
+    private final CountDownLatch closed;
+    private volatile Registration.Progress progress = Registration.Progress.NONE;
+    private volatile Optional<Duration> duration = Optional.empty();
+    private volatile Optional<String> problem = Optional.empty();
+    private Optional<MasterProbe> probe = Optional.empty();
+    private boolean replicating;
+
+    /**
+     * Creates the monitor; {@link #run} starts it.
+     *
+     * @param closed released when the node stops serving
+     */
+    RegistrationMonitor(
+            InetSocketAddress master,
+            Registration.Expectation expectation,
+            Recovery.ReplicationSwitch replication,
+            CountDownLatch closed) {
+        this.master = master;
+        this.expectation = expectation;
+        this.replication = replication;
+        this.closed = closed;
+    }
+
+    Registration.Progress progress() {
+        return progress;
+    }
+
+    /** Returns how long registration took, or empty while it is in progress. */
+    Optional<Duration> duration() {
+        return duration;
+    }
+
+    /** Returns the error, if any, that prevents the monitor from reading the progress or from enabling replication. */
+    Optional<String> problem() {
+        return problem;
+    }
+
+    /** Polls until replication is enabled and has settled, or until the node stops serving. */
+    void run() {
+        long startedAt = BootClock.nanos();
+        var registration = new Registration(expectation, startedAt);
+        try {
+            do {
+                if (duration.isEmpty()) {
+                    sample(registration);
+                }
+                progress = registration.progress(BootClock.nanos());
+                if (progress.finished() && duration.isEmpty()) {
+                    finished(Duration.ofNanos(BootClock.nanos() - startedAt));
+                }
+                if (progress.finished() && !replicating) {
+                    enableReplication(registration);
+                }
+            } while (!progress.settled()
+                    && !closed.await(
+                            progress.writable() ? INTERVAL_MILLIS : CONNECT_INTERVAL_MILLIS, TimeUnit.MILLISECONDS));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            disconnect();
+        }
+    }
+
+    private void sample(Registration registration) {
+        try {
+            if (probe.isEmpty()) {
+                probe = Optional.of(MasterProbe.connectLocally(master, REQUEST_TIMEOUT));
+            }
+            ChunkserverList chunkservers = probe.get().chunkservers();
+            registration.observe(chunkservers, probe.get().chunkProgress(), BootClock.nanos());
+        } catch (ProtocolException e) {
+            report(
+                    "could not decode the chunk registration progress reported by mfsmaster, so recovery will end only when its timeouts expire: "
+                            + e.getMessage());
+            disconnect();
+        } catch (IOException e) {
+            // An unresponsive mfsmaster is reported by the health check.
+            LOG.log(Level.DEBUG, () -> "could not poll the chunk registration progress: " + e.getMessage());
+            registration.unreachable(BootClock.nanos());
+            disconnect();
+        }
+    }
+
+    private void finished(Duration elapsed) {
+        duration = Optional.of(elapsed);
+        LOG.log(
+                progress.chunkserversConnected() < progress.chunkserversExpected() ? Level.WARNING : Level.INFO,
+                "chunk registration finished after {0} ms: {1} of {2} chunkservers, {3} of {4} chunk copies",
+                elapsed.toMillis(),
+                progress.chunkserversConnected(),
+                progress.chunkserversExpected(),
+                progress.copiesRegistered(),
+                progress.copiesExpected());
+    }
+
+    private void enableReplication(Registration registration) {
+        try {
+            replication.enable();
+            replicating = true;
+            registration.replicationAllowed(BootClock.nanos());
+            problem = Optional.empty();
+            LOG.log(Level.INFO, "chunk replication is enabled");
+        } catch (IOException e) {
+            report("could not enable chunk replication, retrying: " + e.getMessage());
+        }
+    }
+
+    private void report(String message) {
+        if (!problem.equals(Optional.of(message))) {
+            LOG.log(Level.ERROR, message);
+        }
+        problem = Optional.of(message);
+    }
+
+    private void disconnect() {
+        try {
+            if (probe.isPresent()) {
+                probe.get().close();
+            }
+        } catch (IOException e) {
+            LOG.log(Level.DEBUG, () -> "could not close the connection to mfsmaster: " + e.getMessage());
+        }
+        probe = Optional.empty();
+    }
+}

@@ -1,0 +1,127 @@
+package org.mfsha.agent.storage;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Optional;
+import java.util.zip.CRC32;
+
+/**
+ * Reads and atomically replaces small text files. After a crash or power failure, a file has either its old or its new
+ * contents: the data is written to a temporary file, fsynced and renamed, and then the directory is fsynced. The last
+ * line is a checksum of the preceding lines.
+ *
+ * <p>Writes do not follow symbolic links, because the agent runs as root and some files are in directories that
+ * mfsmaster's user can write to.
+ */
+public final class DurableFile {
+    private static final String CHECKSUM = "crc32 ";
+
+    private DurableFile() {}
+
+    /** Replaces a file and fsyncs it before returning. */
+    public static void write(Path file, List<String> lines) throws IOException {
+        Path temporary = sibling(file, ".new");
+        Files.deleteIfExists(temporary); // left by a crash, or planted by another user
+        writeAndSync(temporary, encode(lines), StandardOpenOption.CREATE_NEW);
+        replace(temporary, file);
+        fsync(file.toAbsolutePath().getParent());
+    }
+
+    /**
+     * Replaces a file like {@link #write}, but also works on a full disk. The previous version of the file is retained
+     * as {@code FILE.spare}, and the next call reuses its blocks if the file system overwrites in place (ext4, XFS).
+     * Use only in directories that no other user can write to.
+     *
+     * @param lines the contents; more than 4 KiB requires new blocks and can fail on a full disk
+     */
+    public static void rewrite(Path file, List<String> lines) throws IOException {
+        Path spare = sibling(file, ".spare");
+        Path previous = sibling(file, ".former");
+        if (Files.exists(spare)) {
+            Files.deleteIfExists(previous); // a hard link to the file, left by a crash
+        } else if (Files.exists(previous)) {
+            replace(previous, spare);
+        }
+        writeAndSync(spare, encode(lines), StandardOpenOption.CREATE);
+        if (Files.exists(file)) {
+            Files.createLink(previous, file);
+            replace(spare, file);
+            replace(previous, spare);
+        } else {
+            replace(spare, file);
+            writeAndSync(spare, new byte[] {'\n'}, StandardOpenOption.CREATE); // preallocates a block
+        }
+        fsync(file.toAbsolutePath().getParent());
+    }
+
+    private static Path sibling(Path file, String suffix) {
+        return file.resolveSibling(file.getFileName() + suffix);
+    }
+
+    private static byte[] encode(List<String> lines) {
+        String body = String.join("\n", lines) + "\n";
+        return (body + CHECKSUM + checksum(body) + "\n").getBytes(StandardCharsets.UTF_8);
+    }
+
+    private static void writeAndSync(Path file, byte[] bytes, StandardOpenOption creation) throws IOException {
+        try (FileChannel out = FileChannel.open(file, creation, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)) {
+            ByteBuffer buffer = ByteBuffer.wrap(bytes);
+            while (buffer.hasRemaining()) {
+                out.write(buffer);
+            }
+            if (out.size() > bytes.length) {
+                out.truncate(bytes.length);
+            }
+            out.force(true);
+        }
+    }
+
+    private static void replace(Path source, Path target) throws IOException {
+        Files.move(source, target, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    }
+
+    /**
+     * Returns the lines of a file without the checksum line, or empty if the file does not exist.
+     *
+     * @throws IOException if the checksum does not match
+     */
+    public static Optional<List<String>> read(Path file) throws IOException {
+        if (Files.notExists(file)) {
+            return Optional.empty();
+        }
+        if (!Files.isRegularFile(file)) { // Opening or reading a special file could block forever.
+            throw new IOException(
+                    file + ": not a regular file (for example, a FIFO); mfsha did not create it, remove it");
+        }
+        List<String> lines = Files.readAllLines(file, StandardCharsets.UTF_8);
+        if (lines.isEmpty()) {
+            throw new IOException(file + ": file is empty");
+        }
+        List<String> body = lines.subList(0, lines.size() - 1);
+        if (!lines.getLast().equals(CHECKSUM + checksum(String.join("\n", body) + "\n"))) {
+            throw new IOException(file + ": file is corrupt (checksum mismatch)");
+        }
+        return Optional.of(List.copyOf(body));
+    }
+
+    /** Fsyncs a directory, so that the creation, renaming and deletion of its files are durable. */
+    public static void fsync(Path directory) throws IOException {
+        try (FileChannel handle = FileChannel.open(directory, StandardOpenOption.READ)) {
+            handle.force(true);
+        }
+    }
+
+    private static String checksum(String body) {
+        var crc = new CRC32();
+        crc.update(body.getBytes(StandardCharsets.UTF_8));
+        return Long.toHexString(crc.getValue());
+    }
+}

@@ -1,0 +1,56 @@
+package org.mfsha.agent.storage;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HashSet;
+import java.util.List;
+
+/**
+ * The election settings that must be identical on all nodes. Two quorums are guaranteed to intersect only if they are
+ * drawn from the same voters, and a voter waits long enough for a lease to expire only if it uses the same lease
+ * duration. Immutable.
+ *
+ * @param voters the names of all nodes, sorted
+ * @param leaseMillis the lease duration
+ */
+public record ElectionSettings(List<String> voters, long leaseMillis) {
+    public ElectionSettings {
+        voters = voters.stream().sorted().toList();
+    }
+
+    /** Returns the settings hash, which covers the voters and the lease duration. */
+    public long settingsHash() {
+        return hash(String.join(",", voters) + " " + leaseMillis);
+    }
+
+    /**
+     * Returns a settings hash that covers only the lease duration. It applies when the membership was changed at
+     * runtime: the membership then belongs to an epoch, and a campaigning node learns it from the voters.
+     */
+    public long leaseHash() {
+        return hash("lease " + leaseMillis);
+    }
+
+    private static long hash(String settings) {
+        try {
+            byte[] text = settings.getBytes(StandardCharsets.US_ASCII);
+            return ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(text))
+                    .getLong();
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("SHA-256 is not available in this Java runtime", e);
+        }
+    }
+
+    /** Returns whether every quorum under these settings shares a voter with every quorum under the other settings. */
+    public boolean overlaps(ElectionSettings other) {
+        var all = new HashSet<>(voters);
+        all.addAll(other.voters);
+        return quorum() + other.quorum() > all.size();
+    }
+
+    private int quorum() {
+        return voters.size() / 2 + 1;
+    }
+}

@@ -1,0 +1,124 @@
+package org.mfsha.agent.storage;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.takeover.RejectedEntry;
+
+/**
+ * Tracks the changelog entry that prevents this node from running a standby because mfsmaster cannot replay it, and
+ * persists the list of entries to skip. Thread-safe.
+ */
+public final class RejectedEntries {
+    private static final Logger LOG = System.getLogger(RejectedEntries.class.getName());
+    private static final String HEADER = "mfsha skipped-entries 1";
+
+    private final Path file;
+    private volatile List<RejectedEntry> skipped = List.of();
+    private volatile Optional<RejectedEntry> blocking = Optional.empty();
+    private volatile long unloadableVersion;
+    private volatile long lastRejectedVersion;
+
+    /** @throws IOException if the file exists and is corrupt */
+    RejectedEntries(Path file) throws IOException {
+        this.file = file;
+        List<String> lines = DurableFile.read(file).orElse(List.of(HEADER));
+        List<RejectedEntry> entries = new ArrayList<>();
+        for (String line : lines.subList(1, lines.size())) {
+            String[] fields = line.split(" ", 3);
+            if (!lines.getFirst().equals(HEADER) || fields.length != 3 || !fields[0].matches("[0-9]{1,18}")) {
+                throw new IOException(file + ": invalid line '" + line + "'; delete the file");
+            }
+            entries.add(new RejectedEntry(Long.parseLong(fields[0]), fields[1], fields[2]));
+        }
+        skipped = List.copyOf(entries);
+    }
+
+    /**
+     * Records an entry that a standby's mfsmaster has rejected. If the entry had no effect on the leader, it is skipped
+     * from now on.
+     */
+    public synchronized void rejected(RejectedEntry entry) {
+        blocking = Optional.of(entry);
+        lastRejectedVersion = entry.version();
+        if (entry.hadNoEffect()) {
+            try {
+                skip(entry.version());
+            } catch (IOException e) {
+                LOG.log(
+                        Level.ERROR,
+                        "could not persist the decision to skip changelog entry {0}: {1}",
+                        entry.version(),
+                        e.getMessage());
+            }
+        }
+    }
+
+    /** Records that mfsmaster cannot load the checkpoint with this version because of its contents. */
+    public void unloadable(long version) {
+        unloadableVersion = version;
+    }
+
+    /**
+     * Clears the recorded failures. Called when a standby has been built, or when there is a new leader, whose history
+     * may differ.
+     */
+    public synchronized void clear() {
+        blocking = Optional.empty();
+        unloadableVersion = 0;
+        lastRejectedVersion = 0;
+    }
+
+    /** Returns the most recently rejected entry, unless it has been skipped or is no longer needed. */
+    public Optional<RejectedEntry> blocking() {
+        return blocking;
+    }
+
+    /** Returns the lowest checkpoint version that avoids the recorded failures, or 1 if there are none. */
+    public long minCheckpointVersion() {
+        return Math.max(unloadableVersion, blocking.map(RejectedEntry::version).orElse(0L)) + 1;
+    }
+
+    /**
+     * Returns a version like {@link #minCheckpointVersion}, but one that also avoids a skipped entry, because similar entries
+     * may follow it.
+     */
+    public long preferredCheckpointVersion() {
+        return Math.max(minCheckpointVersion(), lastRejectedVersion + 1);
+    }
+
+    /**
+     * Skips the {@link #blocking} entry in all future replays on this node.
+     *
+     * @throws IOException if the blocking entry does not have this version, or the decision cannot be persisted
+     */
+    public synchronized RejectedEntry skip(long version) throws IOException {
+        RejectedEntry entry = blocking.filter(known -> known.version() == version)
+                .orElseThrow(() -> new IOException("entry " + version + " does not block this node's standby"
+                        + blocking.map(known -> "; " + known.describe()).orElse("")));
+        List<RejectedEntry> entries = new ArrayList<>(skipped);
+        entries.add(entry);
+        List<String> lines = new ArrayList<>(List.of(HEADER));
+        entries.forEach(each -> lines.add(each.version() + " " + each.head() + " " + each.reason()));
+        DurableFile.write(file, lines);
+        skipped = List.copyOf(entries);
+        blocking = Optional.empty();
+        LOG.log(Level.WARNING, "{0}; this entry will be skipped from now on", entry.describe());
+        return entry;
+    }
+
+    /** Returns whether an entry is in the skip list and must be masked. */
+    public boolean isSkipped(ChangelogEntry line) {
+        for (RejectedEntry entry : skipped) {
+            if (entry.matches(line)) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,31 @@
+package org.mfsha.agent.storage;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/** Allocates the session number, a persistent counter that increases with every start of the agent. */
+public final class SessionNumber {
+    private static final String FILE = "session";
+
+    private SessionNumber() {}
+
+    /** Returns whether no session number has been allocated yet. */
+    static boolean isFirst(Path dataPath) {
+        return Files.notExists(dataPath.resolve(FILE));
+    }
+
+    /** Allocates the next session number and fsyncs it before returning. */
+    public static long next(Path dataPath) throws IOException {
+        Path file = dataPath.resolve(FILE);
+        List<String> lines = DurableFile.read(file).orElse(List.of("0"));
+        try {
+            long next = Long.parseLong(lines.getFirst()) + 1;
+            DurableFile.rewrite(file, List.of(Long.toString(next)));
+            return next;
+        } catch (NumberFormatException e) {
+            throw new IOException(file + ": file does not contain a valid session number", e);
+        }
+    }
+}

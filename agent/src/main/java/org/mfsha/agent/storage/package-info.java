@@ -1,0 +1,21 @@
+/**
+ * Manages a node's persistent state: the voter state, the replicas of the metadata, and the lineage of each replica.
+ * <pre>
+ * DATA_PATH/voter-state         this node's promised and accepted epochs; fsynced before it replies
+ * DATA_PATH/election-settings   the election settings that this node last used
+ * DATA_PATH/session             the session number of the current agent process
+ * DATA_PATH/replicas/N/         one directory per replica, never shared with an earlier term as leader:
+ *     metadata.mfs.back         a checkpoint
+ *     changelog.0.mfs           all changelog entries since the checkpoint
+ *     mfsha.lineage             the epochs that these entries belong to
+ * DATA_PATH/leader-log/         the leader's copy of the entries that its mfsmaster writes, by epoch
+ * DATA_PATH/archive/            old checkpoints and all entries (package {@code backup.archive})
+ * </pre>
+ *
+ * <p>Checkpoints and changelogs are ordinary MooseFS files. Running {@code mfsmaster -a} in a copy of a replica
+ * directory restores the metadata without mfsha.
+ *
+ * <p>The subpackage {@link org.mfsha.agent.storage.progress} measures the progress of tasks that read or write large
+ * files.
+ */
+package org.mfsha.agent.storage;

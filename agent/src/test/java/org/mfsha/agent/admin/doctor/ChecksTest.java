@@ -1,0 +1,57 @@
+package org.mfsha.agent.admin.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Test;
+import org.mfsha.agent.config.Problem;
+
+/** Tests the configuration check, and that every doctor check has examples for the reference documentation. */
+final class ChecksTest {
+    /**
+     * The reference documentation is generated from these examples. Checks that have no message texts of their own are
+     * exempt.
+     */
+    @Test
+    void findingExamplesCoverEveryCheck() throws IOException {
+        List<String> withoutOwnMessages = List.of("ConfigurationCheck", "KeyCheck", "OldestClientCheck", "CheckFailed");
+        Path sources = Path.of(System.getProperty("mfsha.root"), "agent/src/main/java/org/mfsha/agent/admin/doctor");
+        try (Stream<Path> files = Files.list(sources)) {
+            for (Path file : files.toList()) {
+                String name = file.getFileName().toString().replace(".java", "");
+                if (Files.readString(file).contains("implements Check {") && !withoutOwnMessages.contains(name)) {
+                    assertThat(FindingExamples.checks())
+                            .filteredOn(
+                                    check -> check.getClass().getSimpleName().equals(name))
+                            .as(name)
+                            .isNotEmpty()
+                            .allSatisfy(check -> assertThat(check.findings()).isNotEmpty());
+                }
+            }
+        }
+    }
+
+    @Nested
+    final class Configuration {
+        private static final Path FILE = Path.of("/etc/mfs/mfsha.cfg");
+
+        @Test
+        void mapsConfigurationProblemsToCriticalOrWarningFindings() {
+            var critical = new Problem(
+                    FILE, 7, "a cluster with 2 voter(s) cannot tolerate any failure", "add a witness", true);
+            var warning = new Problem(FILE, 0, "4 voters tolerate no more failures than 3", "add a witness", false);
+            assertThat(new ConfigurationCheck(List.of(critical, warning), "").findings())
+                    .extracting(Finding::severity)
+                    .containsExactly(Severity.CRITICAL, Severity.WARNING);
+            assertThat(new ConfigurationCheck(List.of(critical), "").findings())
+                    .extracting(Finding::toMessage)
+                    .as("same text as in the agent's status")
+                    .containsExactly(critical.toString());
+        }
+    }
+}

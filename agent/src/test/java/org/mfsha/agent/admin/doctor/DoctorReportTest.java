@@ -1,0 +1,76 @@
+package org.mfsha.agent.admin.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.mfsha.agent.cluster.status.Status;
+import org.mfsha.agent.cluster.status.StatusExamples;
+
+final class DoctorReportTest {
+    private record StubCheck(String subject, List<Finding> findings) implements Check {}
+
+    private static final Finding SLOW = Finding.warning("it is slow", "clients wait", "");
+    private static final Finding BROKEN = Finding.critical("it is broken", "nothing works", "fix it");
+
+    private static Status status(Optional<String> leader, long epoch, List<String> problems) {
+        return StatusExamples.of("m1", leader, "no hot standby", epoch, List.of(), problems);
+    }
+
+    @Test
+    void sortsFindingsBySeverityAndRemovesDuplicates() {
+        DoctorReport report = DoctorReport.of(List.of(
+                new StubCheck("speed", List.of(SLOW)),
+                new StubCheck("ports", List.of()),
+                new StubCheck("agent", List.of(SLOW, BROKEN))));
+
+        assertThat(report.findings()).containsExactly(BROKEN, SLOW);
+        assertThat(report.passed()).containsExactly("ports");
+        assertThat(report.worst()).contains(Severity.CRITICAL);
+        assertThat(report.text()).isEqualTo("""
+                CRITICAL  it is broken
+                          nothing works
+                          -> fix it
+
+                WARNING   it is slow
+                          clients wait
+
+                Passed:   ports
+                """);
+        assertThat(report.toMap()).containsEntry("worst", "critical");
+    }
+
+    @Test
+    void omitsAgentProblemThatDuplicatesAnotherFinding() {
+        var agent = new AgentCheck(Optional.of(status(Optional.of("m1"), 1, List.of(SLOW.toMessage()))), "", true);
+
+        assertThat(DoctorReport.of(List.of(new StubCheck("speed", List.of(SLOW)), agent))
+                        .findings())
+                .containsExactly(SLOW);
+    }
+
+    @Test
+    void unresponsiveAgentIsCriticalOnlyIfItHasRunBefore() {
+        assertThat(new AgentCheck(Optional.empty(), "no socket", true).findings())
+                .singleElement()
+                .returns(Severity.CRITICAL, Finding::severity);
+        assertThat(new AgentCheck(Optional.empty(), "no socket", false).findings())
+                .singleElement()
+                .returns(Severity.NOTE, Finding::severity);
+    }
+
+    @Test
+    void missingLeaderOrStandbyIsCriticalOnceClusterHasHadLeader() {
+        assertThat(new AgentCheck(Optional.of(status(Optional.empty(), 3, List.of())), "", true).findings())
+                .singleElement()
+                .returns(Severity.CRITICAL, Finding::severity);
+        assertThat(new AgentCheck(Optional.of(status(Optional.empty(), 0, List.of())), "", true).findings())
+                .singleElement()
+                .returns(Severity.WARNING, Finding::severity);
+        assertThat(new AgentCheck(Optional.of(status(Optional.of("m1"), 3, List.of(Status.NO_STANDBY))), "", true)
+                        .findings())
+                .singleElement()
+                .returns(Severity.CRITICAL, Finding::severity);
+    }
+}

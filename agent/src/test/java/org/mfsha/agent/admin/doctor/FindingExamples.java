@@ -1,0 +1,126 @@
+package org.mfsha.agent.admin.doctor;
+
+import java.net.Inet4Address;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.mfsha.agent.cluster.status.Status;
+import org.mfsha.agent.cluster.status.StatusExamples;
+import org.mfsha.agent.config.SettingsFile;
+import org.mfsha.agent.master.MemoryRequirement;
+import org.mfsha.linux.net.Listeners.Listener;
+import org.mfsha.moosefs.config.MasterConfigFile;
+import org.mfsha.moosefs.config.MasterPorts;
+import org.mfsha.moosefs.wire.ChunkserverList;
+import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
+import org.mfsha.moosefs.wire.ClientList;
+import org.mfsha.moosefs.wire.ClientList.Client;
+import org.mfsha.moosefs.wire.MasterInfo;
+import org.mfsha.moosefs.wire.MooseVersion;
+
+/** Provides examples of all findings that the doctor can report, by running its checks on deliberately bad inputs. */
+public final class FindingExamples {
+    private static final long GIB = 1L << 30;
+    private static final Path MFS = Path.of("/var/lib/mfs");
+    private static final Path DATA_PATH = Path.of("/var/lib/mfsha");
+    private static final Path CFG = Path.of("/etc/mfs/mfsmaster.cfg");
+    private static final Path CHUNKSERVER = Path.of("/etc/mfs/mfschunkserver.cfg");
+    private static final Inet4Address VIRTUAL_IP = Inet4Address.ofLiteral("10.77.0.100");
+    private static final Inet4Address NODE_ADDRESS = Inet4Address.ofLiteral("10.77.0.11");
+    private static final MooseVersion OLD = new MooseVersion(3, 0, 117);
+    private static final MooseVersion NEW = new MooseVersion(4, 57, 5);
+
+    private FindingExamples() {}
+
+    /** Returns all example findings, most severe first. */
+    public static List<Finding> sortedBySeverity() {
+        return DoctorReport.of(checks()).findings();
+    }
+
+    static List<Check> checks() {
+        Instant now = Instant.parse("2026-12-17T09:30:30Z");
+        return List.of(
+                new AgentCheck(Optional.empty(), "", true),
+                new AgentCheck(Optional.empty(), "clocks, keys and settings of the other nodes", false),
+                new AgentCheck(Optional.of(leaderless(3)), "", true),
+                new AgentCheck(Optional.of(leaderless(0)), "", true),
+                new VoterStateCheck(DATA_PATH, "tmpfs"),
+                new BootAddressCheck(VIRTUAL_IP, List.of(Path.of("/etc/network/interfaces"))),
+                new DataPathCheck(DATA_PATH, true),
+                new DiskCheck(DATA_PATH, 5 * GIB, 2 * GIB, 0, 20 * GIB),
+                new DiskCheck(DATA_PATH, 20 * GIB, 2 * GIB, 0, 20 * GIB),
+                ContainerExportsCheckTest.check("10.77.0.0/24"),
+                new DriftCheck("m2", files("m1", "A = 1"), files("m2", "A = 2")),
+                new EmergencySavesCheck(List.of(Path.of("/tmp/metadata.mfs.emergency"))),
+                new ExportsCheck(Path.of("/etc/mfs/mfsexports.cfg"), 0),
+                new ChunkserverConfigCheck(
+                        CHUNKSERVER,
+                        Optional.empty(),
+                        "10.77.0.11",
+                        Optional.of(NODE_ADDRESS),
+                        Optional.of(VIRTUAL_IP),
+                        false),
+                new ExistingMetadataCheck(MFS, false, true, true, false, now),
+                new ExistingMetadataCheck(MFS, false, true, false, false, now),
+                new ExistingMetadataCheck(MFS, true, false, true, false, now),
+                new ClockCheck("kvm-clock"),
+                new KernelCheck(
+                        true,
+                        Optional.of("Function not implemented"),
+                        Optional.of("syntax error"),
+                        Optional.of("No such file or directory"),
+                        Optional.of("Operation not supported")),
+                new MasterConfigCheck(CFG, MasterPorts.DEFAULT, NODE_ADDRESS, Optional.empty(), "Permission denied"),
+                new MasterConfigCheck(
+                        CFG,
+                        MasterPorts.DEFAULT,
+                        NODE_ADDRESS,
+                        Optional.of(
+                                MasterConfigFile.parse("MATOCL_LISTEN_PORT = 9521\nMATOML_LISTEN_HOST = 127.0.0.1\n")),
+                        ""),
+                new MemoryCheck(new MemoryRequirement(2 * GIB, GIB), true),
+                new MemoryCheck(new MemoryRequirement(2 * GIB, 2 * GIB), false),
+                new NameResolutionCheck(Optional.empty(), VIRTUAL_IP),
+                new NameResolutionCheck(Optional.of(NODE_ADDRESS), VIRTUAL_IP),
+                new PortsCheck(
+                        List.of(new Listener(9430, 5, "java"), new Listener(9421, 77, "mfsmaster")),
+                        9430,
+                        OptionalLong.empty()),
+                serving(List.of(new Chunkserver("10.77.0.31", NEW, false, false)), List.of(), true),
+                serving(List.of(new Chunkserver("10.77.0.31", OLD, true, false)), List.of(), false),
+                serving(
+                        List.of(new Chunkserver("10.77.0.31", new MooseVersion(4, 59, 2), true, false)),
+                        List.of(),
+                        false),
+                serving(List.of(), List.of(new Client("10.77.0.41", OLD)), false),
+                new StrandedPeersCheck(
+                        List.of("client 127.0.0.1 connects to 127.0.0.1"), Inet4Address.ofLiteral("10.0.0.100")),
+                new UnitsCheck(Optional.of("moosefs-master"), true, "mfsha", true, false),
+                VersionsCheck.ofHost("m1", "version: 5.0.1-1 ; build: 1"),
+                new VersionsCheck(Optional.of("m1"), Map.of("m1", NEW), Map.of("m1", NEW, "m2", OLD)),
+                new VersionsCheck(Optional.of("m1"), Map.of("m1", OLD, "m2", NEW), Map.of("m1", OLD, "m2", NEW)));
+    }
+
+    private static Status leaderless(long epoch) {
+        return StatusExamples.of(
+                "m1", Optional.empty(), "`mfsha status` shows the reason", epoch, List.of(), List.of());
+    }
+
+    private static NodeFiles files(String node, String setting) {
+        return new NodeFiles(
+                node,
+                "",
+                Map.of(SettingsFile.EXPORTS, setting, SettingsFile.TOPOLOGY, setting, SettingsFile.MASTER, setting));
+    }
+
+    private static ServingCheck serving(List<Chunkserver> servers, List<Client> clients, boolean degraded) {
+        return new ServingCheck(
+                new MasterInfo(NEW, 7, degraded),
+                new ChunkserverList(servers),
+                degraded ? 3 : 0,
+                new ClientList(clients));
+    }
+}

@@ -1,0 +1,248 @@
+package org.mfsha.agent.admin.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.mfsha.agent.admin.doctor.CheckFixtures.VIRTUAL_IP;
+import static org.mfsha.agent.admin.doctor.CheckFixtures.onlyFinding;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.master.MemoryRequirement;
+import org.mfsha.linux.net.Listeners.Listener;
+
+/** Tests the doctor checks of the host: kernel, storage, ports, memory, boot configuration and systemd units. */
+final class HostChecksTest {
+    private static final long GIB = 1L << 30;
+
+    @Nested
+    final class Kernel {
+        @Test
+        void acceptsKernelWithAllFeaturesAndNonlocalBindDisabled() {
+            assertThat(new KernelCheck(false, Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty())
+                            .findings())
+                    .isEmpty();
+        }
+
+        @Test
+        void missingProxySupportIsOnlyWarningBecauseNodeCanStillTakeOver() {
+            var check =
+                    new KernelCheck(false, Optional.empty(), Optional.empty(), Optional.of("tproxy"), Optional.empty());
+
+            assertThat(check.findings()).singleElement().satisfies(finding -> {
+                assertThat(finding.severity()).isEqualTo(Severity.WARNING);
+                assertThat(finding.toMessage()).contains("CONFIG_NFT_TPROXY");
+            });
+        }
+
+        @Test
+        void reportsEachKernelProblemAsCriticalWithRemedy() {
+            assertThat(new KernelCheck(
+                                    true,
+                                    Optional.of("fanotify_init: Function not implemented"),
+                                    Optional.of("syntax error"),
+                                    Optional.empty(),
+                                    Optional.of("SOCK_DESTROY"))
+                            .findings())
+                    .allMatch(finding -> finding.severity() == Severity.CRITICAL)
+                    .extracting(Finding::toMessage)
+                    .satisfiesExactly(
+                            bind -> assertThat(bind).contains("sysctl -w net.ipv4.ip_nonlocal_bind=0"),
+                            gate -> assertThat(gate).contains("fanotify_init", "CONFIG_FANOTIFY_ACCESS_PERMISSIONS"),
+                            firewall -> assertThat(firewall).contains("syntax error", "nftables 1.0.3"),
+                            reset -> assertThat(reset).contains("SOCK_DESTROY", "CONFIG_INET_DIAG_DESTROY"));
+        }
+    }
+
+    @Nested
+    final class VoterStateStorage {
+        @Test
+        void voterStateOnTmpfsIsCritical() {
+            Path dataPath = Path.of("/run/mfsha");
+            assertThat(onlyFinding(new VoterStateCheck(dataPath, "tmpfs")).severity())
+                    .isEqualTo(Severity.CRITICAL);
+            assertThat(new VoterStateCheck(dataPath, "ext4").findings()).isEmpty();
+        }
+
+        @Test
+        void usesFileSystemOfNearestExistingParentIfDataPathIsMissing() throws IOException {
+            assertThat(VoterStateCheck.of(Path.of("/proc/missing/mfsha")).fileSystem())
+                    .isEqualTo("proc");
+        }
+    }
+
+    @Nested
+    final class DataPathPermissions {
+        @Test
+        void reportsDataPathAccessibleToOtherUsers(@TempDir Path dataPath) throws IOException {
+            Files.setPosixFilePermissions(dataPath, PosixFilePermissions.fromString("rwxr-x---"));
+            assertThat(DataPathCheck.of(dataPath).findings()).isEmpty();
+            assertThat(DataPathCheck.of(dataPath.resolve("missing")).findings()).isEmpty();
+
+            Files.setPosixFilePermissions(dataPath, PosixFilePermissions.fromString("rwxr-x--x"));
+            assertThat(onlyFinding(DataPathCheck.of(dataPath)).remedy()).isEqualTo("chmod o= " + dataPath);
+        }
+    }
+
+    @Nested
+    final class Ports {
+        private static final Listener MASTER = new Listener(9421, 77, "mfsmaster");
+
+        @Test
+        void allowsMasterAwaitingAdoptionToUseMasterPorts() {
+            assertThat(new PortsCheck(List.of(MASTER), 9430, OptionalLong.of(77)).findings())
+                    .isEmpty();
+        }
+
+        @Test
+        void reportsOtherMfsmasterThatUsesMasterPorts() {
+            Finding finding = onlyFinding(new PortsCheck(List.of(MASTER), 9430, OptionalLong.empty()));
+            assertThat(finding.summary()).contains("9421", "mfsmaster 77");
+            assertThat(finding.remedy()).contains("systemctl mask --now moosefs-master");
+        }
+
+        @Test
+        void reportsProcessThatUsesAgentPort() {
+            Listener other = new Listener(9430, 5, "java");
+            assertThat(onlyFinding(new PortsCheck(List.of(other), 9430, OptionalLong.empty()))
+                            .summary())
+                    .isEqualTo("port 9430 is already in use by java 5");
+        }
+    }
+
+    @Nested
+    final class DiskAndMemory {
+        private DiskCheck disk(long free, long metadata, long archive) {
+            return new DiskCheck(Path.of("/var/lib/mfsha"), free, metadata, archive, 20 * GIB);
+        }
+
+        @Test
+        void requiresDiskSpaceForThreeCopiesOfMetadataPlusArchive() {
+            assertThat(disk(30 * GIB, 2 * GIB, 0).findings()).isEmpty();
+            assertThat(onlyFinding(disk(20 * GIB, 2 * GIB, 0)).severity()).isEqualTo(Severity.WARNING);
+            assertThat(onlyFinding(disk(20 * GIB, 2 * GIB, 0)).remedy()).contains("ARCHIVE_MAX_SIZE = 6.9GiB");
+            assertThat(disk(20 * GIB, 2 * GIB, 10 * GIB).findings()).isEmpty();
+            assertThat(onlyFinding(disk(5 * GIB, 2 * GIB, 20 * GIB)).severity()).isEqualTo(Severity.CRITICAL);
+        }
+
+        @Test
+        void requiresEnoughMemoryForSecondMfsmaster() {
+            assertThat(new MemoryCheck(new MemoryRequirement(4 * GIB, 5 * GIB), false).findings())
+                    .isEmpty();
+            assertThat(onlyFinding(new MemoryCheck(new MemoryRequirement(GIB, GIB), false))
+                            .severity())
+                    .isEqualTo(Severity.WARNING);
+            assertThat(onlyFinding(new MemoryCheck(new MemoryRequirement(2 * GIB, GIB), false))
+                            .summary())
+                    .isEqualTo("a second mfsmaster needs 2.0 GiB of memory, but only 1.0 GiB is available");
+        }
+
+        @Test
+        void recommendsMemoryOvercommitForLargeMaster(@TempDir Path proc) throws IOException {
+            Files.writeString(proc.resolve("meminfo"), "MemTotal: 4194304 kB\n"); // 4 GiB
+            Path setting = Files.createDirectories(proc.resolve("sys/vm")).resolve("overcommit_memory");
+            var large = new MemoryRequirement(3 * GIB, 4 * GIB);
+            Files.writeString(setting, "0\n");
+
+            assertThat(onlyFinding(MemoryCheck.of(large, proc)).remedy()).contains("vm.overcommit_memory=1");
+            assertThat(MemoryCheck.of(new MemoryRequirement(GIB, 2 * GIB), proc).findings())
+                    .isEmpty();
+            Files.writeString(setting, "1\n");
+            assertThat(MemoryCheck.of(large, proc).findings()).isEmpty();
+        }
+    }
+
+    @Nested
+    final class BootConfiguration {
+        @TempDir
+        private Path root;
+
+        @Test
+        void reportsVirtualIpAssignedByBootConfiguration() throws Exception {
+            Path file = Files.createDirectories(root.resolve("etc/network")).resolve("interfaces");
+            Files.writeString(file, "# was 10.77.0.100\nauto eth0\n  address 110.77.0.100/24\n");
+            assertThat(BootAddressCheck.of(root, VIRTUAL_IP).findings()).isEmpty();
+
+            Files.writeString(file, "auto eth0\n  address 10.77.0.100/24\n");
+            assertThat(onlyFinding(BootAddressCheck.of(root, VIRTUAL_IP)).summary())
+                    .startsWith(file.toString());
+        }
+    }
+
+    @Nested
+    final class SystemdUnits {
+        private static final Path CONFIGURATION = Path.of("/etc/mfs/mfsha.cfg");
+        private static final Path MASTER_CFG = Path.of("/etc/mfs/mfsmaster.cfg");
+        private static final Path DATA_PATH = Path.of("/var/lib/mfsha");
+
+        @TempDir
+        private Path root;
+
+        private void link(String link, String target) throws Exception {
+            Path path = root.resolve(link);
+            Files.createDirectories(path.getParent());
+            Files.createSymbolicLink(path, Path.of(target));
+        }
+
+        private UnitsCheck defaultCheck() throws Exception {
+            return UnitsCheck.of(root, CONFIGURATION, MASTER_CFG, DATA_PATH);
+        }
+
+        @Test
+        void reportsMasterUnitDespitePackageDropInIfDataPathIsNotDefault() throws Exception {
+            link("etc/systemd/system/multi-user.target.wants/moosefs-master.service", "somewhere");
+            link("etc/systemd/system/moosefs-master.service.d/mfsha.conf", ".");
+
+            assertThat(defaultCheck().findings()).isEmpty();
+            assertThat(onlyFinding(UnitsCheck.of(root, CONFIGURATION, MASTER_CFG, Path.of("/srv/mfsha")))
+                            .toMessage())
+                    .contains("once mfsha is disabled", "systemctl mask moosefs-master ");
+        }
+
+        @Test
+        void reportsMasterUnitInstanceOnlyForItsOwnFileSystem() throws Exception {
+            link("etc/systemd/system/multi-user.target.wants/moosefs-master@b.service", "somewhere");
+
+            assertThat(defaultCheck().findings()).isEmpty();
+            assertThat(onlyFinding(UnitsCheck.of(root, CONFIGURATION, Path.of("/etc/mfs-b/mfsmaster.cfg"), DATA_PATH))
+                            .remedy())
+                    .contains("systemctl mask moosefs-master@b ");
+        }
+
+        @Test
+        void acceptsHostWithoutUnits() throws Exception {
+            assertThat(defaultCheck().findings()).isEmpty();
+        }
+
+        @Test
+        void reportsEnabledMasterUnitUnlessMasked() throws Exception {
+            link(
+                    "etc/systemd/system/multi-user.target.wants/moosefs-master.service",
+                    "/lib/systemd/system/moosefs-master.service");
+            assertThat(onlyFinding(defaultCheck()).remedy()).contains("systemctl mask moosefs-master");
+
+            link("etc/systemd/system/moosefs-master.service", "/dev/null");
+            assertThat(defaultCheck().findings()).isEmpty();
+        }
+
+        @Test
+        void reportsInstalledAgentUnitThatIsNotEnabled() throws Exception {
+            link("lib/systemd/system/mfsha.service", "somewhere");
+            Files.createFile(root.resolve("lib/systemd/system/somewhere"));
+            assertThat(onlyFinding(defaultCheck()).remedy()).isEqualTo("systemctl enable --now mfsha");
+            assertThat(defaultCheck().beforeFirstStart().findings()).isEmpty();
+
+            link("etc/systemd/system/multi-user.target.wants/mfsha.service", "/lib/systemd/system/mfsha.service");
+            assertThat(defaultCheck().findings()).isEmpty();
+            assertThat(onlyFinding(UnitsCheck.of(root, Path.of("/etc/mfs/second/mfsha.cfg"), MASTER_CFG, DATA_PATH))
+                            .remedy())
+                    .isEqualTo("systemctl enable --now mfsha@second");
+        }
+    }
+}

@@ -1,0 +1,80 @@
+package org.mfsha.agent.admin.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.config.MasterConfig;
+import org.mfsha.core.replica.SynchronousStandbys;
+import org.mfsha.moosefs.config.MasterPorts;
+
+final class MasterConfigCheckTest {
+    private static final Inet4Address NODE_ADDRESS = Inet4Address.ofLiteral("10.77.0.11");
+
+    @TempDir
+    private Path directory;
+
+    private Path cfg;
+
+    @BeforeEach
+    void setUp() {
+        cfg = directory.resolve("mfsmaster.cfg");
+    }
+
+    private MasterConfigCheck check() {
+        return MasterConfigCheck.of(
+                new MasterConfig(
+                        directory,
+                        cfg,
+                        MasterPorts.DEFAULT,
+                        directory,
+                        1,
+                        1,
+                        1,
+                        1,
+                        1,
+                        1,
+                        30,
+                        SynchronousStandbys.Mode.OFF),
+                NODE_ADDRESS);
+    }
+
+    @Test
+    void acceptsFileWithDefaultSettings() throws IOException {
+        Files.writeString(cfg, "WORKING_USER = mfs\nMATOCL_LISTEN_PORT = 9421\n");
+
+        assertThat(check().findings()).isEmpty();
+    }
+
+    @Test
+    void reportsPortsChangedSinceAgentStarted() throws IOException {
+        Files.writeString(cfg, "MATOCL_LISTEN_PORT = 9521\nMATOCS_LISTEN_PORT = 9420\n");
+
+        assertThat(check().findings())
+                .singleElement()
+                .asString()
+                .contains("the ports in " + cfg + " have changed", "MATOCL_LISTEN_PORT = 9421");
+    }
+
+    @Test
+    void reportsMetaloggerListenHostThatStandbysCannotReach() throws IOException {
+        Files.writeString(cfg, "MATOML_LISTEN_HOST = 10.77.0.11\n");
+        assertThat(check().findings()).isEmpty();
+
+        Files.writeString(cfg, "MATOML_LISTEN_HOST = 127.0.0.1\n");
+        assertThat(check().findings())
+                .singleElement()
+                .asString()
+                .contains("MATOML_LISTEN_HOST = 127.0.0.1", "at 10.77.0.11");
+    }
+
+    @Test
+    void reportsMissingFile() {
+        assertThat(check().findings()).singleElement().asString().contains("could not read " + cfg);
+    }
+}

@@ -1,0 +1,108 @@
+package org.mfsha.agent.admin.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.mfsha.agent.cluster.status.StatusExamples;
+import org.mfsha.core.history.EpochRecord;
+
+final class MetricsTest {
+    private static String text(String node) {
+        return Metrics.format(Snapshots.seenBy(node));
+    }
+
+    @Test
+    void usesPrometheusTextFormat() {
+        assertThat(text("m1")).contains("""
+                # HELP mfsha_leader 1 if this node is the leader and its mfsmaster is serving, otherwise 0.
+                # TYPE mfsha_leader gauge
+                mfsha_leader 1
+                """).contains("""
+                # TYPE mfsha_takeovers_total counter
+                mfsha_takeovers_total{reason="first-start"} 0
+                mfsha_takeovers_total{reason="adoption"} 0
+                mfsha_takeovers_total{reason="lease-lost"} 1
+                """);
+    }
+
+    @Test
+    void exportsTakeoverCounterForEveryReasonBeforeFirstOccurrence() {
+        assertThat(Stream.of(EpochRecord.Reason.values())
+                        .filter(reason -> reason != EpochRecord.Reason.EPOCH_BUMP) // an epoch bump is not a takeover
+                        .map(reason -> reason.name().toLowerCase(Locale.ROOT).replace('_', '-')))
+                .allSatisfy(
+                        reason -> assertThat(text("m1")).contains("mfsha_takeovers_total{reason=\"" + reason + "\"} "));
+    }
+
+    @Test
+    void escapesLabelValues() {
+        assertThat(Sample.of(0.5).withLabel("why", "a \"b\"\\\nc").format("x"))
+                .isEqualTo("x{why=\"a \\\"b\\\"\\\\\\nc\"} 0.5\n");
+    }
+
+    @Test
+    void exportsMetricsMatchingRoleOfNode() {
+        assertThat(text("m1"))
+                .contains("mfsha_leader 1\n", "mfsha_hot_standby 0\n", "mfsha_lease_remaining_seconds 0.43\n");
+        assertThat(text("m2"))
+                .contains("mfsha_leader 0\n", "mfsha_hot_standby 1\n", "mfsha_replication_lag_entries 3\n");
+        assertThat(text("w1"))
+                .contains("mfsha_leader 0\n", "mfsha_hot_standby 0\n", "mfsha_info{node=\"w1\",kind=\"witness\"")
+                .doesNotContain("mfsha_replication_lag_entries ");
+    }
+
+    @Test
+    void peerMetricsExcludeLocalNode() {
+        assertThat(text("w1"))
+                .contains(
+                        "mfsha_peer_reachable{peer=\"m1\"} 1\n", "mfsha_peer_replication_lag_entries{peer=\"m2\"} 3\n")
+                .doesNotContain("peer=\"w1\"");
+    }
+
+    @Test
+    void exportsPhaseDurationsOfLatestTakeover() {
+        assertThat(text("w1"))
+                .contains(
+                        "mfsha_last_takeover_duration_seconds{phase=\"vote\"} 0.02\n",
+                        "mfsha_last_takeover_duration_seconds{phase=\"announce\"} 0.03\n",
+                        "mfsha_last_takeover_lost_changes 7\n");
+    }
+
+    @Test
+    void exportsTimesInSecondsAndSizesInBytes() {
+        assertThat(text("m1"))
+                .contains(
+                        "mfsha_archive_bytes 4096\n",
+                        "mfsha_verify_timestamp_seconds 1790000000\n",
+                        "process_cpu_seconds_total 1.5\n",
+                        "process_resident_memory_bytes 94371840\n");
+    }
+
+    @Test
+    void exportsTheProgressOfARecovery() {
+        assertThat(Metrics.format(Snapshots.recovering(StatusExamples.registering(9_500))))
+                .contains(
+                        "mfsha_recovery_active 1\n",
+                        "mfsha_recovery_duration_seconds 9.5\n",
+                        "mfsha_recovery_registration_remaining_seconds 14.2\n",
+                        "mfsha_recovery_registered_copies 8400000\n",
+                        "mfsha_recovery_expected_copies 20000000\n",
+                        "mfsha_recovery_proxied_clients 12\n",
+                        "mfsha_recovery_waiting_requests 5\n",
+                        "mfsha_recovery_delayed_requests_total 130\n",
+                        "mfsha_recovery_proxy_failed 0\n")
+                .doesNotContain("mfsha_recovery_registration_duration_seconds");
+    }
+
+    @Test
+    void exportsTheResultOfARecovery() {
+        assertThat(Metrics.format(Snapshots.recovering(StatusExamples.recovered(Optional.of("no nft_tproxy")))))
+                .contains(
+                        "mfsha_recovery_active 0\n",
+                        "mfsha_recovery_registration_duration_seconds 26\n",
+                        "mfsha_recovery_proxy_failed 1\n");
+    }
+}

@@ -1,0 +1,54 @@
+package org.mfsha.agent.admin.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+final class SnapshotCacheTest {
+    private final ExecutorService collector = Executors.newSingleThreadExecutor();
+    private final AtomicLong nanos = new AtomicLong(7);
+
+    @AfterEach
+    void stop() {
+        collector.shutdownNow();
+    }
+
+    @Test
+    void collectsAtMostFourSnapshotsPerSecond() {
+        var collections = new AtomicInteger();
+        var cache = new SnapshotCache(
+                () -> {
+                    collections.incrementAndGet();
+                    return Snapshots.seenBy("m1");
+                },
+                collector,
+                nanos::get);
+
+        for (int millis = 0; millis < 1_000; millis++) {
+            assertThat(cache.get()).isPresent();
+            nanos.addAndGet(1_000_000);
+        }
+
+        assertThat(collections.get()).isEqualTo(4);
+    }
+
+    @Test
+    void returnsEmptyWhenCollectionTimesOut() {
+        var never = new CountDownLatch(1);
+        var cache = new SnapshotCache(
+                () -> {
+                    never.await();
+                    return Snapshots.seenBy("m1");
+                },
+                collector,
+                nanos::get);
+
+        assertThat(cache.get()).isEmpty();
+    }
+}

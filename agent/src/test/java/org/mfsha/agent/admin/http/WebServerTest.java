@@ -1,0 +1,232 @@
+package org.mfsha.agent.admin.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.mfsha.agent.config.Addresses;
+import org.mfsha.agent.config.ArchiveConfig;
+import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.ElectionMode;
+import org.mfsha.agent.config.HooksConfig;
+import org.mfsha.agent.config.HttpConfig;
+import org.mfsha.agent.config.LocalConfig;
+import org.mfsha.agent.config.MasterConfig;
+import org.mfsha.agent.config.Node;
+import org.mfsha.agent.config.NodeKind;
+import org.mfsha.agent.config.TimingConfig;
+import org.mfsha.core.replica.SynchronousStandbys;
+import org.mfsha.moosefs.config.MasterPorts;
+
+final class WebServerTest {
+    private static final Inet4Address LOOPBACK = Inet4Address.ofLiteral("127.0.0.1");
+    private static final Path NOWHERE = Path.of("/nonexistent");
+    private static final long TIMEOUT_NANOS = Duration.ofSeconds(20).toNanos();
+
+    private Optional<WebServer> server = Optional.empty();
+
+    private WebServer start(int port) {
+        var self = new Node("m1", new Addresses(List.of(LOOPBACK)), NodeKind.CANDIDATE);
+        var config = new Config(
+                new ClusterConfig(self, List.of(self), 9_430, ElectionMode.MAJORITY, 0),
+                Optional.empty(),
+                new TimingConfig(500, 100, 500, 50),
+                new MasterConfig(
+                        NOWHERE,
+                        NOWHERE,
+                        MasterPorts.DEFAULT,
+                        NOWHERE,
+                        1,
+                        1,
+                        1,
+                        1,
+                        1,
+                        1,
+                        30,
+                        SynchronousStandbys.Mode.OFF),
+                new LocalConfig(NOWHERE, NOWHERE, NOWHERE, NOWHERE, System.Logger.Level.INFO),
+                new HttpConfig(LOOPBACK, port),
+                new ArchiveConfig(1, 1, 1, 1),
+                new HooksConfig(NOWHERE, 1),
+                List.of());
+        var created = new WebServer(config, () -> Snapshots.seenBy("m1"));
+        server = Optional.of(created);
+        created.start();
+        return created;
+    }
+
+    @AfterEach
+    void stop() {
+        server.ifPresent(WebServer::close);
+    }
+
+    private static void await(BooleanSupplier condition) {
+        long deadline = System.nanoTime() + TIMEOUT_NANOS;
+        while (!condition.getAsBoolean()) {
+            assertThat(System.nanoTime()).isLessThan(deadline);
+            LockSupport.parkNanos(1_000_000);
+        }
+    }
+
+    private static int freePort() throws IOException {
+        try (ServerSocket socket = new ServerSocket(0, 1, LOOPBACK)) {
+            return socket.getLocalPort();
+        }
+    }
+
+    private static HttpResponse<String> send(int port, String method, String path)
+            throws IOException, InterruptedException {
+        try (HttpClient client = HttpClient.newHttpClient()) {
+            HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
+                    .method(method, HttpRequest.BodyPublishers.noBody())
+                    .timeout(Duration.ofSeconds(20))
+                    .build();
+            return client.send(request, HttpResponse.BodyHandlers.ofString());
+        }
+    }
+
+    @Test
+    void healthCheckReturnsSameStatusForGetHeadAndOptions() throws Exception {
+        int port = freePort();
+        WebServer started = start(port);
+        await(() -> started.address().isPresent());
+
+        for (String method : new String[] {"GET", "HEAD", "OPTIONS"}) {
+            assertThat(send(port, method, "/leader").statusCode()).as(method).isEqualTo(200);
+            assertThat(send(port, method, "/standby").statusCode()).as(method).isEqualTo(503);
+        }
+        assertThat(send(port, "GET", "/leader").body()).isEqualTo("m1 is the leader and is serving, epoch 4\n");
+        assertThat(send(port, "HEAD", "/leader").body()).isEmpty();
+        assertThat(send(port, "GET", "/").headers().firstValue("Content-Security-Policy"))
+                .isPresent();
+    }
+
+    /**
+     * Opens more connections than the server allows: some send nothing, some send an incomplete request, and some use
+     * another protocol.
+     */
+    @Test
+    void closesStalledConnectionsAndServesNewClients() throws Exception {
+        int port = freePort();
+        WebServer started = start(port);
+        await(() -> started.address().isPresent());
+        List<Socket> stalled = new ArrayList<>();
+        try {
+            for (String prefix : new String[] {"", "GET / HTTP/1.1\r\nHost: m1\r\nX: ", "\u0016\u0003\u0001\r\n\r\n"}) {
+                for (int i = 0; i < 20; i++) {
+                    var socket = new Socket(LOOPBACK, port);
+                    stalled.add(socket);
+                    socket.getOutputStream().write(prefix.getBytes(StandardCharsets.US_ASCII));
+                }
+            }
+            await(() -> isHealthy(port));
+        } finally {
+            for (Socket socket : stalled) {
+                socket.close();
+            }
+        }
+    }
+
+    @Test
+    void clientThatDoesNotReadResponsesCannotStarveOthers() throws Exception {
+        int port = freePort();
+        WebServer started = start(port);
+        await(() -> started.address().isPresent());
+        byte[] requests = "GET / HTTP/1.1\r\nHost: m1\r\n\r\n".repeat(400).getBytes(StandardCharsets.US_ASCII);
+        List<Socket> nonReading = new ArrayList<>();
+        try {
+            for (int i = 0; i < 80; i++) {
+                var socket = new Socket();
+                nonReading.add(socket);
+                socket.setReceiveBufferSize(4_096);
+                socket.bind(new InetSocketAddress("127.0.0.2", 0)); // Not the address of a node.
+                socket.connect(new InetSocketAddress(LOOPBACK, port));
+                try {
+                    socket.getOutputStream().write(requests);
+                } catch (IOException _) {
+                    // The server closed the connection because this address has too many.
+                }
+            }
+            await(() -> isHealthy(port));
+        } finally {
+            for (Socket socket : nonReading) {
+                socket.close();
+            }
+        }
+    }
+
+    @Test
+    void answersImmediatelyWhileOtherPeersHoldManyIdleConnections() throws Exception {
+        int port = freePort();
+        WebServer started = start(port);
+        await(() -> started.address().isPresent());
+        List<Socket> idle = new ArrayList<>();
+        try {
+            for (int i = 0; i < 200; i++) {
+                idle.add(new Socket(LOOPBACK, port, InetAddress.getByName("127.0.0." + (2 + i % 10)), 0));
+            }
+
+            try (var monitor = new Socket(LOOPBACK, port, InetAddress.getByName("127.0.0.99"), 0)) {
+                monitor.getOutputStream().write("GET /leader HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+                assertThat(new String(monitor.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+                        .startsWith("HTTP/1.1 200");
+            }
+        } finally {
+            for (Socket socket : idle) {
+                socket.close();
+            }
+        }
+    }
+
+    private static boolean isHealthy(int port) {
+        try {
+            return send(port, "GET", "/healthz").statusCode() == 200;
+        } catch (IOException e) {
+            return false; // The connection limit is reached.
+        } catch (InterruptedException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    @Test
+    void reportsPortInUseAndListensOnceItIsFree() throws Exception {
+        int port;
+        WebServer started;
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            port = taken.getLocalPort();
+            started = start(port);
+            await(() -> !started.problems().isEmpty());
+            assertThat(started.problems()).singleElement().asString().contains(":" + port, "HTTP_PORT");
+        }
+        await(() -> started.address().isPresent());
+        assertThat(started.problems()).isEmpty();
+        assertThat(send(port, "GET", "/healthz").statusCode()).isEqualTo(200);
+    }
+
+    @Test
+    void portZeroDisablesServer() {
+        WebServer started = start(0);
+
+        assertThat(started.problems()).isEmpty();
+        assertThat(started.address()).isEmpty();
+    }
+}

@@ -1,0 +1,250 @@
+package org.mfsha.agent.admin.operations;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.CoreClient;
+import org.mfsha.agent.cluster.CurrentView;
+import org.mfsha.agent.cluster.EventQueue;
+import org.mfsha.agent.cluster.Members;
+import org.mfsha.agent.cluster.PeerFilter;
+import org.mfsha.agent.cluster.PeerStatuses;
+import org.mfsha.agent.cluster.PeerTable;
+import org.mfsha.agent.cluster.Role;
+import org.mfsha.agent.cluster.Views;
+import org.mfsha.agent.cluster.crypto.KeyFile;
+import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.cluster.transport.Await;
+import org.mfsha.agent.config.Addresses;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.ConfigReader;
+import org.mfsha.agent.config.Node;
+import org.mfsha.agent.config.NodeKind;
+import org.mfsha.agent.storage.ElectionSettings;
+import org.mfsha.core.MemberSet;
+import org.mfsha.core.MemberSet.Member;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.election.Coordinator;
+import org.mfsha.core.election.Coordinator.LeaderStage;
+import org.mfsha.core.history.Lineage;
+import org.mfsha.core.history.Position;
+import org.mfsha.core.protocol.Message;
+import org.mfsha.core.protocol.Message.Accept;
+import org.mfsha.core.protocol.ReplicaStatus;
+
+/**
+ * Tests the validation of membership changes before they reach the core, the persistence of the membership, and the
+ * filtering of election messages during a change.
+ */
+final class MemberOperationTest {
+    private static final NodeId NEW = new NodeId("m3");
+    private static final Position START = new Position(1, 2);
+
+    @TempDir
+    private Path directory;
+
+    private final PeerTable peers = new PeerTable();
+    private final PeerTable nonMembers = new PeerTable();
+    private Path file;
+    private Config config;
+    private Members members;
+    private PeerFilter filter;
+
+    @BeforeEach
+    void setUp() throws Exception {
+        KeyFile.create(directory.resolve("key"), new SecureRandom());
+        file = Files.writeString(directory.resolve("mfsha.cfg"), """
+                # mine
+                NODE_NAME = self
+                CANDIDATES = m1@127.0.0.2, m2@127.0.0.3
+                WITNESSES = self@127.0.0.1
+                DATA_PATH = /nowhere
+                KEY_FILE = %s
+                """.formatted(directory.resolve("key")));
+        config = new ConfigReader().read(file);
+        members = new Members(config, MemberSet.CONFIGURED);
+        filter = filterFor(members, "m1", "m2", "self");
+    }
+
+    private PeerFilter filterFor(Members membership, String... voters) {
+        return new PeerFilter(
+                config, new ElectionSettings(List.of(voters), config.timing().leaseMillis()), membership);
+    }
+
+    private MemberOperation operation(Coordinator.View view) {
+        return new MemberOperation(
+                members, filter, peers, nonMembers, new CoreClient(new EventQueue(), new CurrentView(view)));
+    }
+
+    private String configText() {
+        try {
+            return Files.readString(file);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private void assertRefused(Map<String, Object> arguments, String message) {
+        assertThatThrownBy(() -> operation(Views.leading(LeaderStage.SERVING)).run(arguments))
+                .isInstanceOf(OperationException.class)
+                .hasMessageContaining(message);
+    }
+
+    private static Map<String, Object> add(String name, String address) {
+        return Map.of("change", "add", "node", name, "address", address);
+    }
+
+    private static Map<String, Object> remove(String name) {
+        return Map.of("change", "remove", "node", name);
+    }
+
+    @Test
+    void refusesInvalidChangesWithRemedy() {
+        assertRefused(remove("m9"), "unknown node m9; the cluster nodes are m1, m2, self");
+        assertRefused(remove("self"), "`mfsha switchover` first");
+        peers.accept(new NodeId("m2"), 1, PeerStatuses.of(Role.STANDBY, START), true);
+        assertRefused(remove("m2"), "a cluster of 2 nodes cannot tolerate a failure: add another node first");
+        assertRefused(add("m3", "127.0.0.3"), "m2@127.0.0.3 already uses that address");
+        assertRefused(add("m2", "127.0.0.3+127.0.0.2"), "m1@127.0.0.2 already uses that address");
+        assertRefused(add("m3", "fd00::3"), "must have an IPv4 address");
+        assertRefused(
+                Map.of("change", "add", "node", "w2", "address", "fd00::3", "witness", true),
+                "would not be able to reach m1");
+        assertRefused(add("m2", "127.0.0.9"), "already a member of the cluster, as the candidate m2@127.0.0.3");
+        assertRefused(add("self", "127.0.0.1+127.0.0.9"), "also specify --witness");
+        assertRefused(add("m3", "127.0.0.9"), "mfsha invite --for m3@127.0.0.9 | ssh root@127.0.0.9 mfsha join");
+        assertThatThrownBy(() -> operation(Views.idle(Views.HOT)).targetNode(remove("m2")))
+                .hasMessageContaining("no leader");
+    }
+
+    @Test
+    void addingExistingMemberIsIdempotent() throws OperationException {
+        assertThat(operation(Views.leading(LeaderStage.SERVING)).run(add("m2", "127.0.0.3")))
+                .isEqualTo("m2 is already a member of the cluster: m1, m2, self");
+    }
+
+    @Test
+    void refusesNewNodeWithMismatchedSettingsOrKind() {
+        nonMembers.accept(NEW, 1, PeerStatuses.of(Role.REBUILDING, START), false);
+        filter.acceptsFrom(NEW, new ElectionSettings(List.of("m1", "m3"), 500).settingsHash());
+        assertRefused(add("m3", "127.0.0.9"), "its configuration does not match");
+
+        filter.acceptsFrom(NEW, new ElectionSettings(List.of("m1", "m2", "m3", "self"), 500).settingsHash());
+        assertRefused(
+                Map.of("change", "add", "node", "m3", "address", "127.0.0.9", "witness", true),
+                "its configuration does not match");
+    }
+
+    @Test
+    void refusesToChangeOnlyAddressThatAnotherNodeCanReach() {
+        members = new Members(
+                config,
+                Members.toMemberSet(ConfigReader.nodes(Map.of(
+                        "CANDIDATES", "m1@127.0.0.2+fd00::1, m2@127.0.0.3+fd00::2", "WITNESSES", "self@fd00::3"))));
+
+        assertRefused(add("m1", "127.0.0.2+fd00::9"), "only at its first IPv6 address");
+    }
+
+    // Membership received from a leader
+
+    private MemberSet fourMembers() {
+        return Members.toMemberSet(Stream.concat(
+                        members.cluster().candidates().stream(),
+                        Stream.concat(
+                                Stream.of(new Node("m3", Addresses.parse("127.0.0.9"), NodeKind.CANDIDATE)),
+                                members.cluster().witnesses().stream()))
+                .toList());
+    }
+
+    @Test
+    void writesAcceptedMembershipToConfigurationFile() throws Exception {
+        String before = Files.readString(file);
+        members.onEpochAccepted(fourMembers());
+        String after = before.replace("m2@127.0.0.3", "m2@127.0.0.3, m3@127.0.0.9");
+        Await.until(
+                "the configuration file contains the new membership",
+                () -> configText().equals(after));
+
+        assertThat(new ConfigReader().reload(members.config()).cluster()).isEqualTo(members.cluster());
+    }
+
+    @Test
+    void restartUpdatesOutdatedConfigurationFile() throws Exception {
+        var restarted = new Members(config, fourMembers());
+
+        assertThat(new ConfigReader().read(file).cluster()).isEqualTo(restarted.cluster());
+        assertThat(restarted.problems()).isEmpty();
+    }
+
+    @Test
+    void removedNodeReportsProblemAndKeepsConfigurationFile() throws IOException {
+        String before = Files.readString(file);
+        var membership = new MemberSet(fourMembers().members().stream()
+                .filter(member -> !member.id().equals(Views.SELF))
+                .toList());
+        var removed = new Members(config, membership);
+
+        assertThat(removed.problems()).singleElement().asString().contains("was removed from the cluster");
+        assertThat(file).hasContent(before);
+    }
+
+    @Test
+    void membershipCanAddButNotReplaceAddressesOfLocalNode() {
+        assertThat(selfIn("self@127.0.0.1+fd00::3")).hasToString("self@127.0.0.1+fd00::3");
+        assertThat(selfIn("self@127.0.0.8")).hasToString("self@127.0.0.1");
+    }
+
+    private Node selfIn(String witnesses) {
+        return new Members(
+                        config,
+                        Members.toMemberSet(ConfigReader.nodes(
+                                Map.of("CANDIDATES", "m1@127.0.0.2, m2@127.0.0.3", "WITNESSES", witnesses))))
+                .cluster()
+                .self();
+    }
+
+    // Filtering of election messages
+
+    @Test
+    void acceptsOutdatedNodeOnceItRepliesWithNewSettingsHash() {
+        var updated = new Members(config, fourMembers());
+        PeerFilter updatedFilter = filterFor(updated, "m1", "m2", "self");
+        long updatedHash = updatedFilter.settingsHashFor(Views.SELF);
+        assertThat(updatedFilter.acceptsFrom(Views.SELF, filter.settingsHashFor(NEW)))
+                .isFalse();
+
+        assertThat(filter.acceptsFrom(NEW, updatedHash)).isTrue();
+        assertThat(updatedFilter.acceptsFrom(Views.SELF, filter.settingsHashFor(NEW)))
+                .isTrue();
+    }
+
+    @Test
+    void acceptsMembershipChangeDespiteDifferentMembership() {
+        var accept = new Accept(
+                2, 1, Lineage.EMPTY, ReplicaStatus.EMPTY, new MemberSet(List.of(new Member(NEW, true, "127.0.0.9"))));
+        PeerFilter other = filterFor(members, "m1", "m2", "m3", "self");
+        assertThat(other.acceptsFrom(Views.SELF, filter.settingsHashFor(NEW, accept)))
+                .isTrue();
+        assertThat(other.acceptsFrom(Views.SELF, filter.settingsHashFor(NEW, new Message.LeaseDenied(1, 2))))
+                .isFalse();
+    }
+
+    @Test
+    void rejectsMessagesFromNodeWithDifferentLeaseDuration() {
+        var updated = new Members(config, fourMembers());
+        var longerLease = new PeerFilter(config, new ElectionSettings(List.of("m1", "m2", "self"), 9_000), updated);
+        assertThat(filter.acceptsFrom(NEW, longerLease.settingsHashFor(Views.SELF)))
+                .isFalse();
+    }
+}

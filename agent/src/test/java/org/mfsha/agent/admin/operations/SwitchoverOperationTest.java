@@ -1,0 +1,135 @@
+package org.mfsha.agent.admin.operations;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.admin.hooks.HealthyHookContext;
+import org.mfsha.agent.admin.hooks.HookService;
+import org.mfsha.agent.cluster.CoreClient;
+import org.mfsha.agent.cluster.CurrentView;
+import org.mfsha.agent.cluster.EventQueue;
+import org.mfsha.agent.cluster.TakeoverHistory;
+import org.mfsha.agent.cluster.Views;
+import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.TakeoverRecord;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.election.Coordinator.LeaderStage;
+
+/** Tests refused and failed switchovers, including vetoes by hooks. Successful switchovers are tested in the lab. */
+final class SwitchoverOperationTest {
+    private static final Degradation SLOW = new Degradation("m3", Degradation.Cause.SLOW_DISK, "its disk is slow");
+
+    @TempDir
+    private Path root;
+
+    private HookService hooks;
+    private SwitchoverOperation switchover;
+    private TakeoverHistory history;
+
+    @BeforeEach
+    void setUp() throws IOException {
+        Path directory = Files.createDirectory(
+                root.resolve("before-switchover"),
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwxr-xr-x")));
+        Path hook = Files.writeString(
+                directory.resolve("10-no"), "#!/bin/sh\nsleep 1.2\necho \"not to $MFSHA_TARGET now\"\nexit 1\n");
+        Files.setPosixFilePermissions(hook, PosixFilePermissions.fromString("rwxr-xr-x"));
+        hooks = new HookService(root, Duration.ofSeconds(20), Map.of(), new HealthyHookContext());
+        history = TakeoverHistory.open(root);
+        switchover = new SwitchoverOperation(
+                Views.SELF,
+                // The queue has no consumer, so a request that reaches the core fails with a message that no test
+                // expects.
+                new CoreClient(new EventQueue(), new CurrentView(Views.leading(LeaderStage.SERVING))),
+                Optional.of(hooks),
+                history,
+                node -> node.equals("m3") ? List.of(SLOW) : List.of());
+    }
+
+    @AfterEach
+    void tearDown() {
+        hooks.close();
+    }
+
+    @Test
+    void reportsOutputOfVetoingHook() {
+        assertThatThrownBy(() -> switchover.run(Map.of("target", "m2")))
+                .isInstanceOf(OperationException.class)
+                .hasMessage("switchover refused: rejected by hook before-switchover/10-no: not to m2 now");
+    }
+
+    @Test
+    void sendsKeepalivesToForwardingNodeWhileHookRuns() {
+        var reply = new ByteArrayOutputStream();
+        var router = new OperationRouter(
+                Views.SELF,
+                (_, _, _) -> {
+                    throw new IOException("the request must not be forwarded");
+                },
+                Map.of("switchover", switchover));
+        var request = new ByteArrayInputStream("{\"target\":\"m2\"}".getBytes(StandardCharsets.US_ASCII));
+
+        assertThatThrownBy(() -> router.handle("switchover", request, reply))
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining("not to m2 now");
+        assertThat(reply.toString(StandardCharsets.US_ASCII)).matches(" +"); // One keepalive per second.
+    }
+
+    @Test
+    void refusesADegradedTargetUnlessForced() {
+        assertThatThrownBy(() -> switchover.run(Map.of("target", "m3")))
+                .hasMessageContaining("m3 is degraded: its disk is slow");
+        assertThatThrownBy(() -> switchover.run(Map.of("target", "m3", "force", true)))
+                .hasMessageContaining("before-switchover/10-no");
+    }
+
+    @Test
+    void failsIfNodeOtherThanTargetTakesOver() throws OperationException {
+        recordTakeover(5, "m4");
+
+        assertThat(switchover.awaitService(4, Optional.of(new NodeId("m4"))).epoch())
+                .isEqualTo(5);
+        assertThatThrownBy(() -> switchover.awaitService(4, Optional.of(new NodeId("m2"))))
+                .hasMessageContaining("m4 is the leader in epoch 5 instead");
+    }
+
+    @Test
+    void failsIfTheOldLeaderServesAgain() {
+        recordTakeover(6, Views.SELF.name());
+
+        assertThatThrownBy(() -> switchover.awaitService(4, Optional.empty()))
+                .hasMessageContaining("the switchover failed");
+    }
+
+    private void recordTakeover(long epoch, String leader) {
+        history.add(new TakeoverRecord(
+                epoch,
+                leader,
+                Optional.empty(),
+                "switchover",
+                Instant.EPOCH,
+                Optional.of(Instant.EPOCH),
+                List.of(),
+                List.of(),
+                0,
+                true,
+                Optional.empty()));
+    }
+}

@@ -1,0 +1,56 @@
+package org.mfsha.agent.admin.readiness;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
+import org.mfsha.agent.cluster.status.Degradation;
+
+final class ReadinessRulesTest {
+    private static final Duration ELECTION_TIMEOUT = Duration.ofMillis(500);
+    private static final Duration MAX_CLOCK_OFFSET = Duration.ofSeconds(30);
+
+    @Test
+    void diskIsSlowIfTwoVotesExceedTheElectionTimeout() {
+        assertThat(ReadinessRules.slowDisk("w1", Duration.ofMillis(250), ELECTION_TIMEOUT))
+                .isEmpty();
+        assertThat(ReadinessRules.slowDisk("w1", Duration.ofMillis(251), ELECTION_TIMEOUT))
+                .isPresent();
+    }
+
+    @Test
+    void smallClockOffsetDegradesAndLargeOneBlocks() {
+        assertThat(ReadinessRules.clockOffset("m2", "m1", Duration.ofSeconds(-2)))
+                .isEmpty();
+        assertThat(ReadinessRules.clockOffset("m2", "m1", Duration.ofSeconds(-3)))
+                .isPresent();
+        assertThat(ReadinessRules.unsafeClock("m1", MAX_CLOCK_OFFSET, MAX_CLOCK_OFFSET))
+                .isEmpty();
+        assertThat(ReadinessRules.unsafeClock("m1", Duration.ofDays(1), MAX_CLOCK_OFFSET)
+                        .orElseThrow())
+                .contains("86400 s ahead of that of m1", "trash");
+        assertThat(ReadinessRules.unsafeClock("m1", Duration.ofSeconds(-40), MAX_CLOCK_OFFSET)
+                        .orElseThrow())
+                .contains("40 s behind", "locked");
+    }
+
+    @Test
+    void reportsDriftOnlyForEqualVersionsAndResolvedAccounts() {
+        assertThat(drift(1, 10, 20)).isEmpty();
+        assertThat(drift(2, 11, 20)).isEmpty();
+        assertThat(drift(1, 10, 0)).isEmpty();
+        assertThat(drift(1, 11, 20).orElseThrow().message()).contains("configuration differs");
+        assertThat(drift(1, 10, 21).orElseThrow().message()).contains("a different ID");
+    }
+
+    private static Optional<Degradation> drift(long version, long digest, long accounts) {
+        return ReadinessRules.drift(
+                "m2",
+                new ConfigSync.State(version, digest, accounts, List.of()),
+                "m1",
+                new HealthReport(1, 1, 10, 20, List.of(), List.of(), ""));
+    }
+}

@@ -1,0 +1,122 @@
+package org.mfsha.agent.cli.setup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** Tests how {@link ClusterInit} derives the configuration of the first node from minimal command-line options. */
+final class ClusterInitTest {
+    private static InitOptions options(Optional<String> virtualIp, List<String> candidates, List<String> witnesses) {
+        return new InitOptions(Optional.empty(), candidates, witnesses, virtualIp, Map.of());
+    }
+
+    private static InitOptions routedOptions(String... candidates) {
+        return new InitOptions(
+                Optional.empty(), List.of(candidates), List.of(), Optional.of("10.78.0.1"), Map.of("INTERFACE", "lo"));
+    }
+
+    @Test
+    void derivesSettingsFromHostNamesOfOtherNodes() throws Exception {
+        var hostNetwork = FakeHostNetworks.host("m1", "10.77.0.11");
+        assertThat(ClusterInit.settings(
+                        hostNetwork, options(Optional.empty(), List.of("m2.example.org"), List.of("w1"))))
+                .containsExactlyInAnyOrderEntriesOf(Map.of(
+                        "NODE_NAME", "m1",
+                        "INTERFACE", "eth0",
+                        "VIRTUAL_IP", "10.77.0.100/24",
+                        "CANDIDATES", "m1@10.77.0.11, m2@10.77.0.12",
+                        "WITNESSES", "w1@10.77.0.21"));
+    }
+
+    @Test
+    void acceptsRoutedVirtualIpOutsideSubnetsOfHost() throws Exception {
+        assertThat(ClusterInit.settings(FakeHostNetworks.host("m1", "10.77.0.11"), routedOptions("m2")))
+                .containsEntry("INTERFACE", "lo")
+                .containsEntry("VIRTUAL_IP", "10.78.0.1/32")
+                .containsEntry("CANDIDATES", "m1@10.77.0.11, m2@10.77.0.12");
+    }
+
+    @Test
+    void routedVirtualIpRequiresExplicitNodeAddressIfHostHasSeveral() throws Exception {
+        var hostNetwork = FakeHostNetworks.host("m1", "172.17.0.1", "10.77.0.11");
+        assertThatThrownBy(() -> ClusterInit.settings(hostNetwork, routedOptions("m2")))
+                .hasMessageContaining("[172.17.0.1, 10.77.0.11]")
+                .hasMessageContaining("--candidate m1@ADDRESS");
+        assertThat(ClusterInit.settings(hostNetwork, routedOptions("m2", "m1@10.77.0.11")))
+                .containsEntry("CANDIDATES", "m1@10.77.0.11, m2@10.77.0.12");
+    }
+
+    @Test
+    void allowsNodeAddressesInDifferentSubnetThanVirtualIp() throws Exception {
+        var hostNetwork = FakeHostNetworks.host("m1", "10.77.0.11", "10.79.0.11");
+        assertThat(ClusterInit.settings(
+                        hostNetwork, options(Optional.empty(), List.of("m1@10.79.0.11", "m2@10.79.0.12"), List.of())))
+                .containsEntry("CANDIDATES", "m1@10.79.0.11, m2@10.79.0.12")
+                .containsEntry("VIRTUAL_IP", "10.77.0.100/24");
+    }
+
+    @Test
+    void usesOtherAddressAsNodeAddressIfHostAlreadyHasVirtualIp() throws Exception {
+        var hostNetwork = FakeHostNetworks.host("m1", "10.77.0.100", "10.77.0.11");
+        assertThat(ClusterInit.settings(hostNetwork, options(Optional.empty(), List.of("m2"), List.of())))
+                .containsEntry("CANDIDATES", "m1@10.77.0.11, m2@10.77.0.12");
+    }
+
+    @Test
+    void suggestsTwoRemediesIfVirtualIpIsOnlyAddressOfHost() {
+        var hostNetwork = FakeHostNetworks.host("m1", "10.77.0.100");
+        assertThatThrownBy(() -> ClusterInit.settings(hostNetwork, options(Optional.empty(), List.of("m2"), List.of())))
+                .isInstanceOf(SetupException.class)
+                .hasMessageContaining("ip address add ADDRESS/24 dev eth0")
+                .hasMessageContaining("--virtual-ip");
+    }
+
+    @Test
+    void rejectsVirtualIpInUseByAnotherHost() {
+        var hostNetwork = FakeHostNetworks.host("m2", "10.77.0.12");
+        Optional<String> addressInUse = Optional.of(FakeHostNetworks.ADDRESS_IN_USE.getHostAddress());
+        assertThatThrownBy(() -> ClusterInit.settings(hostNetwork, options(addressInUse, List.of("w1"), List.of())))
+                .hasMessageContaining("the address 10.77.0.66 is in use by another host (02:00:00:00:00:07)");
+    }
+
+    @Test
+    void reportsAllProblemsTogether() {
+        var hostNetwork = FakeHostNetworks.host("m1", "192.168.1.5");
+        assertThatThrownBy(() -> ClusterInit.settings(
+                        hostNetwork, options(Optional.of("10.77.0.100/24"), List.of("unknown"), List.of("localhost"))))
+                .hasMessageContaining(
+                        "10.77.0.100 is not in any subnet of this host, whose addresses are 192.168.1.5/24")
+                .hasMessageContaining("unknown does not resolve")
+                .hasMessageContaining("localhost does not resolve to the address of another host");
+    }
+
+    @Test
+    void rejectsClusterWithoutSecondCandidate() {
+        var hostNetwork = FakeHostNetworks.host("m1", "10.77.0.11");
+        assertThatThrownBy(() -> ClusterInit.settings(hostNetwork, options(Optional.empty(), List.of(), List.of("w1"))))
+                .hasMessageContaining("--candidate");
+    }
+
+    @Test
+    void doesNotDuplicateFirstNodeIfListedAsCandidate() throws Exception {
+        var hostNetwork = FakeHostNetworks.host("m1", "10.77.0.11");
+        assertThat(ClusterInit.settings(
+                        hostNetwork,
+                        options(Optional.of("10.77.0.99"), List.of("m1@10.77.0.11", "b@10.77.0.13"), List.of())))
+                .containsEntry("CANDIDATES", "m1@10.77.0.11, b@10.77.0.13")
+                .containsEntry("VIRTUAL_IP", "10.77.0.99/24");
+    }
+
+    @Test
+    void keepsMultipleAndIpv6AddressesAsSpecified() throws Exception {
+        var initOptions = options(
+                Optional.empty(), List.of("m2@10.77.0.12+fd00::12", "m1@10.77.0.11+fd00::11"), List.of("w1@fd00::21"));
+        assertThat(ClusterInit.settings(FakeHostNetworks.host("m1", "10.77.0.11"), initOptions))
+                .containsEntry("CANDIDATES", "m1@10.77.0.11+fd00::11, m2@10.77.0.12+fd00::12")
+                .containsEntry("WITNESSES", "w1@fd00::21");
+    }
+}

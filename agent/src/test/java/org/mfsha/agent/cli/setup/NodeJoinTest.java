@@ -1,0 +1,126 @@
+package org.mfsha.agent.cli.setup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.SecureRandom;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.crypto.KeyFile;
+import org.mfsha.agent.config.Addresses;
+import org.mfsha.agent.config.ConfigException;
+import org.mfsha.agent.config.Node;
+import org.mfsha.agent.config.NodeKind;
+
+/** Tests how a joining node creates its configuration and key file from the join token of the first node. */
+final class NodeJoinTest {
+    private static final Map<String, String> SETTINGS =
+            Map.of("CANDIDATES", "m1@10.77.0.11, m2@10.77.0.12", "WITNESSES", "w1@127.0.0.1", "LEASE_MILLIS", "400");
+
+    @TempDir
+    private Path directory;
+
+    private Path key;
+    private JoinToken token;
+
+    @BeforeEach
+    void createToken() throws Exception {
+        key = directory.resolve("first.key");
+        KeyFile.create(key, new SecureRandom());
+        token = new JoinToken(SETTINGS, KeyFile.export(key));
+    }
+
+    private NewNode write(Path file, Map<String, String> settings) throws Exception {
+        return NewNode.write(file, settings, KeyFile::read, keyFile -> KeyFile.copy(keyFile, token.key()));
+    }
+
+    private Map<String, String> witnessSettings() throws SetupException {
+        Map<String, String> overrides = Map.of(
+                "KEY_FILE", directory.resolve("mfsha.key").toString(),
+                "DATA_PATH", directory.resolve("data").toString());
+        return NodeJoin.settings(FakeHostNetworks.host("other", "10.77.0.50"), token, Optional.of("w1"), overrides);
+    }
+
+    @Test
+    void joinTokenRoundTripsAndToStringHidesKey() throws Exception {
+        assertThat(JoinToken.parse(token.text())).isEqualTo(token);
+        assertThat(token.toString()).doesNotContain(token.key().lines().toList().get(1));
+    }
+
+    @Test
+    void addsNewNodeToJoinTokenOnlyOnce() throws Exception {
+        var newMember = new Node("m3", Addresses.parse("10.77.0.13"), NodeKind.CANDIDATE);
+        JoinToken extended = token.including(newMember).including(newMember);
+
+        assertThat(NodeJoin.settings(
+                        FakeHostNetworks.host("other", "10.77.0.13"), extended, Optional.empty(), Map.of()))
+                .containsEntry("NODE_NAME", "m3")
+                .containsEntry("CANDIDATES", "m1@10.77.0.11, m2@10.77.0.12, m3@10.77.0.13");
+    }
+
+    @Test
+    void rejectsEmptyInvalidOrTruncatedJoinToken() {
+        String text = token.text();
+        for (String invalid : new String[] {"", "Permission denied", text.substring(0, text.indexOf("mfsha-key"))}) {
+            assertThatThrownBy(() -> JoinToken.parse(invalid)).isInstanceOf(SetupException.class);
+        }
+    }
+
+    @Test
+    void identifiesNodeByHostAddress() throws Exception {
+        assertThat(NodeJoin.settings(FakeHostNetworks.host("other", "10.77.0.12"), token, Optional.empty(), Map.of()))
+                .containsEntry("NODE_NAME", "m2")
+                .containsEntry("INTERFACE", "eth0")
+                .containsEntry("LEASE_MILLIS", "400");
+        assertThatThrownBy(() ->
+                        NodeJoin.settings(FakeHostNetworks.host("m3", "10.77.0.13"), token, Optional.empty(), Map.of()))
+                .hasMessageContaining("match none of the cluster's nodes")
+                .hasMessageContaining("m2@10.77.0.12");
+    }
+
+    @Test
+    void writesPrivateKeyFileAndCommentedConfiguration() throws Exception {
+        Path file = directory.resolve("mfsha.cfg");
+        NewNode node = write(file, witnessSettings());
+
+        assertThat(node.config().cluster().self().name()).isEqualTo("w1");
+        assertThat(node.fingerprint()).isEqualTo(KeyFile.read(key).fingerprint());
+        Path copied = directory.resolve("mfsha.key");
+        assertThat(Files.getPosixFilePermissions(copied)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
+        assertThat(Files.readString(file))
+                .contains("\nNODE_NAME = w1\n", "\nLEASE_MILLIS = 400\n")
+                .contains("# Interval at which the leader renews its lease.");
+    }
+
+    @Test
+    void fillsInExistingUnconfiguredTemplate() throws Exception {
+        Path file = Files.writeString(directory.resolve("mfsha.cfg"), "# mine\n# NODE_NAME = m1\n");
+        write(file, witnessSettings());
+        assertThat(Files.readString(file)).startsWith("# mine\nNODE_NAME = w1\n");
+    }
+
+    @Test
+    void doesNotOverwriteExistingConfiguration() throws Exception {
+        Path file = Files.writeString(directory.resolve("mfsha.cfg"), "NODE_NAME = m1\n");
+        assertThatThrownBy(() -> write(file, witnessSettings())).hasMessageContaining("will not be overwritten");
+        assertThat(file).hasContent("NODE_NAME = m1\n");
+        assertThat(directory.resolve("mfsha.key")).doesNotExist();
+    }
+
+    @Test
+    void leavesNoFilesIfConfigurationIsInvalid() throws Exception {
+        Map<String, String> settings = witnessSettings();
+        settings.put("LEASE_MILLIS", "soon");
+        Path file = directory.resolve("mfsha.cfg");
+        assertThatThrownBy(() -> write(file, settings))
+                .isInstanceOf(ConfigException.class)
+                .hasMessageContaining("LEASE_MILLIS = soon");
+        assertThat(directory).isDirectoryNotContaining("glob:**mfsha.*");
+    }
+}

@@ -1,0 +1,120 @@
+package org.mfsha.agent.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.mfsha.agent.cluster.codec.ClientConnection;
+import org.mfsha.agent.cluster.codec.PauseNotice;
+import org.mfsha.agent.cluster.codec.PeerCodec;
+import org.mfsha.agent.cluster.codec.PeerMessage;
+import org.mfsha.agent.cluster.transport.Received;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.election.PauseView;
+import org.mfsha.core.history.Position;
+import org.mfsha.core.protocol.Event;
+import org.mfsha.core.protocol.Message;
+
+final class MessageDispatcherTest {
+    private static final PeerMessage LEASE_DENIED = new PeerMessage.ElectionMessage(7, new Message.LeaseDenied(1, 2));
+
+    private final PeerTable peers = new PeerTable();
+    private final KnownConnections connections = new KnownConnections();
+    private final PauseTracker pauses = new PauseTracker(Optional::empty);
+    private final MessageDispatcher dispatcher = new MessageDispatcher(
+            peers, pauses, connections, new RecoveryTracker(), new MessageDispatcher.SenderFilter() {
+                @Override
+                public boolean contains(NodeId node) {
+                    return true;
+                }
+
+                @Override
+                public boolean acceptsFrom(NodeId node, long settingsHash) {
+                    return settingsHash == 7;
+                }
+            });
+    private final List<Event> coreEvents = new ArrayList<>();
+
+    @BeforeEach
+    void listen() {
+        dispatcher.setElectionListener(coreEvents::add);
+    }
+
+    @Test
+    void recordsPauseUpdateOnlyIfSettingsHashMatches() {
+        var notice = new PauseNotice(PauseView.Phase.VOTER_PAUSED, new NodeId("c"), 60_000, "why", false, "");
+        receive(PeerCodec.encode(new PeerMessage.PauseUpdate(8, notice)));
+        assertThat(pauses.mostAuthoritative()).isEmpty();
+
+        receive(PeerCodec.encode(new PeerMessage.PauseUpdate(7, notice)));
+        assertThat(pauses.mostAuthoritative()).contains(notice);
+    }
+
+    @Test
+    void passesElectionMessageToCoreWithSender() {
+        receive(PeerCodec.encode(LEASE_DENIED));
+
+        assertThat(coreEvents).containsExactly(new Event.Received(new NodeId("b"), new Message.LeaseDenied(1, 2)));
+    }
+
+    @Test
+    void recordsHeartbeatInPeerTable() {
+        var status = PeerStatuses.full(Role.LEADER, new Position(4, 9), 0, "", Optional.of("{}"));
+        receive(PeerCodec.encode(new PeerMessage.Heartbeat(7, status)));
+
+        assertThat(peers.of(new NodeId("b")).orElseThrow().status()).isEqualTo(status);
+    }
+
+    @Test
+    void ignoresElectionMessageWithOtherSettingsHashAndTracksMismatchedPeer() {
+        receive(PeerCodec.encode(new PeerMessage.ElectionMessage(8, new Message.LeaseDenied(5, 6))));
+        receive(PeerCodec.encode(new PeerMessage.Heartbeat(8, PeerStatuses.of(Role.STANDBY, new Position(4, 9)))));
+        receive(PeerCodec.encode(LEASE_DENIED));
+
+        assertThat(coreEvents).containsExactly(new Event.Received(new NodeId("b"), new Message.LeaseDenied(1, 2)));
+        assertThat(peers.mismatchedPeers()).containsExactly(new NodeId("b"));
+
+        receive(PeerCodec.encode(new PeerMessage.Heartbeat(7, PeerStatuses.of(Role.STANDBY, new Position(4, 9)))));
+        assertThat(peers.mismatchedPeers()).isEmpty();
+    }
+
+    @Test
+    void storesClientConnectionsSentByLeader() {
+        var client = new ClientConnection(new InetSocketAddress("10.0.0.9", 4_000), 9421);
+        receive(PeerCodec.encode(new PeerMessage.Connections(1, 0, 1, List.of(client), Duration.ZERO)));
+
+        assertThat(connections.all()).containsExactly(client);
+    }
+
+    @Test
+    void skipsInvalidMessagesAndHandlesNextMessage() {
+        receive(new byte[] {1, 9});
+        receive(new byte[] {77});
+        receive(new byte[0]);
+        receive(PeerCodec.encode(LEASE_DENIED));
+
+        assertThat(coreEvents).hasSize(1);
+        assertThat(peers.of(new NodeId("b"))).isEmpty();
+    }
+
+    private void receive(byte[] payload) {
+        dispatcher.accept(new Received("b", 1, payload, System.nanoTime()));
+    }
+
+    @Test
+    void recordsNewerConfigVersionOfVoteBeforePassingVoteToCore() {
+        List<Boolean> outdatedAtVote = new ArrayList<>();
+        dispatcher.setElectionListener(_ ->
+                outdatedAtVote.add(dispatcher.health().outdatedConfigReason().isPresent()));
+
+        receive(PeerCodec.encode(LEASE_DENIED));
+        receive(PeerCodec.encode(new PeerMessage.ElectionMessage(7, 1 << 24, new Message.LeaseDenied(1, 2))));
+
+        assertThat(outdatedAtVote).containsExactly(false, true);
+    }
+}

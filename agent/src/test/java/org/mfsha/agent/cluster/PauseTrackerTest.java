@@ -1,0 +1,83 @@
+package org.mfsha.agent.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.mfsha.agent.cluster.codec.PauseNotice;
+import org.mfsha.agent.cluster.status.PauseStatus;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.election.PauseView;
+import org.mfsha.linux.BootClock;
+
+final class PauseTrackerTest {
+    private static final NodeId A = new NodeId("a");
+    private static final NodeId B = new NodeId("b");
+
+    private Optional<PauseView> localPause = Optional.empty();
+    private final PauseTracker tracker = new PauseTracker(() -> localPause);
+
+    private static PauseNotice notice(PauseView.Phase phase, boolean renewed, String problem) {
+        return new PauseNotice(phase, A, 600_000, "root@b: a new switch", renewed, problem);
+    }
+
+    private void setLocalPause(PauseView.Phase phase) {
+        localPause = Optional.of(new PauseView(
+                phase,
+                A,
+                BootClock.nanos() + TimeUnit.MINUTES.toNanos(20),
+                "root@b: a new switch",
+                true,
+                Optional.empty()));
+    }
+
+    private Optional<String> problem() {
+        return tracker.status().flatMap(PauseStatus::problem);
+    }
+
+    @Test
+    void reportsNothingWithoutPause() {
+        assertThat(tracker.localNotice()).isEmpty();
+        assertThat(tracker.status()).isEmpty();
+    }
+
+    @Test
+    void reportsLocalPauseWithRemainingTime() {
+        setLocalPause(PauseView.Phase.PAUSED);
+
+        assertThat(tracker.localNotice().orElseThrow().remainingMillis()).isBetween(1_100_000L, 1_200_000L);
+        assertThat(tracker.status().map(PauseStatus::phase)).contains(PauseView.Phase.PAUSED);
+        assertThat(problem()).isEmpty();
+    }
+
+    @Test
+    void prefersNoticeFromLeaderOverNoticeFromVoter() {
+        setLocalPause(PauseView.Phase.VOTER_PAUSED);
+        tracker.accept(B, notice(PauseView.Phase.VOTER_PAUSED, false, ""));
+        tracker.accept(A, notice(PauseView.Phase.PAUSED, true, ""));
+
+        assertThat(tracker.status().map(PauseStatus::phase)).contains(PauseView.Phase.PAUSED);
+    }
+
+    @Test
+    void warnsThatUnreachablePausedLeaderMayStillBeServing() {
+        tracker.accept(B, notice(PauseView.Phase.VOTER_PAUSED, false, ""));
+
+        assertThat(problem().orElseThrow()).contains("a is unreachable", "may still be serving", "mfsha resume");
+    }
+
+    @Test
+    void reportsFailedMasterWithRemedy() {
+        tracker.accept(A, notice(PauseView.Phase.PAUSED, true, "mfsmaster is gone: signal 9"));
+
+        assertThat(problem().orElseThrow()).contains("a reports: mfsmaster is gone", "`mfsha resume`");
+    }
+
+    @Test
+    void warnsWhenPausedLeaderCannotReachQuorum() {
+        tracker.accept(A, notice(PauseView.Phase.PAUSED, false, ""));
+
+        assertThat(problem().orElseThrow()).contains("a cannot reach a quorum");
+    }
+}

@@ -1,0 +1,250 @@
+package org.mfsha.agent.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
+import org.mfsha.agent.cluster.status.RecoveryRecord;
+import org.mfsha.agent.cluster.status.RecoveryStatus;
+import org.mfsha.agent.cluster.status.StatusExamples;
+import org.mfsha.agent.cluster.status.TakeoverRecord;
+import org.mfsha.agent.cluster.status.TakeoverRecord.Phase;
+
+final class TakeoverHistoryTest {
+    private static final List<Phase> PHASES = List.of(new Phase("preparing", 1_200), new Phase("announce", 30));
+    private static final String LOST = "entry 7: removed \"a \\ b\u20ac\" in directory inode 1";
+
+    private static final Instant AT = Instant.ofEpochMilli(1_700_000_000_123L);
+
+    @TempDir
+    private Path directory;
+
+    private final RecoveryTracker tracker = new RecoveryTracker();
+    private TakeoverHistory history;
+
+    @BeforeEach
+    void open() throws IOException {
+        history = TakeoverHistory.open(directory);
+    }
+
+    @Test
+    void newHistoryIsEmpty() {
+        assertThat(history.all()).isEmpty();
+        assertThat(history.last()).isEmpty();
+    }
+
+    @Test
+    void takeoversSurviveARestart() throws IOException {
+        TakeoverRecord first = record(1, PHASES, List.of());
+        TakeoverRecord second = record(2, PHASES, List.of(LOST));
+        history.add(second);
+        history.add(first);
+        open();
+
+        assertThat(history.all()).containsExactly(first, second);
+        assertThat(history.last()).contains(second);
+    }
+
+    @Test
+    void doesNotWriteKnownTakeoverAgain() throws IOException {
+        history.add(record(1, PHASES, List.of()));
+        history.add(record(1, PHASES, List.of()));
+        history.addSerialized(List.of(TakeoverHistory.serialize(record(1, PHASES, List.of()))));
+
+        assertThat(Files.readAllLines(file())).hasSize(1);
+    }
+
+    @Test
+    void recordsTakeoverReceivedFromPeer() {
+        history.addSerialized(List.of(TakeoverHistory.serialize(record(5, PHASES, List.of()))));
+
+        assertThat(history.last()).contains(record(5, PHASES, List.of()));
+    }
+
+    @Test
+    void takeoverFromPeerKeepsLocallyRecordedLostChanges() {
+        history.addLost(5, List.of(LOST), 1);
+        history.addSerialized(List.of(TakeoverHistory.serialize(record(5, PHASES, List.of()))));
+
+        assertThat(history.last()).contains(record(5, PHASES, List.of(LOST)));
+    }
+
+    @Test
+    void addsLostChangesToExistingTakeover() throws IOException {
+        history.add(record(5, PHASES, List.of()));
+        history.addLost(5, List.of(LOST), 1);
+        history.addLost(5, List.of("another", LOST), 2);
+        open();
+
+        assertThat(history.last()).contains(record(5, PHASES, List.of(LOST, "another")));
+    }
+
+    @Test
+    void persistsLostChangesOfUnknownTakeover() throws IOException {
+        history.addLost(5, List.of(LOST), 1);
+        open();
+
+        assertThat(history.all().getLast().lost()).containsExactly(LOST);
+    }
+
+    @Test
+    void listsFirstHundredLostChangesAndCountsAll() throws IOException {
+        List<String> many = java.util.stream.IntStream.range(0, 300)
+                .mapToObj(i -> "entry " + i)
+                .toList();
+        history.addLost(5, many, 300);
+        history.addLost(5, many.subList(0, 10), 300);
+        open();
+
+        assertThat(history.all().getLast().lost()).isEqualTo(many.subList(0, 100));
+        assertThat(history.all().getLast().lostCount()).isEqualTo(300);
+    }
+
+    @Test
+    void serializedTakeoverOmitsLostChanges() {
+        assertThat(TakeoverHistory.serialize(record(5, PHASES, List.of(LOST))))
+                .doesNotContain("removed")
+                .contains("preparing");
+    }
+
+    @Test
+    void typicalSerializedTakeoverFitsIn800Characters() {
+        List<Phase> many = java.util.stream.IntStream.range(0, 9)
+                .mapToObj(i -> new Phase("open-gate-to-listening" + i, 1_000_000))
+                .toList();
+        String name = "x".repeat(32);
+        var record = new TakeoverRecord(
+                1_000_000,
+                name,
+                Optional.of(name),
+                "master-lost",
+                AT,
+                Optional.of(AT),
+                many,
+                List.of(),
+                0,
+                false,
+                Optional.empty());
+
+        assertThat(TakeoverHistory.serialize(record)).hasSizeLessThanOrEqualTo(800);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "{", "null", "7", "[]", "{}", "{\"epoch\":\"x\"}", "{\"epoch\":1,\"leader\":null}"})
+    void skipsCorruptLine(String line) throws IOException {
+        history.add(record(1, PHASES, List.of()));
+        Files.writeString(file(), line + "\n", StandardOpenOption.APPEND);
+        history.add(record(2, PHASES, List.of()));
+        open();
+
+        assertThat(history.all()).containsExactly(record(1, PHASES, List.of()), record(2, PHASES, List.of()));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "{", "null", "{}", "{\"epoch\":1}"})
+    void ignoresInvalidJsonFromPeer(String json) {
+        history.addSerialized(List.of(json));
+
+        assertThat(history.all()).isEmpty();
+    }
+
+    @Test
+    void recordsARecoveryOnceWhenItCompletes() throws IOException {
+        RecoveryStatus result = StatusExamples.recovered(Optional.of("no nft_tproxy"));
+        history.add(record(5, PHASES, List.of()));
+        report(5, StatusExamples.registering(1_000));
+        assertThat(recovery(5)).isEmpty();
+
+        report(5, result);
+        report(5, result);
+        history.addSerialized(List.of(TakeoverHistory.serialize(record(5, PHASES, List.of()))));
+        open();
+
+        assertThat(recovery(5)).contains(RecoveryRecord.of(result));
+        assertThat(Files.readAllLines(file())).hasSize(2);
+        assertThat(TakeoverHistory.serialize(history.last().orElseThrow())).doesNotContain("recovery");
+    }
+
+    @Test
+    void recordsTheLatestReportWhenTheNextTakeoverInterruptsARecovery() {
+        history.add(record(5, PHASES, List.of()));
+        report(5, StatusExamples.registering(2_000));
+        report(5, StatusExamples.registering(1_500)); // Reordered by the network.
+        history.add(record(6, PHASES, List.of()));
+        tracker.recordIn(history);
+
+        assertThat(recovery(5).orElseThrow())
+                .returns(false, RecoveryRecord::completed)
+                .returns(2_000L, RecoveryRecord::durationMillis);
+        assertThat(tracker.of(5)).isEmpty();
+    }
+
+    @Test
+    void aLateReportDoesNotReplaceACompletedRecovery() {
+        history.add(record(5, PHASES, List.of()));
+        history.add(record(6, PHASES, List.of()));
+        report(5, StatusExamples.recovered(Optional.empty()));
+        report(5, StatusExamples.registering(1_000));
+
+        assertThat(recovery(5).orElseThrow().completed()).isTrue();
+    }
+
+    @Test
+    void recordsAReportThatArrivesBeforeItsTakeover() {
+        report(5, StatusExamples.recovered(Optional.empty()));
+        history.add(record(5, PHASES, List.of()));
+        tracker.recordIn(history);
+
+        assertThat(recovery(5)).isPresent();
+    }
+
+    @Test
+    void loadsAFileWithoutRecoveries() throws IOException {
+        Files.writeString(file(), """
+                {"epoch":5,"leader":"a","reason":"switchover","startedAt":"2026-01-01T00:00:00Z",\
+                "phases":[],"lost":[],"lostCount":0,"hasAllAcked":true}
+                """);
+        open();
+
+        assertThat(recovery(5)).isEmpty();
+    }
+
+    private void report(long epoch, RecoveryStatus status) {
+        tracker.accept(new RecoveryReport(epoch, status));
+        tracker.recordIn(history);
+    }
+
+    private Optional<RecoveryRecord> recovery(long epoch) {
+        return history.of(epoch).orElseThrow().recovery();
+    }
+
+    private Path file() {
+        return directory.resolve("history.jsonl");
+    }
+
+    private static TakeoverRecord record(long epoch, List<Phase> phases, List<String> lost) {
+        return new TakeoverRecord(
+                epoch,
+                "a",
+                Optional.of("b"),
+                "lease-lost",
+                AT,
+                Optional.of(AT.plusMillis(500)),
+                phases,
+                lost,
+                lost.size(),
+                false,
+                Optional.empty());
+    }
+}

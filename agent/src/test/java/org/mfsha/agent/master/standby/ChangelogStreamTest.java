@@ -1,0 +1,190 @@
+package org.mfsha.agent.master.standby;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.ChangelogFile;
+import org.mfsha.moosefs.wire.MetaloggerClient;
+import org.mfsha.moosefs.wire.Packet;
+
+@Timeout(20)
+final class ChangelogStreamTest {
+    @Test
+    void closeDoesNotWaitForPendingFetchAndDiscardsLateReply() throws Exception {
+        var requested = new CountDownLatch(1);
+        var releaseReply = new CountDownLatch(1);
+        var replied = new CountDownLatch(1);
+        var consumed = new AtomicBoolean();
+        ChangelogStream.GapFiller blockingFiller = _ -> {
+            requested.countDown();
+            await(releaseReply);
+            replied.countDown();
+            return () -> {
+                consumed.set(true);
+                return List.of();
+            };
+        };
+        try (var master = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            var address = new InetSocketAddress(master.getInetAddress(), master.getLocalPort());
+            ChangelogStream stream = ChangelogStream.start(
+                    address,
+                    MetaloggerClient::connect,
+                    new FailingSink(),
+                    blockingFiller,
+                    new FailingListener(),
+                    Duration.ZERO);
+            await(requested);
+
+            stream.close(); // Throws if the stream does not stop in time.
+
+            releaseReply.countDown();
+            await(replied);
+        }
+        assertThat(consumed).isFalse();
+    }
+
+    /** The batching delay is longer than the test timeout, so only {@code close} can deliver the later entries. */
+    @Test
+    void closeDeliversReceivedEntriesToSink() throws Exception {
+        var sink = new RecordingSink();
+        try (var master = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            var address = new InetSocketAddress(master.getInetAddress(), master.getLocalPort());
+            ChangelogStream stream = ChangelogStream.start(
+                    address,
+                    MetaloggerClient::connect,
+                    sink,
+                    _ -> List::of,
+                    new QuietListener(),
+                    Duration.ofMinutes(1));
+            try (Socket connection = master.accept()) {
+                connection.setTcpNoDelay(true); // like mfsmaster, so that written data arrives immediately
+                connection.getOutputStream().write(entryPacket(1));
+                assertThat(sink.versions.poll(10, TimeUnit.SECONDS)).isEqualTo(1);
+                connection.getOutputStream().write(entryPacket(2));
+                connection.getOutputStream().write(entryPacket(3));
+
+                stream.close();
+            }
+        }
+        assertThat(sink.versions).containsExactly(2L, 3L);
+    }
+
+    /** Encodes a MATOAN_METACHANGES_LOG packet (MFSCommunication.h): marker, version, text, NUL. */
+    private static byte[] entryPacket(long version) {
+        byte[] text = "1790000000|ACCESS(1)\0".getBytes(StandardCharsets.US_ASCII);
+        return ByteBuffer.allocate(17 + text.length)
+                .putInt(Packet.METACHANGES_LOG)
+                .putInt(9 + text.length)
+                .put((byte) 0xFF)
+                .putLong(version)
+                .put(text)
+                .array();
+    }
+
+    private static void await(CountDownLatch latch) throws IOException {
+        try {
+            assertThat(latch.await(10, TimeUnit.SECONDS)).isTrue();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException(e);
+        }
+    }
+
+    private static final class RecordingSink implements ChangelogSink {
+        private final BlockingQueue<Long> versions = new LinkedBlockingQueue<>();
+        private long next = 1;
+
+        @Override
+        public long nextVersion() {
+            return next;
+        }
+
+        @Override
+        public ChangelogFile.AppendResult append(ChangelogEntry entry) {
+            throw new AssertionError("consecutive entries must be delivered through appendNext");
+        }
+
+        @Override
+        public void appendNext(List<ChangelogEntry> entries) {
+            next += entries.size();
+            entries.forEach(entry -> versions.add(entry.version()));
+        }
+
+        @Override
+        public void flush() {
+            // The test does not depend on flushes.
+        }
+    }
+
+    private static final class QuietListener implements ChangelogStream.Listener {
+        @Override
+        public void onConnectionChanged(boolean connected) {
+            // Expected; nothing to check.
+        }
+
+        @Override
+        public void onAdvanced() {
+            // Expected; nothing to check.
+        }
+
+        @Override
+        public void onFailed(String reason, boolean differs) {
+            throw new AssertionError(reason);
+        }
+    }
+
+    private static final class FailingSink implements ChangelogSink {
+        @Override
+        public long nextVersion() {
+            return 1;
+        }
+
+        @Override
+        public ChangelogFile.AppendResult append(ChangelogEntry entry) {
+            throw new AssertionError("unexpected call: no entry was sent");
+        }
+
+        @Override
+        public void appendNext(List<ChangelogEntry> entries) {
+            throw new AssertionError("unexpected call: no entry was sent");
+        }
+
+        @Override
+        public void flush() {
+            throw new AssertionError("unexpected call: no entry was sent");
+        }
+    }
+
+    private static final class FailingListener implements ChangelogStream.Listener {
+        @Override
+        public void onConnectionChanged(boolean connected) {
+            assertThat(connected).isFalse();
+        }
+
+        @Override
+        public void onAdvanced() {
+            throw new AssertionError("unexpected call: no entry was sent");
+        }
+
+        @Override
+        public void onFailed(String reason, boolean differs) {
+            throw new AssertionError(reason);
+        }
+    }
+}

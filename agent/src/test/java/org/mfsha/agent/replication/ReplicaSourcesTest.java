@@ -1,0 +1,112 @@
+package org.mfsha.agent.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.config.Addresses;
+import org.mfsha.agent.config.ArchiveConfig;
+import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.ElectionMode;
+import org.mfsha.agent.config.HooksConfig;
+import org.mfsha.agent.config.HttpConfig;
+import org.mfsha.agent.config.LocalConfig;
+import org.mfsha.agent.config.MasterConfig;
+import org.mfsha.agent.config.Node;
+import org.mfsha.agent.config.NodeKind;
+import org.mfsha.agent.config.TimingConfig;
+import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.agent.master.MasterLauncher;
+import org.mfsha.agent.storage.Ownership;
+import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.history.EpochRecord;
+import org.mfsha.core.history.EpochRecord.Reason;
+import org.mfsha.core.history.Lineage;
+import org.mfsha.core.replica.Leader;
+import org.mfsha.core.replica.Step;
+import org.mfsha.core.replica.SynchronousStandbys;
+import org.mfsha.moosefs.config.MasterPorts;
+import org.mfsha.moosefs.takeover.LostChange;
+
+final class ReplicaSourcesTest {
+    private static final NodeId SELF = new NodeId("m1");
+    private static final NodeId LEADER = new NodeId("m2");
+    private static final Lineage LOCAL_LINEAGE = new Lineage(List.of(new EpochRecord(7, SELF, 1, Reason.FIRST_START)));
+    private static final Lineage LEADER_LINEAGE =
+            LOCAL_LINEAGE.followedBy(new EpochRecord(8, LEADER, 11, Reason.LEASE_LOST));
+
+    private final List<LostChange> lost = new ArrayList<>();
+
+    @TempDir
+    private Path directory;
+
+    @Test
+    void reportsLostChangesWhenRebuildingFromLeaderDespiteCorruptChangelog() throws Exception {
+        Files.writeString(
+                directory.resolve("changelog.0.mfs"),
+                "10: 5|UNLINK(1,a):3\n11: 5|CREATE(1,b12: 5|UNLINK(1,c):4\n13: 5|UNLINK(1,d):5\n");
+        var data = new DiskData(directory, List.of(), LOCAL_LINEAGE, OptionalLong.empty(), 77, 14, List.of());
+        var following =
+                new FollowedLeader(new Leader(LEADER, LEADER_LINEAGE), new InetSocketAddress("10.0.0.2", 9419), false);
+        var step = new Step.BuildReplica(Step.Source.LEADER, Optional.of(new Step.Lost(11, 8)));
+
+        ReplicaSources.BuildRequest request = sources().buildRequest(step, Optional.of(data), Optional.of(following));
+
+        assertThatThrownBy(request.build()::run).hasMessage("request to the leader");
+        assertThat(lost)
+                .extracting(LostChange::format)
+                .satisfiesExactly(
+                        torn -> assertThat(torn).startsWith("entry 11: unknown operation"),
+                        next -> assertThat(next).isEqualTo("entry 12: removed \"/c\", inode 4"),
+                        last -> assertThat(last).isEqualTo("entry 13: removed \"/d\", inode 5"));
+    }
+
+    private ReplicaSources sources() throws IOException {
+        var self = new Node(SELF.name(), Addresses.parse("10.0.0.1"), NodeKind.CANDIDATE);
+        var config = new Config(
+                new ClusterConfig(self, List.of(self), 9_500, ElectionMode.MAJORITY, 1_200),
+                Optional.of(new VirtualIpConfig((Inet4Address) InetAddress.getByName("10.0.0.100"), 24, "eth0")),
+                new TimingConfig(500, 100, 500, 50),
+                new MasterConfig(
+                        directory,
+                        directory,
+                        MasterPorts.DEFAULT,
+                        directory,
+                        3_000,
+                        10_000,
+                        1_000,
+                        24,
+                        24,
+                        60,
+                        30,
+                        SynchronousStandbys.Mode.OFF),
+                new LocalConfig(directory, directory, directory, directory, System.Logger.Level.INFO),
+                new HttpConfig(self.masterAddress(), 0),
+                new ArchiveConfig(30, 1L << 30, 24, 60),
+                new HooksConfig(directory, 1),
+                List.of());
+        var builder = new ReplicaBuilder(
+                new ReplicaDirStore(directory.resolve("data"), Ownership.of("daemon", "daemon")),
+                new MasterLauncher(config, directory, () -> false),
+                new LogFetchClient((_, _, _) -> {
+                    throw new IOException("request to the leader");
+                }));
+        return new ReplicaSources(new UnmanagedMaster(config), builder, (epoch, changes) -> {
+            assertThat(epoch).isEqualTo(8);
+            lost.addAll(changes);
+        });
+    }
+}

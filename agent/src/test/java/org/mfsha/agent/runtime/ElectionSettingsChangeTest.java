@@ -1,0 +1,129 @@
+package org.mfsha.agent.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.storage.ElectionSettings;
+import org.mfsha.agent.storage.ElectionSettingsFile;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.history.EpochRecord;
+import org.mfsha.core.history.Lineage;
+import org.mfsha.core.protocol.Action.VoterState;
+import org.mfsha.core.protocol.Pause;
+
+final class ElectionSettingsChangeTest {
+    private static final ElectionSettings THREE = new ElectionSettings(List.of("a", "b", "c"), 500);
+    private static final ElectionSettings FOUR = new ElectionSettings(List.of("a", "b", "c", "d"), 500);
+    private static final ElectionSettings FIVE = new ElectionSettings(List.of("a", "b", "c", "d", "e"), 500);
+    private static final long MARGIN_MILLIS = 50;
+
+    @TempDir
+    private Path directory;
+
+    private final List<Duration> sleeps = new ArrayList<>();
+    private ElectionSettingsFile file;
+
+    @BeforeEach
+    void open() {
+        file = new ElectionSettingsFile(directory.resolve("election-settings"));
+    }
+
+    @Test
+    void newNodeStoresSettingsWithoutWaiting() throws Exception {
+        startWith(THREE, 0);
+
+        assertThat(file.load()).contains(THREE);
+        assertThat(sleeps).isEmpty();
+    }
+
+    @Test
+    void rejectsAddingTwoVotersInOneStep() throws Exception {
+        startWith(THREE, 0);
+
+        assertThatThrownBy(() -> startWith(FIVE, 7))
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining("one node at a time")
+                .hasMessageContaining(file.path().toString());
+        assertThat(file.load()).contains(THREE);
+    }
+
+    @Test
+    void rejectsSecondVoterChangeWithoutElectionInBetween() throws Exception {
+        startWith(THREE, 0);
+        startWith(FOUR, 7).onEpochAccepted(7);
+
+        assertThatThrownBy(() -> startWith(FIVE, 7)).isInstanceOf(IOException.class);
+    }
+
+    @Test
+    void acceptsSecondVoterChangeAfterElection() throws Exception {
+        startWith(THREE, 0);
+        startWith(FOUR, 7).onEpochAccepted(8);
+        startWith(FIVE, 8).onEpochAccepted(9);
+
+        assertThat(file.load()).contains(FIVE);
+    }
+
+    @Test
+    void shorterLeaseWaitsOnceForEarlierLeasesToExpire() throws Exception {
+        startWith(new ElectionSettings(THREE.voters(), 10_000), 0);
+        startWith(THREE, 7);
+        startWith(THREE, 7);
+
+        assertThat(sleeps).containsExactly(Duration.ofMillis(10_000 + MARGIN_MILLIS));
+    }
+
+    @Test
+    void repeatsInterruptedWaitAtNextStart() throws Exception {
+        startWith(new ElectionSettings(THREE.voters(), 10_000), 0);
+        assertThatThrownBy(
+                        () -> ElectionSettingsChange.check(file, THREE, MARGIN_MILLIS, voterState(7, Pause.NONE), _ -> {
+                            throw new InterruptedException();
+                        }))
+                .isInstanceOf(InterruptedException.class);
+        startWith(THREE, 7);
+
+        assertThat(sleeps).hasSize(1);
+    }
+
+    @Test
+    void longerLeaseIsPersistedWithoutWaiting() throws Exception {
+        startWith(THREE, 0);
+        startWith(new ElectionSettings(THREE.voters(), 10_000), 7);
+
+        assertThat(sleeps).isEmpty();
+        assertThat(file.load().orElseThrow().leaseMillis()).isEqualTo(10_000);
+    }
+
+    @Test
+    void rejectsVoterChangeDuringPause() throws Exception {
+        startWith(THREE, 0);
+        var paused = voterState(7, new Pause(1, 1_000_000_000, "root@a: a new switch"));
+
+        assertThatThrownBy(() -> ElectionSettingsChange.check(file, FOUR, MARGIN_MILLIS, paused, sleeps::add))
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining("a new switch")
+                .hasMessageContaining("mfsha resume");
+        ElectionSettingsChange.check(file, THREE, MARGIN_MILLIS, paused, sleeps::add);
+        ElectionSettingsChange.check(file, FOUR, MARGIN_MILLIS, voterState(7, new Pause(2, 0, "")), sleeps::add);
+    }
+
+    private static VoterState voterState(long epoch, Pause pause) {
+        var record = new EpochRecord(Math.max(1, epoch), new NodeId("a"), 1, EpochRecord.Reason.FIRST_START);
+        return new VoterState(epoch, epoch == 0 ? Lineage.EMPTY : new Lineage(List.of(record)), pause);
+    }
+
+    private ElectionSettingsChange startWith(ElectionSettings electionSettings, long epoch)
+            throws IOException, InterruptedException {
+        return ElectionSettingsChange.check(
+                file, electionSettings, MARGIN_MILLIS, voterState(epoch, Pause.NONE), sleeps::add);
+    }
+}

@@ -1,0 +1,54 @@
+package org.mfsha.agent.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.CurrentView;
+import org.mfsha.agent.cluster.TakeoverHistory;
+import org.mfsha.agent.cluster.Views;
+import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.history.Position;
+import org.mfsha.core.protocol.InSyncSet;
+import org.mfsha.moosefs.config.MasterPorts;
+
+class HeartbeatBuilderTest {
+    @TempDir
+    private Path directory;
+
+    @Test
+    void reportsStandbyAsHotOnlyWhenItIsInInSyncSet() throws IOException {
+        PeerStatus before = buildHeartbeat(inSync("other"));
+        assertThat(before.hot()).isFalse();
+        assertThat(before.notReadyReason())
+                .contains("may be missing changelog entries")
+                .endsWith("other");
+
+        PeerStatus after = buildHeartbeat(inSync("other", Views.SELF.name()));
+        assertThat(after.hot()).isTrue();
+        assertThat(after.notReadyReason()).isEmpty();
+    }
+
+    private PeerStatus buildHeartbeat(InSyncSet inSync) throws IOException {
+        return new HeartbeatBuilder(
+                        new CurrentView(Views.following("other", inSync)),
+                        Views.SELF.name(),
+                        MasterPorts.DEFAULT,
+                        true,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        TakeoverHistory.open(directory.resolve("history")))
+                .build();
+    }
+
+    private static InSyncSet inSync(String... nodes) {
+        return new InSyncSet(
+                1, 1, Position.NONE, List.of(nodes).stream().map(NodeId::new).toList());
+    }
+}

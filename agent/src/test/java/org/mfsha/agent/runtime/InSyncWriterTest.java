@@ -1,0 +1,47 @@
+package org.mfsha.agent.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.Views;
+import org.mfsha.agent.cluster.transport.Await;
+import org.mfsha.core.history.Position;
+import org.mfsha.core.protocol.InSyncSet;
+
+final class InSyncWriterTest {
+    @TempDir
+    private Path directory;
+
+    @Test
+    void warnsAboutLowDiskSpace() {
+        assertThat(InSyncWriter.lowDisk(directory, 1L << 30)).isEmpty();
+        assertThat(InSyncWriter.lowDisk(directory, 100L << 20))
+                .get()
+                .asString()
+                .contains("only 100.0 MiB of disk space is left in " + directory, "free some space");
+    }
+
+    @Test
+    void reportsBlockedWriteWithoutBlockingCaller() throws IOException, InterruptedException {
+        Path pipe = directory.resolve("in-sync.spare");
+        assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor())
+                .isZero();
+        var writer = new InSyncWriter(directory, Duration.ofMillis(50));
+        writer.start();
+        writer.observe(Views.following("a", new InSyncSet(1, 1, new Position(1, 1), List.of(Views.SELF))));
+        Await.until("the blocked write is reported", () -> writer.problem().isPresent());
+        assertThat(writer.problems()).singleElement().asString().contains("has been blocked for", "DATA_PATH");
+        Files.newInputStream(pipe).close(); // Opening the pipe for reading unblocks the writer.
+        Await.until(
+                "the blocked write is no longer reported",
+                () -> writer.problem()
+                        .filter(problem -> problem.contains("has been blocked"))
+                        .isEmpty());
+    }
+}

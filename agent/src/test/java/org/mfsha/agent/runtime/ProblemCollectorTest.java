@@ -1,0 +1,338 @@
+package org.mfsha.agent.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.crypto.ClusterKey;
+import org.mfsha.agent.cluster.crypto.DatagramSecurity;
+import org.mfsha.agent.cluster.crypto.DropReason;
+import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.NodeStatus;
+import org.mfsha.agent.cluster.status.TakeoverRecord;
+import org.mfsha.agent.cluster.transport.DatagramTransport;
+import org.mfsha.agent.cluster.transport.RejectedPeer;
+import org.mfsha.agent.config.Addresses;
+import org.mfsha.agent.config.ArchiveConfig;
+import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.ElectionMode;
+import org.mfsha.agent.config.HooksConfig;
+import org.mfsha.agent.config.HttpConfig;
+import org.mfsha.agent.config.LocalConfig;
+import org.mfsha.agent.config.MasterConfig;
+import org.mfsha.agent.config.Node;
+import org.mfsha.agent.config.NodeKind;
+import org.mfsha.agent.config.Problem;
+import org.mfsha.agent.config.TimingConfig;
+import org.mfsha.core.replica.SynchronousStandbys;
+import org.mfsha.moosefs.config.MasterPorts;
+
+final class ProblemCollectorTest {
+    private static final Path NOWHERE = Path.of("/nonexistent");
+    private static final Problem WARNING = new Problem(Path.of("mfsha.cfg"), 3, "odd value", "use another");
+
+    @TempDir
+    private Path directory;
+
+    private Path masterCfg;
+    private DatagramTransport transport;
+    private ProblemCollector problems;
+
+    @BeforeEach
+    void open() throws IOException {
+        masterCfg = Files.createFile(directory.resolve("mfsmaster.cfg"));
+        Files.createFile(Files.createDirectory(directory.resolve("etc")).resolve("passwd"));
+        var security = new DatagramSecurity(new ClusterKey(new byte[32]), "a", 1, new SecureRandom());
+        transport = new DatagramTransport(
+                List.of(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)), Map.of(), security, _ -> {});
+        Config config = config(List.of());
+        problems = new ProblemCollector(() -> config, transport::health, directory);
+    }
+
+    @AfterEach
+    void close() {
+        transport.close();
+    }
+
+    @Test
+    void healthyClusterHasNoProblems() {
+        assertThat(problems.list(List.of(leader("a"), standby("b"), witness("c")), List.of(), Optional.empty()))
+                .isEmpty();
+    }
+
+    @Test
+    void reportsUnreachableNode() {
+        assertThat(problems.list(List.of(leader("a"), standby("b"), unreachable("c")), List.of(), Optional.empty()))
+                .singleElement()
+                .asString()
+                .contains("c is not reachable");
+    }
+
+    @Test
+    void reportsMissingHotStandby() {
+        assertThat(problems.list(List.of(leader("a"), unreachable("b"), witness("c")), List.of(), Optional.empty()))
+                .anyMatch(problem -> problem.startsWith("there is no hot standby"));
+    }
+
+    @Test
+    void reportsWhyStandbyIsNotReady() {
+        NodeStatus cold = node("b", "rebuilding", true, false, Optional.of("loading metadata"), 5, 0, 0);
+
+        assertThat(problems.list(List.of(leader("a"), cold), List.of(), Optional.empty()))
+                .contains("b is not a hot standby: loading metadata");
+    }
+
+    @Test
+    void distinguishesStaleDataPathFromWrongClusterKey() throws IOException {
+        ClusterConfig cluster = cluster();
+        InetAddress source = cluster.self().masterAddress();
+        assertThat(Stream.of(DropReason.OLD_SESSION, DropReason.UNDECRYPTABLE)
+                        .map(reason -> new RejectedPeer(source, reason, 1, System.nanoTime()))
+                        .flatMap(rejectedPeer ->
+                                ProblemCollector.rejectedPeers(List.of(rejectedPeer), cluster).stream()))
+                .satisfiesExactly(
+                        old -> assertThat(old).contains("an old copy of DATA_PATH"),
+                        other -> assertThat(other).contains("copy the cluster's key file"));
+    }
+
+    @Test
+    void doesNotAdviseCopyingKeyToNonMember() throws IOException {
+        var rejectedPeer =
+                new RejectedPeer(InetAddress.getByName("192.0.2.1"), DropReason.UNDECRYPTABLE, 1, System.nanoTime());
+
+        assertThat(ProblemCollector.rejectedPeers(List.of(rejectedPeer), cluster()))
+                .singleElement()
+                .asString()
+                .contains("is not a cluster node", "restrict access to AGENT_PORT to the cluster nodes")
+                .doesNotContain("copy");
+    }
+
+    @Test
+    void reportsElectionSettingsMismatchWithKeysToCompare() {
+        assertThat(problems.list(List.of(leader("a"), standby("b")), List.of("b"), Optional.empty()))
+                .singleElement()
+                .asString()
+                .startsWith("b ")
+                .contains("CANDIDATES", "WITNESSES", "LEASE_MILLIS");
+    }
+
+    @Test
+    void listsEachDegradationOfANode() {
+        var slow = new Degradation("w", Degradation.Cause.SLOW_DISK, "its disk is slow");
+        var witness = new NodeStatus(
+                "w",
+                "witness",
+                "witness",
+                true,
+                false,
+                Optional.empty(),
+                1,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                List.of(slow));
+
+        assertThat(problems.list(List.of(witness), List.of(), Optional.empty()))
+                .containsExactly("w is degraded: its disk is slow");
+    }
+
+    @Test
+    void reportsLagOfStandbyThatIsFarBehind() {
+        NodeStatus slow = node("b", "standby", true, true, Optional.empty(), 5, 10_001, 0);
+
+        assertThat(problems.list(List.of(leader("a"), slow), List.of(), Optional.empty()))
+                .containsExactly("b is 10001 changelog entries behind the leader");
+    }
+
+    private static TakeoverRecord takeoverWithLostChanges(Duration age) {
+        return new TakeoverRecord(
+                9,
+                "a",
+                Optional.of("b"),
+                "lease-lost",
+                Instant.now().minus(age),
+                Optional.empty(),
+                List.of(),
+                List.of("one", "two"),
+                2,
+                false,
+                Optional.empty());
+    }
+
+    @Test
+    void reportsLostChangesForSevenDays() {
+        List<NodeStatus> nodes = List.of(leader("a"), standby("b"));
+
+        assertThat(problems.list(nodes, List.of(), Optional.of(takeoverWithLostChanges(Duration.ofDays(6)))))
+                .singleElement()
+                .asString()
+                .contains(
+                        "2 changelog entries were lost in the takeover of epoch 9: run `mfsha history --lost 9` for details");
+        assertThat(problems.list(nodes, List.of(), Optional.of(takeoverWithLostChanges(Duration.ofDays(8)))))
+                .isEmpty();
+    }
+
+    @Test
+    void reportsMasterPortsChangedSinceAgentStart() throws IOException {
+        Files.writeString(masterCfg, "MATOCL_LISTEN_PORT = 9521\n");
+
+        assertThat(problems.list(List.of(leader("a"), standby("b")), List.of(), Optional.empty()))
+                .singleElement()
+                .asString()
+                .contains(
+                        "the ports in " + masterCfg + " have changed",
+                        "the agent continues to use",
+                        "revert the change");
+    }
+
+    @Test
+    void includesConfigurationWarnings() throws UnknownHostException {
+        Config config = config(List.of(WARNING));
+        var warned = new ProblemCollector(() -> config, transport::health, directory);
+
+        assertThat(warned.list(List.of(leader("a"), standby("b")), List.of(), Optional.empty()))
+                .containsExactly(WARNING.toString());
+    }
+
+    @Test
+    void noLeaderReasonReportsMissingQuorum() throws UnknownHostException {
+        assertThat(ProblemCollector.noLeaderReason(
+                        cluster(), List.of(standby("a"), unreachable("b"), unreachable("c")), Optional.empty()))
+                .contains("only 1 of 3")
+                .contains("a quorum requires 2")
+                .contains("unreachable: b, c");
+    }
+
+    @Test
+    void noLeaderReasonReportsThatFirstElectionRequiresAllNodes() throws UnknownHostException {
+        NodeStatus fresh = node("a", "standby", true, true, Optional.empty(), 0, 0, 0);
+        NodeStatus freshWitness = node("b", "witness", true, false, Optional.empty(), 0, 0, 0);
+        NodeStatus neverSeen = node("c", "unreachable", false, false, Optional.empty(), 0, 0, 0);
+
+        assertThat(ProblemCollector.noLeaderReason(
+                        cluster(), List.of(fresh, freshWitness, neverSeen), Optional.empty()))
+                .contains("first election")
+                .contains("unreachable: c");
+    }
+
+    @Test
+    void noLeaderReasonReportsThatNoNodeIsReady() throws UnknownHostException {
+        assertThat(ProblemCollector.noLeaderReason(
+                        cluster(), List.of(witness("a"), witness("b"), unreachable("c")), Optional.empty()))
+                .isEqualTo("no node is ready to become the leader");
+    }
+
+    @Test
+    void noLeaderReasonDefaultsToElectionInProgress() throws UnknownHostException {
+        assertThat(ProblemCollector.noLeaderReason(
+                        cluster(), List.of(standby("a"), witness("b"), unreachable("c")), Optional.empty()))
+                .isEqualTo("an election is in progress");
+    }
+
+    @Test
+    void noLeaderReasonRefersToFailoverManagerWithExternalElection() throws UnknownHostException {
+        ClusterConfig internal = cluster();
+        var external = new ClusterConfig(internal.self(), internal.nodes(), 9500, ElectionMode.EXTERNAL, 1_200);
+
+        assertThat(ProblemCollector.noLeaderReason(
+                        external, List.of(standby("a"), unreachable("b"), unreachable("c")), Optional.empty()))
+                .startsWith("the external failover manager has not promoted any reachable node");
+    }
+
+    private static NodeStatus leader(String name) {
+        return node(name, "leader", true, false, Optional.empty(), 5, 0, 0);
+    }
+
+    private static NodeStatus standby(String name) {
+        return withClockOffset(name, 0);
+    }
+
+    private static NodeStatus withClockOffset(String name, long clockOffsetMillis) {
+        return node(name, "standby", true, true, Optional.empty(), 5, 0, clockOffsetMillis);
+    }
+
+    private static NodeStatus witness(String name) {
+        return node(name, "witness", true, false, Optional.empty(), 5, 0, 0);
+    }
+
+    private static NodeStatus unreachable(String name) {
+        return node(name, "unreachable", false, false, Optional.of("no heartbeat received for 9 s"), 5, 0, 900_000);
+    }
+
+    private static NodeStatus node(
+            String name,
+            String role,
+            boolean reachable,
+            boolean hot,
+            Optional<String> reason,
+            long epoch,
+            long lag,
+            long clockOffsetMillis) {
+        return new NodeStatus(
+                name,
+                "candidate",
+                role,
+                reachable,
+                hot,
+                reason,
+                epoch,
+                Optional.empty(),
+                Optional.of(lag),
+                Optional.empty(),
+                Optional.of(1L),
+                Optional.of(clockOffsetMillis),
+                List.of());
+    }
+
+    private static ClusterConfig cluster() throws UnknownHostException {
+        Inet4Address address = (Inet4Address) InetAddress.getByAddress(new byte[] {127, 0, 0, 1});
+        List<Node> nodes = Stream.of("a", "b", "c")
+                .map(name -> new Node(name, new Addresses(List.of(address)), NodeKind.CANDIDATE))
+                .toList();
+        return new ClusterConfig(nodes.getFirst(), nodes, 9500, ElectionMode.MAJORITY, 1_200);
+    }
+
+    private Config config(List<Problem> warnings) throws UnknownHostException {
+        return new Config(
+                cluster(),
+                Optional.empty(),
+                new TimingConfig(500, 100, 500, 50),
+                new MasterConfig(
+                        NOWHERE,
+                        masterCfg,
+                        MasterPorts.DEFAULT,
+                        NOWHERE,
+                        1,
+                        1,
+                        1,
+                        1,
+                        1,
+                        1,
+                        30,
+                        SynchronousStandbys.Mode.OFF),
+                new LocalConfig(NOWHERE, directory, NOWHERE, NOWHERE, System.Logger.Level.INFO),
+                new HttpConfig(Inet4Address.ofLiteral("127.0.0.1"), 0),
+                new ArchiveConfig(1, 1, 1, 1),
+                new HooksConfig(NOWHERE, 1),
+                warnings);
+    }
+}

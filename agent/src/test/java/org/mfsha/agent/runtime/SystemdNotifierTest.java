@@ -1,0 +1,110 @@
+package org.mfsha.agent.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.Views;
+import org.mfsha.linux.LinuxException;
+import org.mfsha.linux.NativeSocket;
+import org.mfsha.linux.ServiceManager;
+
+/** Tests the notifications to systemd, with a real socket in place of the service manager. */
+final class SystemdNotifierTest {
+    private static final String THREE_MICROSECONDS = "3";
+    private static final String ONE_HOUR = "3600000000";
+
+    @TempDir
+    private Path directory;
+
+    private NativeSocket manager;
+
+    @BeforeEach
+    void listen() throws LinuxException {
+        byte[] path = (directory + "/notify\0").getBytes(StandardCharsets.UTF_8);
+        manager = NativeSocket.open(1, 2, 0);
+        manager.bind(ByteBuffer.allocate(2 + path.length)
+                .order(ByteOrder.nativeOrder())
+                .putShort((short) 1)
+                .put(path)
+                .array());
+    }
+
+    @AfterEach
+    void close() throws LinuxException {
+        manager.close();
+    }
+
+    private SystemdNotifier notifierWithWatchdogTimeout(String micros) throws LinuxException {
+        Map<String, String> environment = Map.of("NOTIFY_SOCKET", directory + "/notify", "WATCHDOG_USEC", micros);
+        return new SystemdNotifier(ServiceManager.fromEnvironment(environment), true);
+    }
+
+    private Optional<String> received() throws LinuxException {
+        return manager.receive(Duration.ZERO).map(bytes -> new String(bytes, StandardCharsets.UTF_8));
+    }
+
+    @Test
+    void sendsReadyOnlyAfterStartupCompletes() throws Exception {
+        SystemdNotifier notifier = notifierWithWatchdogTimeout(ONE_HOUR);
+        notifier.observe(Views.following("m1"));
+        assertThat(received()).isEmpty();
+
+        notifier.markStarted();
+        notifier.observe(Views.following("m1"));
+        assertThat(received()).contains("READY=1\nWATCHDOG=1\nSTATUS=standby; m1 is the leader in epoch 1");
+    }
+
+    @Test
+    void sendsWatchdogPingOnlyAfterThirdOfTimeout() throws Exception {
+        SystemdNotifier shortTimeout = notifierWithWatchdogTimeout(THREE_MICROSECONDS);
+        SystemdNotifier longTimeout = notifierWithWatchdogTimeout(ONE_HOUR);
+        for (SystemdNotifier notifier : new SystemdNotifier[] {shortTimeout, longTimeout}) {
+            notifier.markStarted();
+            notifier.observe(Views.idle(Views.HOT));
+            assertThat(received()).isPresent();
+        }
+
+        longTimeout.observe(Views.idle(Views.HOT));
+        assertThat(received()).isEmpty();
+        shortTimeout.observe(Views.idle(Views.HOT));
+        assertThat(received()).get().asString().contains("WATCHDOG=1");
+    }
+
+    @Test
+    void sendsStatusChangeImmediately() throws Exception {
+        SystemdNotifier notifier = notifierWithWatchdogTimeout(ONE_HOUR);
+        notifier.markStarted();
+        notifier.observe(Views.idle(Views.HOT));
+        assertThat(received()).get().asString().endsWith("STATUS=standby; no leader");
+
+        notifier.observe(Views.following("m1"));
+        assertThat(received()).get().asString().endsWith("STATUS=standby; m1 is the leader in epoch 1");
+    }
+
+    /**
+     * If systemd killed the agent while it reads a long changelog at startup, every later start would fail the same
+     * way.
+     */
+    @Test
+    void systemdUnitHasNoStartTimeout() throws Exception {
+        assertThat(Path.of(System.getProperty("mfsha.root"), "packaging/systemd/mfsha.service"))
+                .content()
+                .containsPattern("(?m)^TimeoutStartSec=infinity$");
+    }
+
+    @Test
+    void sendsStoppingOnShutdown() throws Exception {
+        notifierWithWatchdogTimeout(ONE_HOUR).notifyStopping();
+        assertThat(received()).contains("STOPPING=1");
+    }
+}

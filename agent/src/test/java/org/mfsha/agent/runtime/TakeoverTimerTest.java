@@ -1,0 +1,52 @@
+package org.mfsha.agent.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import org.mfsha.agent.cluster.Views;
+import org.mfsha.agent.cluster.status.TakeoverRecord.Phase;
+import org.mfsha.core.election.Coordinator.LeaderStage;
+
+final class TakeoverTimerTest {
+    private final TakeoverTimer timer = new TakeoverTimer();
+
+    @Test
+    void recordsEachCampaignStageAsPhaseInOrder() {
+        timer.observe(Views.campaigning("PreVote"));
+        timer.observe(Views.campaigning("PreVote"));
+        timer.observe(Views.campaigning("CatchUp"));
+        timer.observe(Views.leading(LeaderStage.STARTING));
+
+        assertThat(timer.phases().phases()).extracting(Phase::name).containsExactly("prevote", "catchup");
+    }
+
+    @Test
+    void restartsTimingForNewCampaign() {
+        timer.observe(Views.campaigning("CatchUp"));
+        timer.observe(Views.idle(Views.HOT));
+        timer.observe(Views.campaigning("PreVote"));
+        timer.observe(Views.leading(LeaderStage.STARTING));
+
+        assertThat(timer.phases().phases()).extracting(Phase::name).containsExactly("prevote");
+    }
+
+    @Test
+    void startsWhenAnExternalPromotionPassesThroughNoStage() {
+        timer.observe(Views.following("old"));
+        long before = System.currentTimeMillis();
+
+        timer.observe(Views.leading(LeaderStage.STARTING));
+
+        assertThat(timer.startedAtMillis()).isBetween(before, System.currentTimeMillis());
+    }
+
+    @Test
+    void startTimeIsWallClockTimeAtStartOfCampaign() {
+        long before = System.currentTimeMillis();
+        timer.observe(Views.campaigning("CatchUp"));
+        long after = System.currentTimeMillis();
+        timer.observe(Views.leading(LeaderStage.STARTING));
+
+        assertThat(timer.startedAtMillis()).isBetween(before, after);
+    }
+}

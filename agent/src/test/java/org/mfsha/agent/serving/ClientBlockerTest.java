@@ -1,0 +1,59 @@
+package org.mfsha.agent.serving;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+final class ClientBlockerTest {
+    private final AtomicBoolean firewallBusy = new AtomicBoolean(true);
+    private final BlockingQueue<String> calls = new LinkedBlockingQueue<>();
+    private final RetryUntilDone retries = new RetryUntilDone(new CountDownLatch(1));
+    private final ClientBlocker blocker = new ClientBlocker(() -> calls.add("blocked"), this::unblock, retries);
+
+    private void unblock() throws IOException {
+        boolean refused = firewallBusy.get();
+        calls.add(refused ? "refused" : "unblocked");
+        if (refused) {
+            throw new IOException("the firewall is busy");
+        }
+    }
+
+    private String next() throws InterruptedException {
+        return calls.poll(30, TimeUnit.SECONDS);
+    }
+
+    @Test
+    void retriesUnblockUntilFirewallAcceptsIt() throws Exception {
+        blocker.unblock();
+        assertThat(next()).isEqualTo("refused");
+        assertThat(next()).isEqualTo("refused");
+        firewallBusy.set(false);
+
+        String last = next();
+        assertThat(last.equals("refused") ? next() : last).isEqualTo("unblocked");
+    }
+
+    @Test
+    void blockCancelsPendingUnblockRetry() throws Exception {
+        blocker.unblock();
+        assertThat(next()).isEqualTo("refused");
+        while (retries.problems().isEmpty()) {
+            Thread.onSpinWait();
+        }
+        blocker.block();
+        firewallBusy.set(false);
+
+        while (!retries.problems().isEmpty()) { // Wait until the last retry has finished.
+            Thread.onSpinWait();
+        }
+        assertThat(calls).endsWith("blocked").doesNotContain("unblocked");
+    }
+}

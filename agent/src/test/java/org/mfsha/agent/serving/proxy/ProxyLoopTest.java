@@ -1,0 +1,344 @@
+package org.mfsha.agent.serving.proxy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketAddress;
+import java.net.SocketException;
+import java.nio.ByteBuffer;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.recovery.RecoveryPolicy;
+import org.mfsha.moosefs.recovery.Registration.Progress;
+import org.mfsha.moosefs.takeover.InheritedState;
+
+/**
+ * Tests the I/O of the recovery proxy on ordinary loopback sockets. The test acts as both the clients and the master,
+ * including misbehaving ones.
+ */
+@Timeout(60)
+final class ProxyLoopTest implements Interceptor {
+    private static final int TIMEOUT_MILLIS = 20_000;
+    private static final Progress RECOVERED = new Progress(1, 1, 0, 0, Optional.empty(), true, true, true, true);
+
+    private final Set<SocketAddress> closedVisibly = ConcurrentHashMap.newKeySet();
+    private final List<Socket> sockets = new ArrayList<>();
+    private volatile Progress registration = Progress.NONE;
+    private volatile boolean upstreamFails;
+    private ServerSocketChannel listener;
+    private ServerSocket master;
+    private ProxyLoop loop;
+    private FutureTask<Boolean> running;
+
+    private record Pair(Socket client, Socket master) {}
+
+    @BeforeEach
+    void start() throws IOException {
+        listener = ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+        listener.configureBlocking(false);
+        master = new ServerSocket(0, 100, InetAddress.getLoopbackAddress());
+        master.setSoTimeout(TIMEOUT_MILLIS);
+        var inherited = new InheritedState(List.of(), List.of(), Set.of(), (_, _) -> false, Map.of());
+        loop = new ProxyLoop(
+                this,
+                new RecoveryPolicy(inherited, true, Duration.ZERO, BootClock.nanos()),
+                () -> registration,
+                List.of());
+        running = inBackground(loop::run);
+    }
+
+    @AfterEach
+    @Override
+    public void close() throws IOException {
+        loop.stop();
+        master.close();
+        for (Socket socket : sockets) {
+            socket.close();
+        }
+    }
+
+    @Test
+    void relaysMessageLargerThanBuffersAndDefersRetryUntilMessageIsComplete() throws Exception {
+        Pair pair = session();
+        byte[] read = message(432, 13);
+        assertRelays(pair.client, pair.master, read);
+        byte[] large = message(700, 3_000_000);
+        pair.client.getOutputStream().write(large, 0, 1_000);
+        assertThat(pair.master.getInputStream().readNBytes(12)).hasSize(12);
+        pair.master
+                .getOutputStream()
+                .write(ByteBuffer.allocate(13)
+                        .putInt(433)
+                        .putInt(5)
+                        .put(read, 8, 4)
+                        .put((byte) 45)
+                        .array());
+        do {
+            loop.awaitRelayed(deadline());
+        } while (loop.counters().delayedTotal() == 0 || loop.counters().delayedRequests() > 0);
+
+        var sending = inBackground(() -> pair.client.getOutputStream().write(large, 1_000, large.length - 1_000));
+
+        assertThat(ByteBuffer.wrap(pair.master.getInputStream().readNBytes(large.length - 12)))
+                .isEqualTo(ByteBuffer.wrap(large, 12, large.length - 12));
+        assertThat(pair.master.getInputStream().readNBytes(read.length)).isEqualTo(read);
+        sending.get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    @Test
+    void stopsReadingForAClientThatDoesNotReadAndServesTheOthers() throws Exception {
+        Pair slow = session();
+        Pair other = session();
+        byte[] listing = message(429, 40_000_000); // Larger than the kernel's socket buffers.
+
+        var sending = inBackground(() -> slow.master.getOutputStream().write(listing));
+
+        assertThatThrownBy(() -> sending.get(1, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
+        assertRelays(other.client, other.master, message(408, 4));
+        assertThat(ByteBuffer.wrap(slow.client.getInputStream().readNBytes(listing.length)))
+                .isEqualTo(ByteBuffer.wrap(listing));
+    }
+
+    @Test
+    void resetsOnlyTheConnectionThatSentAnOversizedMessage() throws Exception {
+        Pair offender = session();
+        Pair other = session();
+
+        offender.client
+                .getOutputStream()
+                .write(ByteBuffer.allocate(8).putInt(406).putInt(50_000_001).array());
+
+        assertIsReset(offender.client);
+        assertIsReset(offender.master);
+        assertThat(closedVisibly).containsExactly(offender.client.getLocalSocketAddress());
+        assertRelays(other.client, other.master, message(408, 4));
+    }
+
+    @Test
+    void closesTheOldestConnectionWithoutASessionWhenAnAddressHasTooMany() throws Exception {
+        Pair registered = session();
+        Pair oldest = unregistered();
+
+        for (int i = 0; i < ProxyLoop.MAX_UNREGISTERED_PER_ADDRESS; i++) {
+            unregistered();
+        }
+
+        assertIsReset(oldest.client);
+        assertThat(closedVisibly).containsExactly(oldest.client.getLocalSocketAddress());
+        assertRelays(registered.client, registered.master, message(408, 4));
+    }
+
+    @Test
+    void closesConnectionsWithoutASessionAndThenTheLargestWhenMemoryIsExhausted() throws Exception {
+        int requestBytes = 20_000;
+        int requestsPerSession = 90;
+        Pair anonymous = unregistered();
+        Pair largest = sessionWithUnansweredRequests(100, requestBytes);
+        List<Pair> others = new ArrayList<>();
+
+        while (others.size() < ProxyLoop.MAX_RETAINED_BYTES / requestBytes / requestsPerSession) {
+            others.add(sessionWithUnansweredRequests(requestsPerSession, requestBytes));
+        }
+
+        assertIsReset(anonymous.client);
+        assertIsReset(largest.client);
+        for (Pair other : others) {
+            assertRelays(other.client, other.master, message(408, 4));
+        }
+    }
+
+    private Pair sessionWithUnansweredRequests(int count, int length) throws IOException {
+        Pair pair = session();
+        for (int id = 1; id <= count; id++) {
+            assertRelays(
+                    pair.client,
+                    pair.master,
+                    ByteBuffer.wrap(message(408, length)).putInt(8, id).array());
+        }
+        return pair;
+    }
+
+    @Test
+    void handsOverClientAfterLastReplyAndThenExits() throws Exception {
+        Pair pair = session();
+        assertRelays(pair.client, pair.master, message(418, 20));
+
+        registration = RECOVERED;
+        while (!loop.counters().handingOver()) {
+            loop.awaitRelayed(deadline());
+        }
+        assertThat(listener.isOpen()).isFalse();
+        assertThat(loop.counters().proxiedClientsTotal()).isOne();
+        assertRelays(pair.master, pair.client, message(419, 44));
+
+        assertThat(pair.client.getInputStream().read()).isEqualTo(-1);
+        assertThat(closedVisibly).containsExactly(pair.client.getLocalSocketAddress());
+        pair.client.getOutputStream().write(message(420, 20));
+        assertRelays(pair.client, pair.master, message(701, 12));
+        pair.client.close();
+        assertThat(pair.master.getInputStream().read()).isEqualTo(-1);
+        pair.master.close();
+        assertThat(running.get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+    }
+
+    @Test
+    void doesNotAdvanceTheRecoveryWhileClientsCannotReachTheMaster() throws Exception {
+        session();
+        loop.suspended(true);
+        loop.awaitRelayed(deadline());
+
+        registration = RECOVERED;
+        loop.awaitRelayed(deadline());
+        assertThat(loop.counters().handingOver()).isFalse();
+
+        loop.suspended(false);
+        loop.awaitRelayed(deadline());
+        assertThat(loop.counters().handingOver()).isTrue();
+    }
+
+    @Test
+    void doesNotMakeCloseVisibleToClientsWhenMasterDiesOrProxyStops() throws Exception {
+        Pair first = session();
+        Pair second = session();
+
+        first.master.close();
+        assertThat(first.client.getInputStream().read()).isEqualTo(-1);
+        loop.stop();
+        assertIsReset(second.client);
+
+        assertThat(closedVisibly).isEmpty();
+    }
+
+    @Test
+    void fallsBackToDirectConnectionsWhenConnectingToMasterFails() throws Exception {
+        upstreamFails = true;
+
+        Socket client = connect();
+
+        assertThatThrownBy(() -> running.get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS))
+                .hasMessageContaining("could not connect to mfsmaster");
+        assertThat(listener.isOpen()).isFalse();
+        assertThat(closedVisibly).containsExactly(client.getLocalSocketAddress());
+    }
+
+    @Test
+    void fallsBackToDirectConnectionsWhenMasterRefusesConnection() throws Exception {
+        master.close();
+
+        Socket client = connect();
+
+        assertThatThrownBy(() -> running.get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS))
+                .hasMessageContaining("refused");
+        assertThat(listener.isOpen()).isFalse();
+        assertThat(closedVisibly).containsExactly(client.getLocalSocketAddress());
+    }
+
+    private Socket connect() throws IOException {
+        var client =
+                new Socket(InetAddress.getLoopbackAddress(), listener.socket().getLocalPort());
+        sockets.add(client);
+        client.setSoTimeout(TIMEOUT_MILLIS);
+        return client;
+    }
+
+    private Pair unregistered() throws IOException {
+        var pair = new Pair(connect(), master.accept());
+        sockets.add(pair.master);
+        pair.master.setSoTimeout(TIMEOUT_MILLIS);
+        return pair;
+    }
+
+    private Pair session() throws IOException {
+        Pair pair = unregistered();
+        assertRelays(
+                pair.client,
+                pair.master,
+                ByteBuffer.allocate(81).putInt(400).putInt(73).put(72, (byte) 2).array());
+        assertRelays(pair.master, pair.client, message(401, 45));
+        return pair;
+    }
+
+    /** Returns a message with id 1 and random content. */
+    private static byte[] message(int type, int length) {
+        var message = ByteBuffer.allocate(8 + length);
+        new Random(type).nextBytes(message.array());
+        return message.putInt(type).putInt(length).putInt(1).array();
+    }
+
+    private static void assertRelays(Socket from, Socket to, byte[] message) throws IOException {
+        from.getOutputStream().write(message);
+        assertThat(to.getInputStream().readNBytes(message.length)).isEqualTo(message);
+    }
+
+    private static void assertIsReset(Socket socket) {
+        assertThatThrownBy(() -> socket.getInputStream().read()).isInstanceOf(SocketException.class);
+    }
+
+    private static long deadline() {
+        return BootClock.nanos() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS);
+    }
+
+    private interface IoTask {
+        void run() throws IOException;
+    }
+
+    private static FutureTask<Boolean> inBackground(IoTask action) {
+        var task = new FutureTask<>(() -> {
+            action.run();
+            return true;
+        });
+        Thread.ofPlatform().daemon().start(task);
+        return task;
+    }
+
+    @Override
+    public ServerSocketChannel listener() {
+        return listener;
+    }
+
+    @Override
+    public Optional<SocketChannel> accept() throws IOException {
+        SocketChannel channel = listener.accept();
+        if (channel != null) {
+            channel.configureBlocking(false);
+        }
+        return Optional.ofNullable(channel);
+    }
+
+    @Override
+    public SocketChannel connectAs(InetAddress client) throws IOException {
+        if (upstreamFails) {
+            throw new IOException("Permission denied");
+        }
+        SocketChannel channel = SocketChannel.open();
+        channel.configureBlocking(false);
+        channel.connect(master.getLocalSocketAddress());
+        return channel;
+    }
+
+    @Override
+    public void makeCloseVisible(SocketChannel channel) throws IOException {
+        closedVisibly.add(channel.getRemoteAddress());
+    }
+}

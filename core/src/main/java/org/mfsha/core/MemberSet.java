@@ -1,0 +1,55 @@
+package org.mfsha.core;
+
+import java.util.HashSet;
+import java.util.List;
+
+/**
+ * The membership of the cluster in one epoch. Voters accept it together with the epoch, so each epoch has exactly one
+ * membership, and a node that knows the latest epoch also knows the voters. Immutable.
+ *
+ * @param members the nodes, with the preferred candidate first; empty if the membership has never been changed at run
+ *     time, in which case each node uses its configuration
+ */
+public record MemberSet(List<Member> members) {
+    /** The member set that stands for the configured membership. */
+    public static final MemberSet CONFIGURED = new MemberSet(List.of());
+
+    /**
+     * One member of the cluster.
+     *
+     * @param candidate whether the node may become the leader; otherwise it only votes
+     * @param address the address at which other nodes reach the node; the core does not interpret it
+     */
+    public record Member(NodeId id, boolean candidate, String address) {}
+
+    public MemberSet {
+        members = List.copyOf(members);
+        if (!members.isEmpty()) {
+            new Membership(members.getFirst().id(), ids(members, true), ids(members, false)); // Validates the list.
+        }
+    }
+
+    private static List<NodeId> ids(List<Member> members, boolean candidates) {
+        return members.stream()
+                .filter(member -> member.candidate() == candidates)
+                .map(Member::id)
+                .toList();
+    }
+
+    /**
+     * Returns this member set as the {@link Membership} of the node that has the given configuration, or that
+     * configuration itself if this set is {@link #CONFIGURED}.
+     */
+    public Membership toMembership(Membership configured) {
+        return members.isEmpty()
+                ? configured
+                : new Membership(configured.self(), ids(members, true), ids(members, false));
+    }
+
+    /** Returns whether every quorum of one membership shares a voter with every quorum of the other. */
+    public static boolean quorumsOverlap(Membership first, Membership second) {
+        var all = new HashSet<>(first.voters());
+        all.addAll(second.voters());
+        return first.quorum() + second.quorum() > all.size();
+    }
+}

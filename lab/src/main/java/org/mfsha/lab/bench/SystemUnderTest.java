@@ -1,0 +1,103 @@
+package org.mfsha.lab.bench;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.mfsha.lab.HostKind;
+import org.mfsha.lab.Lab;
+import org.mfsha.lab.LabSpec;
+import org.mfsha.lab.ProcessSelector;
+import org.mfsha.lab.bench.Plan.Case;
+import org.mfsha.lab.bench.Plan.Tool;
+import org.mfsha.lab.load.DualTimestamp;
+import org.mfsha.lab.system.Await;
+
+/** A failover tool under test. Each instance has its own lab with the candidates {@code m1} and {@code m2}. */
+interface SystemUnderTest {
+    /** The candidate that is the initial leader. */
+    String FIRST_LEADER = "m1";
+
+    /** The interval between two checks during a takeover. */
+    long POLL_INTERVAL_MILLIS = 100;
+
+    /**
+     * The timing of a takeover, as reported by the tool.
+     *
+     * @param listeningMillis the time from the fault until the new mfsmaster was listening
+     * @param phaseMicros the durations of the phases in order; the first phase starts at the fault
+     */
+    record TakeoverTimes(double listeningMillis, Map<String, Long> phaseMicros) {}
+
+    /**
+     * Creates the lab for a tool without starting it. A new tool needs a line here, a constant in {@link Tool}, and a colour in
+     * bin/bench-report.
+     *
+     * @param spec two candidates and a witness; the witness is removed for tools that have no use for it
+     */
+    static SystemUnderTest prepare(Tool tool, LabSpec spec) throws IOException, InterruptedException {
+        LabSpec withoutWitness = spec.withHosts(
+                2, 0, spec.counts().get(HostKind.CHUNKSERVER), spec.counts().get(HostKind.CLIENT));
+        return switch (tool) {
+            case HOW_TO -> ScriptedSystem.howTo(Lab.prepare(withoutWitness.asBare()));
+            case KEEPALIVED -> ScriptedSystem.keepalived(Lab.prepare(withoutWitness.asBare()));
+            case MFSHA_UCARP -> new MfshaSystem(withoutWitness, true);
+            case MFSHA -> new MfshaSystem(spec, false);
+        };
+    }
+
+    /** Injects a fault on the leader. */
+    default void inject(Case fault, String leader) throws IOException, InterruptedException, TimeoutException {
+        ProcessSelector master = ProcessSelector.MFSMASTER;
+        switch (fault) {
+            case HOST_LOSS -> lab().powerOff(leader);
+            case MASTER_KILLED -> Lab.requireMatch(lab().kill(leader, master), master, leader);
+            case MASTER_HUNG -> Lab.requireMatch(lab().freeze(leader, master), master, leader);
+            case HANDOVER -> switchOver(leader);
+            case COSTS -> throw new IllegalArgumentException("not a fault: " + fault);
+        }
+    }
+
+    /**
+     * Waits until the given candidate is serving. Polls infrequently, because polling takes CPU time from the takeover.
+     */
+    default void awaitServing(String candidate, Duration timeout)
+            throws IOException, InterruptedException, TimeoutException {
+        Await.until("takeover by " + candidate, timeout, () -> {
+            TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MILLIS);
+            return leader().filter(candidate::equals).isPresent();
+        });
+    }
+
+    /** Returns the cluster on which the tool runs. */
+    Lab lab();
+
+    /**
+     * Starts the cluster: a master with the first candidate's metadata, its standby, the chunkservers and the clients.
+     *
+     * @param timeout the timeout for each step of the startup
+     */
+    void start(Duration timeout) throws IOException, InterruptedException, TimeoutException;
+
+    /** Waits until there is a leader and the other candidate is ready to take over. */
+    void awaitReady(Duration timeout) throws IOException, InterruptedException, TimeoutException;
+
+    /** Returns the candidate that is currently serving, if any. */
+    Optional<String> leader() throws IOException, InterruptedException;
+
+    /**
+     * Moves the master to the other candidate by the least disruptive method that the tool offers. May return before
+     * the switchover is complete.
+     */
+    void switchOver(String leader) throws IOException, InterruptedException, TimeoutException;
+
+    /**
+     * Returns the timing that the tool recorded for the takeover after the given fault.
+     *
+     * @param successor the candidate that is now serving
+     */
+    Optional<TakeoverTimes> takeoverTimes(DualTimestamp event, String successor)
+            throws IOException, InterruptedException;
+}

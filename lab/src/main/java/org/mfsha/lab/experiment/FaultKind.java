@@ -1,0 +1,327 @@
+package org.mfsha.lab.experiment;
+
+import static org.mfsha.lab.ProcessSelector.AGENT;
+import static org.mfsha.lab.ProcessSelector.ALL;
+import static org.mfsha.lab.ProcessSelector.MFSMASTER;
+import static org.mfsha.lab.experiment.FaultKind.Loss.AT_FAULT_START;
+import static org.mfsha.lab.experiment.FaultKind.Loss.DURING_FAULT;
+import static org.mfsha.lab.experiment.FaultKind.Loss.NOTHING;
+import static org.mfsha.lab.experiment.FaultKind.Outage.HANG;
+import static org.mfsha.lab.experiment.FaultKind.Outage.NONE;
+import static org.mfsha.lab.experiment.FaultKind.Outage.PAUSE;
+import static org.mfsha.lab.experiment.FaultKind.Outage.PAUSE_AND_TAKEOVER;
+import static org.mfsha.lab.experiment.FaultKind.Outage.REFUSAL;
+import static org.mfsha.lab.experiment.FaultKind.Outage.TAKEOVER;
+import static org.mfsha.lab.experiment.FaultKind.Outage.TWO_TAKEOVERS;
+import static org.mfsha.lab.experiment.Topology.Role.CHUNKSERVER;
+import static org.mfsha.lab.experiment.Topology.Role.LEADER;
+import static org.mfsha.lab.experiment.Topology.Role.STANDBY;
+import static org.mfsha.lab.experiment.Topology.Role.UNRELATED_HOST;
+import static org.mfsha.lab.experiment.Topology.Role.WITNESS;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Random;
+import java.util.SplittableRandom;
+import org.mfsha.lab.HostFaults;
+import org.mfsha.lab.ProcessSelector;
+import org.mfsha.lab.ProcessSelector.Named;
+import org.mfsha.lab.experiment.Topology.Role;
+
+/**
+ * Lists all kinds of faults, with their target, permitted loss, expected outage and range of durations. Durations are
+ * in milliseconds; for comparison, a lease lasts 500 ms and a hang is detected after 3000 ms.
+ */
+enum FaultKind {
+    MASTER_KILLED(LEADER, false, NOTHING, TAKEOVER, 500, 1500, kill(MFSMASTER)),
+    AGENT_KILLED(LEADER, true, AT_FAULT_START, TAKEOVER, 1000, 3000, kill(AGENT)),
+    GUARD_KILLED(LEADER, false, NOTHING, TAKEOVER, 500, 1500, kill(new Named("mfsha-guard"))),
+    AGENT_AND_MASTER_KILLED(LEADER, true, AT_FAULT_START, TAKEOVER, 1000, 3000, kill(AGENT, MFSMASTER)),
+    EVERYTHING_KILLED(LEADER, true, AT_FAULT_START, TAKEOVER, 1000, 3000, kill(ALL)),
+    MASTER_FROZEN_SHORTLY(LEADER, false, NOTHING, PAUSE, 50, 400, freeze(MFSMASTER)),
+    MASTER_FROZEN(LEADER, false, NOTHING, PAUSE, 800, 2500, freeze(MFSMASTER)),
+    MASTER_HUNG(LEADER, false, NOTHING, HANG, 4000, 6000, freeze(MFSMASTER)),
+    AGENT_FROZEN_SHORTLY(LEADER, true, AT_FAULT_START, PAUSE, 50, 300, freeze(AGENT)),
+    AGENT_FROZEN(LEADER, true, AT_FAULT_START, TAKEOVER, 800, 4000, freeze(AGENT)),
+    AGENT_AND_MASTER_FROZEN_SHORTLY(LEADER, true, AT_FAULT_START, PAUSE, 50, 300, freeze(AGENT, MFSMASTER)),
+    AGENT_AND_MASTER_FROZEN(LEADER, true, AT_FAULT_START, TAKEOVER, 800, 4000, freeze(AGENT, MFSMASTER)),
+    HOST_FROZEN_SHORTLY(LEADER, true, AT_FAULT_START, PAUSE, 50, 300, freeze(ALL)),
+    HOST_FROZEN(LEADER, true, AT_FAULT_START, TAKEOVER, 800, 4000, freeze(ALL)),
+    HOST_LOST(LEADER, true, AT_FAULT_START, TAKEOVER, 1000, 4000, Fault::powerLoss),
+    LINK_CUT_SHORTLY(LEADER, true, AT_FAULT_START, PAUSE, 50, 300, NetworkFaults::cut),
+    LINK_CUT(LEADER, true, AT_FAULT_START, TAKEOVER, 800, 4000, NetworkFaults::cut),
+    CABLE_PULLED(LEADER, true, AT_FAULT_START, TAKEOVER, 800, 4000, NetworkFaults::unplug),
+    LINK_FLAPS(LEADER, true, DURING_FAULT, PAUSE_AND_TAKEOVER, 0, 500, FaultKind::flap),
+    DEAF(LEADER, true, AT_FAULT_START, TAKEOVER, 800, 4000, NetworkFaults::dropIncoming),
+    NOT_HEARD(LEADER, true, AT_FAULT_START, TAKEOVER, 800, 4000, NetworkFaults::dropOutgoing),
+    CUT_FROM_PEERS(LEADER, true, AT_FAULT_START, TAKEOVER, 800, 4000, NetworkFaults::cutFromPeers),
+    CUT_FROM_CLIENTS(LEADER, false, NOTHING, PAUSE, 500, 3000, NetworkFaults::cutFromClients),
+    PACKET_LOSS(LEADER, true, DURING_FAULT, PAUSE_AND_TAKEOVER, 1500, 5000, FaultKind::packetLoss),
+    ADDRESS_REMOVED(LEADER, false, NOTHING, NONE, 500, 1500, NetworkFaults::virtualIpRemoved),
+    /** Even without an announcement, an ordinary ARP packet of that host can divert a client, which it then refuses. */
+    ADDRESS_TAKEN(
+            UNRELATED_HOST, false, NOTHING, REFUSAL, 3000, 8000, role -> NetworkFaults.duplicateVirtualIp(role, false)),
+    ADDRESS_STOLEN(
+            UNRELATED_HOST, false, NOTHING, REFUSAL, 2000, 6000, role -> NetworkFaults.duplicateVirtualIp(role, true)),
+    DISK_FULL(LEADER, true, AT_FAULT_START, TAKEOVER, 1000, 4000, DiskFaults::full),
+    NETWORK_RESTARTED(LEADER, true, AT_FAULT_START, PAUSE_AND_TAKEOVER, 100, 3000, NetworkFaults::networkRestarted),
+    FILTER_FLUSHED(LEADER, false, NOTHING, NONE, 500, 1500, NetworkFaults::firewallFlushed),
+    AGENTS_RESTARTED(LEADER, true, AT_FAULT_START, PAUSE_AND_TAKEOVER, 0, 1000, FaultKind::killAllAgents),
+    POWER_CUT(LEADER, true, AT_FAULT_START, PAUSE_AND_TAKEOVER, 500, 3000, FaultKind::powerCut),
+    MASTER_BUSY(LEADER, false, NOTHING, PAUSE, 0, 500, _ -> Fault.busyMaster()),
+    DISK_HANGS(LEADER, true, AT_FAULT_START, HANG, 8000, 12_000, DiskFaults::hang),
+    GUARD_FROZEN_AND_CUT(LEADER, true, AT_FAULT_START, TAKEOVER, 1500, 4000, FaultKind::freezeGuardAndIsolate),
+    SWITCHOVER(LEADER, false, NOTHING, TAKEOVER, 500, 1500, _ -> Fault.switchover()),
+    CHUNKSERVER_LATE(LEADER, false, NOTHING, TAKEOVER, 1500, 6000, FaultKind::lateChunkserver),
+    SECOND_TAKEOVER(LEADER, false, NOTHING, TWO_TAKEOVERS, 500, 3000, FaultKind::secondTakeover),
+    MASTER_KILLED_WITH_SLOW_DISKS(LEADER, false, NOTHING, TWO_TAKEOVERS, 1500, 3000, FaultKind::slowElection),
+    MASTER_KILLED_WITH_WRONG_CLOCK(LEADER, false, NOTHING, TAKEOVER, 1500, 3000, FaultKind::wrongClock),
+    STANDBY_DISK_SLOW(STANDBY, true, NOTHING, NONE, 2000, 5000, FaultKind::slowDisk),
+    WITNESS_DISK_SLOW(WITNESS, true, NOTHING, NONE, 2000, 5000, FaultKind::slowDisk),
+    STANDBY_MASTER_KILLED(STANDBY, false, NOTHING, NONE, 500, 1500, kill(MFSMASTER)),
+    STANDBY_AGENT_KILLED(STANDBY, true, NOTHING, NONE, 1000, 3000, kill(AGENT)),
+    STANDBY_MASTER_FROZEN(STANDBY, false, NOTHING, NONE, 800, 4000, freeze(MFSMASTER)),
+    STANDBY_FROZEN(STANDBY, true, NOTHING, NONE, 800, 4000, freeze(ALL)),
+    STANDBY_LOST(STANDBY, true, NOTHING, NONE, 1000, 4000, Fault::powerLoss),
+    STANDBY_CUT(STANDBY, true, NOTHING, NONE, 800, 4000, NetworkFaults::cut),
+    STANDBY_FLAPS(STANDBY, true, NOTHING, NONE, 0, 500, FaultKind::flap),
+    STANDBY_PACKET_LOSS(STANDBY, true, NOTHING, NONE, 1500, 5000, FaultKind::packetLoss),
+    STANDBY_DISK_FULL(STANDBY, true, NOTHING, NONE, 1000, 4000, DiskFaults::full),
+    STANDBY_DAMAGED(STANDBY, true, NOTHING, NONE, 500, 1500, FaultKind::damage),
+    WITNESS_LOST(WITNESS, true, NOTHING, NONE, 1000, 4000, Fault::powerLoss),
+    WITNESS_CUT(WITNESS, true, NOTHING, NONE, 800, 4000, NetworkFaults::cut),
+    WITNESS_FROZEN(WITNESS, true, NOTHING, NONE, 800, 4000, freeze(ALL)),
+    WITNESS_DISK_FULL(WITNESS, false, NOTHING, NONE, 1000, 4000, DiskFaults::full),
+    CHUNKSERVER_FROZEN(CHUNKSERVER, false, NOTHING, NONE, 800, 4000, freeze(new Named("mfschunkserver")));
+
+    /**
+     * The acknowledged operations that a fault may lose. mfsmaster replies to clients before it replicates an entry, so
+     * the last operations of a leader that becomes unreachable may be lost (docs/reference/guarantees.md).
+     */
+    enum Loss {
+        /** No acknowledged operation may be lost. */
+        NOTHING,
+        /**
+         * Operations may be lost that were acknowledged just before the fault, or after it while the leader's lease was
+         * still valid.
+         */
+        AT_FAULT_START,
+        /** Like {@link #AT_FAULT_START}, but the leader may be lost at any time during the fault. */
+        DURING_FAULT
+    }
+
+    /** The way in which a fault may stall metadata operations. */
+    enum Outage {
+        /** Operations do not stall. */
+        NONE,
+        /** Operations stall for the duration of the fault, without a takeover. */
+        PAUSE,
+        /** A host that is not a master may refuse the clients' connections. */
+        REFUSAL,
+        /** Operations stall until another node has taken over, regardless of the duration of the fault. */
+        TAKEOVER,
+        /** Like {@link #TAKEOVER}, but the hang of mfsmaster must be detected first. */
+        HANG,
+        /** Operations stall for two consecutive takeovers. */
+        TWO_TAKEOVERS,
+        /** Operations stall for the duration of the fault and for a subsequent takeover. */
+        PAUSE_AND_TAKEOVER
+    }
+
+    private interface RandomFaultFactory {
+        Fault create(Role role, SplittableRandom random);
+    }
+
+    private interface FixedFaultFactory {
+        Fault create(Role role);
+    }
+
+    /** The role of the host that the fault targets. */
+    final Role role;
+
+    /** Whether the host may be unable to vote during the fault. */
+    final boolean disablesVoter;
+
+    final Loss loss;
+    final Outage outage;
+    private final long minDurationMillis;
+    private final long maxDurationMillis;
+
+    @SuppressWarnings("ImmutableEnumChecker") // the factories have no mutable state
+    private final RandomFaultFactory factory;
+
+    FaultKind(
+            Role role,
+            boolean disablesVoter,
+            Loss loss,
+            Outage outage,
+            long minDurationMillis,
+            long maxDurationMillis,
+            RandomFaultFactory factory) {
+        this.role = role;
+        this.disablesVoter = disablesVoter;
+        this.loss = loss;
+        this.outage = outage;
+        this.minDurationMillis = minDurationMillis;
+        this.maxDurationMillis = maxDurationMillis;
+        this.factory = factory;
+    }
+
+    /** Creates a kind whose fault has no random parameters. */
+    FaultKind(
+            Role role,
+            boolean disablesVoter,
+            Loss loss,
+            Outage outage,
+            long minDurationMillis,
+            long maxDurationMillis,
+            FixedFaultFactory fixedFactory) {
+        this(
+                role,
+                disablesVoter,
+                loss,
+                outage,
+                minDurationMillis,
+                maxDurationMillis,
+                (target, _) -> fixedFactory.create(target));
+    }
+
+    /** Creates a fault of this kind with random parameters. */
+    Fault createFault(SplittableRandom random) {
+        return factory.create(role, random);
+    }
+
+    /** Returns a random duration for a fault of this kind. */
+    long randomDurationMillis(SplittableRandom random) {
+        return random.nextLong(minDurationMillis, maxDurationMillis + 1);
+    }
+
+    /** Returns whether a chunkserver is unavailable during the fault, so that chunks may be unavailable too. */
+    boolean disablesChunkserver() {
+        return this == CHUNKSERVER_LATE || this == SECOND_TAKEOVER || role == CHUNKSERVER;
+    }
+
+    /**
+     * Returns whether the fault can be used with keepalived: it needs no witness and does not isolate, stop or kill the
+     * keepalived of a running host.
+     */
+    boolean supportsExternalElection() {
+        return switch (this) {
+            case MASTER_KILLED,
+                    AGENT_KILLED,
+                    GUARD_KILLED,
+                    AGENT_AND_MASTER_KILLED,
+                    MASTER_FROZEN_SHORTLY,
+                    MASTER_FROZEN,
+                    HOST_LOST,
+                    CHUNKSERVER_LATE,
+                    SECOND_TAKEOVER,
+                    STANDBY_MASTER_KILLED,
+                    STANDBY_AGENT_KILLED,
+                    STANDBY_MASTER_FROZEN,
+                    STANDBY_LOST,
+                    CHUNKSERVER_FROZEN -> true;
+            default -> false;
+        };
+    }
+
+    /** Returns whether the fault kills all processes of the candidate that has the given role. */
+    boolean killsHost(Role candidate) {
+        return this == POWER_CUT
+                || (role == candidate
+                        && (this == EVERYTHING_KILLED
+                                || this == HOST_LOST
+                                || this == STANDBY_LOST
+                                || this == STANDBY_DAMAGED));
+    }
+
+    /**
+     * Returns whether the other fault may be injected during this one, leaving a quorum and a candidate that can serve.
+     */
+    boolean canOverlapWith(FaultKind other) {
+        boolean targetsCandidate = role == LEADER || role == STANDBY;
+        boolean otherTargetsNonCandidate = other.role == WITNESS || other.role == CHUNKSERVER;
+        return targetsCandidate
+                && otherTargetsNonCandidate
+                && !(disablesVoter && other.disablesVoter)
+                && !disablesChunkserver();
+    }
+
+    /** Returns the name used in output and result files. */
+    String label() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    private static FixedFaultFactory kill(ProcessSelector... selectors) {
+        return role -> Fault.kill(role, selectors);
+    }
+
+    private static FixedFaultFactory freeze(ProcessSelector... selectors) {
+        return role -> Fault.freeze(role, selectors);
+    }
+
+    private static Fault slowDisk(Role role, SplittableRandom random) {
+        return DiskFaults.slow(role, random.nextLong(100, 1_000));
+    }
+
+    /**
+     * Kills mfsmaster while the witness has a slow disk, so that a vote takes longer than the first election timeout.
+     */
+    private static Fault slowElection(Role role) {
+        return DiskFaults.slow(WITNESS, 300).and(Fault.kill(role, MFSMASTER));
+    }
+
+    /** Kills mfsmaster while the standby's clock is offset by an amount that still allows it to take over. */
+    private static Fault wrongClock(Role role, SplittableRandom random) {
+        Duration offset = Duration.ofSeconds(random.nextLong(3, 25) * (random.nextBoolean() ? 1 : -1));
+        return new Fault(
+                        "the clock of " + STANDBY + " is " + offset.abs().toSeconds() + " s "
+                                + (offset.isNegative() ? "behind" : "ahead"),
+                        scene -> HostFaults.shiftClock(scene.host(STANDBY), offset),
+                        scene -> HostFaults.shiftClock(scene.host(STANDBY), Duration.ZERO))
+                .and(Fault.kill(role, MFSMASTER));
+    }
+
+    private static Fault killAllAgents(Role role) {
+        return Fault.kill(role, AGENT).and(Fault.kill(STANDBY, AGENT).and(Fault.kill(WITNESS, AGENT)));
+    }
+
+    private static Fault freezeGuardAndIsolate(Role role) {
+        return Fault.freeze(role, new Named("mfsha-guard")).and(NetworkFaults.cutFromPeers(role));
+    }
+
+    private static Fault lateChunkserver(Role role) {
+        return Fault.freeze(CHUNKSERVER, new Named("mfschunkserver")).and(Fault.kill(role, MFSMASTER));
+    }
+
+    /** The frozen chunkserver keeps the first recovery active until the previous leader is a hot standby again. */
+    private static Fault secondTakeover(Role role) {
+        return lateChunkserver(role).and(Fault.awaitRecovery()).and(Fault.kill(STANDBY, MFSMASTER));
+    }
+
+    private static Fault powerCut(Role role, SplittableRandom random) {
+        List<Role> order = new ArrayList<>(List.of(role, STANDBY, WITNESS));
+        Collections.shuffle(order, new Random(random.nextLong()));
+        return Fault.powerCut(List.copyOf(order), random.nextLong(3000));
+    }
+
+    private static Fault flap(Role role, SplittableRandom random) {
+        List<Long> millis = new ArrayList<>();
+        for (int change = random.nextInt(2, 6) * 2; change > 0; change--) {
+            millis.add(random.nextLong(50, 900));
+        }
+        return NetworkFaults.flap(role, millis);
+    }
+
+    private static Fault packetLoss(Role role, SplittableRandom random) {
+        return NetworkFaults.packetLoss(role, random.nextInt(5, 31));
+    }
+
+    private static Fault damage(Role role, SplittableRandom random) {
+        DiskFaults.Damage[] all = DiskFaults.Damage.values();
+        return DiskFaults.damagedReplica(all[random.nextInt(all.length)], random.nextInt(50, 100));
+    }
+}

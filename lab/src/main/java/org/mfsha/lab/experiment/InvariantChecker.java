@@ -1,0 +1,182 @@
+package org.mfsha.lab.experiment;
+
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.mfsha.lab.experiment.Observation.InjectedFault;
+import org.mfsha.lab.experiment.Observation.LeaderHistory;
+import org.mfsha.lab.experiment.Observation.ObservedMasters;
+import org.mfsha.lab.experiment.Violation.Rule;
+import org.mfsha.lab.load.Anomaly;
+import org.mfsha.lab.load.LoadStats;
+
+/** Checks the observations of a round against mfsha's guarantees and returns the violations. */
+final class InvariantChecker {
+    /**
+     * The errors that an application gets for an inode whose creation was lost with a leader. The client's kernel still
+     * caches the inode, so the application gets a stale handle or a missing file. If the new master reuses the inode
+     * number of a lost directory for another directory, the kernel treats them as the same and reports that it already
+     * exists. A write to a lost inode fails with a bad descriptor (write_worker in writedata.c, 3.0.117).
+     */
+    private static final List<String> LOST_INODE_ERRORS =
+            List.of("FileAlreadyExistsException", "NoSuchFileException", "Stale file handle", "Bad file descriptor");
+
+    private InvariantChecker() {}
+
+    /**
+     * Checks the guarantees that apply under any fault: no acknowledged operation is lost, each lock has only one
+     * holder, and applications get no errors.
+     *
+     * @param faultNanos the time of the fault ({@link System#nanoTime()})
+     * @param permittedLoss tests whether a loss is permitted. If any loss is, errors that are typical of a lost inode are
+     *     permitted too
+     */
+    static List<Violation> checkGuarantees(
+            long faultNanos,
+            List<Anomaly> missing,
+            List<Anomaly> lockViolations,
+            List<String> errors,
+            Predicate<Anomaly> permittedLoss) {
+        List<Violation> violations = new ArrayList<>();
+        missing.stream()
+                .filter(permittedLoss.negate())
+                .forEach(lost -> violations.add(new Violation(Rule.NO_ACKNOWLEDGED_LOSS, describe(lost, faultNanos))));
+        lockViolations.stream()
+                .filter(permittedLoss.negate())
+                .forEach(lost -> violations.add(new Violation(Rule.LOCKS_ARE_EXCLUSIVE, describe(lost, faultNanos))));
+        boolean hasPermittedLoss =
+                Stream.concat(missing.stream(), lockViolations.stream()).anyMatch(permittedLoss);
+        errors.stream()
+                .filter(error -> !hasPermittedLoss || LOST_INODE_ERRORS.stream().noneMatch(error::contains))
+                .forEach(error -> violations.add(new Violation(Rule.NO_ERRORS, error)));
+        return violations;
+    }
+
+    private static String describe(Anomaly lost, long faultNanos) {
+        long millis = (lost.acknowledgedNanos() - faultNanos) / 1_000_000;
+        return String.format(Locale.ROOT, "%s (acknowledged %+d ms from the fault)", lost, millis);
+    }
+
+    /**
+     * Returns all invariant violations in a round of a chaos run.
+     *
+     * @param replayMillis the time that an mfsmaster starting from disk needs to replay earlier bulk operations
+     */
+    static List<Violation> violations(Observation observation, long replayMillis) {
+        return violations(observation, replayMillis, List.of());
+    }
+
+    /**
+     * Also checks the errors of the mounts on the candidates. No outage bound applies to these mounts, because faults
+     * freeze or isolate their hosts.
+     */
+    static List<Violation> violations(Observation observation, long replayMillis, List<String> localErrors) {
+        List<Violation> violations = checkGuarantees(
+                observation.startNanos(),
+                observation.missing(),
+                observation.lockViolations(),
+                Stream.concat(observation.combinedStats().errors().stream(), localErrors.stream())
+                        .toList(),
+                lost -> isPermittedLoss(lost, observation));
+        checkSingleMaster(observation, violations);
+        boolean hadTakeover = !observation.leaderHistory().takeovers().isEmpty();
+        long metadataMillis = OutageBounds.metadataMillis(observation.faults(), hadTakeover, replayMillis);
+        long dataMillis = OutageBounds.dataMillis(observation.faults(), hadTakeover, replayMillis)
+                + (observation.missing().isEmpty() ? 0 : OutageBounds.LOST_WRITE_END_MILLIS);
+        checkOutage("metadata", observation.metadata(), metadataMillis, violations);
+        checkOutage("data", observation.data(), dataMillis, violations);
+        checkSlowestOperation(observation.locks(), metadataMillis, violations);
+        return violations;
+    }
+
+    /**
+     * Returns whether the loss of an acknowledged operation is permitted. It is if a leader that became unreachable
+     * acknowledged the operation just before the fault or before its lease expired, another node took over, and only
+     * the old leader had the entry. This requires all of the following: the operation's time is within the fault's loss
+     * window, a takeover did not report that it was lossless, and the old leader listed the loss when it rejoined.
+     */
+    private static boolean isPermittedLoss(Anomaly lost, Observation observation) {
+        LeaderHistory history = observation.leaderHistory();
+        Set<String> names = history.lostPaths();
+        return history.takeovers().stream().anyMatch(takeover -> !takeover.hasAllAcked())
+                && lost.writtenNanos() - history.lastListeningNanos() <= OutageBounds.REPLY_LATENCY_NANOS
+                && observation.faults().stream().anyMatch(fault -> isInLossWindow(fault, lost))
+                && (names.contains(lost.operation().path())
+                        || lost.operation().target().filter(names::contains).isPresent());
+    }
+
+    private static boolean isInLossWindow(InjectedFault fault, Anomaly lost) {
+        long from = fault.startNanos() - OutageBounds.UNREPLICATED_WINDOW_NANOS;
+        long until = switch (fault.planned().kind().loss) {
+            case NOTHING -> from - 1;
+            case AT_FAULT_START -> fault.effectiveNanos() + OutageBounds.LAST_LEASE_NANOS;
+            case DURING_FAULT -> fault.revertedNanos() + OutageBounds.LAST_LEASE_NANOS;
+        };
+        return lost.acknowledgedNanos() - from >= 0 && lost.writtenNanos() - until <= 0;
+    }
+
+    private static void checkSingleMaster(Observation observation, List<Violation> violations) {
+        ObservedMasters observed = observation.observedMasters();
+        LeaderHistory history = observation.leaderHistory();
+        observed.concurrentMasters().forEach(hosts -> violations.add(new Violation(Rule.SINGLE_MASTER, hosts)));
+        if (!isSubsequence(observed.inCapture(), history.leaders())) {
+            violations.add(new Violation(
+                    Rule.SINGLE_MASTER,
+                    "hosts that served according to the packet capture, in order: " + observed.inCapture()
+                            + "; elected leaders, in order: " + history.leaders()));
+        }
+        // The applications received replies after the round. If the monitor saw none of them, its findings prove
+        // nothing.
+        if (observed.inCapture().isEmpty() || !observed.inCapture().getLast().equals(history.leader())) {
+            violations.add(new Violation(
+                    Rule.MONITOR_SEES_LEADER,
+                    history.leader() + " is the leader, but the packet capture shows these serving hosts, in order: "
+                            + observed.inCapture()));
+        }
+        if (!observed.onHosts().contains(history.leader())) {
+            violations.add(new Violation(
+                    Rule.MONITOR_SEES_LEADER,
+                    history.leader() + " is the leader, but polling found only these serving hosts: "
+                            + observed.onHosts()));
+        }
+    }
+
+    /**
+     * Returns whether the serving hosts are a subsequence of the leaders, that is, whether each host served as the
+     * leader.
+     */
+    private static boolean isSubsequence(List<String> servers, List<String> leaders) {
+        Iterator<String> remainingLeaders = leaders.iterator();
+        for (String server : servers) {
+            boolean found = false;
+            while (!found && remainingLeaders.hasNext()) {
+                found = remainingLeaders.next().equals(server);
+            }
+            if (!found) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static void checkOutage(String subject, LoadStats stats, long boundMillis, List<Violation> violations) {
+        checkBound(subject + " operations stalled for ", stats.stallNanos(), boundMillis, violations);
+        checkSlowestOperation(stats, boundMillis, violations);
+    }
+
+    private static void checkSlowestOperation(LoadStats stats, long boundMillis, List<Violation> violations) {
+        checkBound(stats.slowestOperation() + " took ", stats.slowestNanos(), boundMillis, violations);
+    }
+
+    private static void checkBound(String subject, long nanos, long boundMillis, List<Violation> violations) {
+        long millis = nanos / 1_000_000;
+        if (millis > boundMillis) {
+            violations.add(new Violation(
+                    Rule.OUTAGE_IS_BOUNDED, subject + millis + " ms, expected at most " + boundMillis + " ms"));
+        }
+    }
+}

@@ -1,0 +1,170 @@
+package org.mfsha.lab.experiment;
+
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.mfsha.lab.experiment.FaultKind.Outage;
+import org.mfsha.lab.experiment.Observation.InjectedFault;
+
+/**
+ * Computes upper bounds on how long applications may stall in a round of faults. The bounds follow from the default
+ * timing of the agents (docs/reference/manual.md) and of MooseFS's clients. Each is the sum of the delays that the round's
+ * faults can cause, plus slack for a machine that runs the whole cluster on two CPUs.
+ */
+final class OutageBounds {
+    private static final long DETECTION_MILLIS = 500;
+    private static final long LEASE_MILLIS = 500;
+    private static final long MARGIN_MILLIS = 50;
+    private static final long CHUNKSERVER_WAIT_MILLIS = 6000;
+
+    /** MASTER_HANG_MILLIS plus the interval between two health checks. */
+    private static final long HANG_MILLIS = 3000 + 500;
+
+    /**
+     * After a refused connection mfsmount sleeps for 2 s, and a connection attempt may take another 2 s (mastercomm.c,
+     * 3.0.117).
+     */
+    private static final long CLIENT_RECONNECT_MILLIS = 4000;
+
+    /**
+     * Includes the detection time twice, because a leader that can send but not receive needs an additional one to be
+     * detected.
+     */
+    private static final long TAKEOVER_MILLIS =
+            2 * DETECTION_MILLIS + LEASE_MILLIS + MARGIN_MILLIS + CLIENT_RECONNECT_MILLIS;
+
+    /**
+     * After a "no copies" reply mfsmount waits 10 s (readdata.c, 3.0.117), and chunkservers reconnect on whole seconds.
+     */
+    private static final long NO_COPIES_MILLIS = 11_000;
+
+    /**
+     * The delay caused by an orphaned chunk lock. If a client's connection is reset while the reply to its chunk write
+     * request is in flight, the client repeats the request to the same master, which has already locked the chunk for
+     * 120 s (chunks.c, LOCKTIMEOUT; matoclserv_beforedisconnect in matoclserv.c rolls back only unanswered requests). A
+     * request for a locked chunk waits 30 s at a time (matoclserv.c).
+     */
+    private static final long CHUNK_LOCK_MILLIS = 150_000;
+
+    /**
+     * A newly started agent cannot determine the length of the outage, so it delays appends for the clients' longest
+     * retry interval.
+     */
+    private static final long UNKNOWN_OUTAGE_MILLIS = 10_500;
+
+    /**
+     * Appends to a file wait this long if the end of a write to that file was lost with the leader
+     * (docs/reference/limitations.md).
+     */
+    static final long LOST_WRITE_END_MILLIS = 20_000;
+
+    /** Added per takeover with keepalived: two failed checks, 1 s apart, and up to four advertisement intervals (keepalived.conf.example). */
+    static final long KEEPALIVED_MILLIS = 2000 + 4000;
+
+    private static final long MACHINE_SLACK_MILLIS = 3000;
+
+    /**
+     * If a host stops within this time after acknowledging an operation, it may not have sent the changelog entry yet.
+     */
+    static final long UNREPLICATED_WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    /**
+     * The maximum time from mfsmaster's reply until the application, one of many threads on this machine, reads its
+     * clock.
+     */
+    static final long REPLY_LATENCY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    /**
+     * How long after a fault a leader that can no longer renew its lease may still acknowledge operations. The lease
+     * counts from a request sent before the fault, and the guard stops mfsmaster within the safety margin.
+     */
+    static final long LAST_LEASE_NANOS =
+            TimeUnit.MILLISECONDS.toNanos(LEASE_MILLIS + MARGIN_MILLIS) + REPLY_LATENCY_NANOS;
+
+    /** An operation that takes longer than this counts as hung, regardless of the fault. */
+    static final long HUNG_OPERATION_MILLIS = CHUNK_LOCK_MILLIS + 30_000;
+
+    /**
+     * The maximum time from the end of all faults until there is a leader with hot standbys. Covers a restart, building
+     * a replica and a takeover.
+     */
+    static final long STEADY_STATE_MILLIS = 60_000;
+
+    private OutageBounds() {}
+
+    /**
+     * Returns the upper bound on a metadata stall and on the duration of a single metadata operation.
+     *
+     * @param hadTakeover whether any takeover occurred, expected or not
+     * @param replayMillis the changelog replay time of an mfsmaster that starts from disk, for example after a power
+     *     cut on all nodes
+     */
+    static long metadataMillis(List<InjectedFault> faults, boolean hadTakeover, long replayMillis) {
+        long expected =
+                faults.stream().mapToLong(OutageBounds::expectedOutageMillis).sum();
+        long unexpectedTakeover =
+                hadTakeover && faults.stream().noneMatch(OutageBounds::mayCauseTakeover) ? TAKEOVER_MILLIS : 0;
+        return expected + unexpectedTakeover + (hadTakeover ? replayMillis : 0) + MACHINE_SLACK_MILLIS;
+    }
+
+    /**
+     * Returns the corresponding bound for data operations. These must also wait for chunkservers to reconnect after a
+     * takeover, and for frozen chunkservers to resume.
+     */
+    static long dataMillis(List<InjectedFault> faults, boolean hadTakeover, long replayMillis) {
+        long chunkservers = faults.stream()
+                .filter(fault -> fault.planned().kind().disablesChunkserver())
+                .mapToLong(fault -> durationMillis(fault) + NO_COPIES_MILLIS)
+                .sum();
+        boolean refused = faults.stream().anyMatch(fault -> fault.planned().kind().outage == Outage.REFUSAL);
+        return metadataMillis(faults, hadTakeover, replayMillis)
+                + (hadTakeover ? CHUNKSERVER_WAIT_MILLIS : 0)
+                + (faults.stream().anyMatch(OutageBounds::restartsAllAgents) ? UNKNOWN_OUTAGE_MILLIS : 0)
+                + (refused ? CHUNK_LOCK_MILLIS : 0)
+                + chunkservers;
+    }
+
+    /**
+     * Estimates the replay time that a {@code MASTER_BUSY} round adds to later starts of mfsmaster. The round's
+     * operations stay in the changelogs until the next replica is built, and are replayed at each start. They include
+     * not only the largest snapshot, which caused the observed stall, but also the earlier snapshots and the removal of
+     * all of them. In practice the replay takes 12 times as long as the stall.
+     */
+    static long replayMillis(Observation observation) {
+        boolean busy =
+                observation.faults().stream().anyMatch(fault -> fault.planned().kind() == FaultKind.MASTER_BUSY);
+        return busy ? 12 * TimeUnit.NANOSECONDS.toMillis(observation.metadata().stallNanos()) : 0;
+    }
+
+    private static boolean restartsAllAgents(InjectedFault fault) {
+        return fault.planned().kind() == FaultKind.AGENTS_RESTARTED
+                || fault.planned().kind() == FaultKind.POWER_CUT;
+    }
+
+    /** Returns whether the fault should or may cause a takeover. */
+    static boolean mayCauseTakeover(InjectedFault fault) {
+        return switch (fault.planned().kind().outage) {
+            case NONE, PAUSE, REFUSAL -> false;
+            case TAKEOVER, TWO_TAKEOVERS, HANG, PAUSE_AND_TAKEOVER -> true;
+        };
+    }
+
+    /**
+     * Returns the metadata outage that a fault can cause. TCP doubles its retransmission interval while packets are
+     * dropped, so an outage may last twice as long as the fault.
+     */
+    private static long expectedOutageMillis(InjectedFault fault) {
+        return switch (fault.planned().kind().outage) {
+            case NONE -> 0;
+            case PAUSE -> 2 * durationMillis(fault);
+            case REFUSAL -> CLIENT_RECONNECT_MILLIS;
+            case TAKEOVER -> TAKEOVER_MILLIS;
+            case TWO_TAKEOVERS -> 2 * TAKEOVER_MILLIS;
+            case HANG -> HANG_MILLIS + TAKEOVER_MILLIS;
+            case PAUSE_AND_TAKEOVER -> 2 * durationMillis(fault) + TAKEOVER_MILLIS;
+        };
+    }
+
+    private static long durationMillis(InjectedFault fault) {
+        return TimeUnit.NANOSECONDS.toMillis(fault.revertedNanos() - fault.startNanos());
+    }
+}

@@ -1,0 +1,151 @@
+package org.mfsha.lab.experiment;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeoutException;
+import org.mfsha.lab.Host;
+import org.mfsha.lab.HostKind;
+import org.mfsha.lab.Lab;
+import org.mfsha.lab.LabException;
+import org.mfsha.lab.ProcessSelector;
+import org.mfsha.lab.control.AgentStatus;
+import org.mfsha.lab.system.Await;
+import org.mfsha.lab.system.Commands;
+import org.mfsha.lab.system.HostProcess;
+import org.mfsha.lab.watch.ServingHosts;
+
+/**
+ * Maps roles to the hosts of a cluster, as of just before a fault.
+ *
+ * @param leader the host that is the leader
+ * @param standby another candidate
+ * @param epoch the leader's epoch
+ */
+record Topology(Lab lab, String leader, String standby, long epoch) {
+    private static final ProcessSelector CHUNKSERVER = new ProcessSelector.Named("mfschunkserver");
+
+    /** The target of a fault, identified by the host's role when the fault starts. */
+    enum Role {
+        LEADER,
+        STANDBY,
+        WITNESS,
+        CHUNKSERVER,
+        CLIENT,
+        /** A host on the same network that is not involved in failover. */
+        UNRELATED_HOST
+    }
+
+    /** Returns the topology according to the given leader's status. */
+    static Topology of(Lab lab, AgentStatus leader) {
+        return new Topology(lab, leader.node(), lab.otherCandidate(leader.node()), leader.epoch());
+    }
+
+    /** Waits for a leader that a hot standby can replace. */
+    static Topology awaitHotStandby(Lab lab, Duration timeout)
+            throws IOException, InterruptedException, TimeoutException {
+        return Await.value(
+                "a leader with a hot standby",
+                timeout,
+                () -> lab.leader()
+                        .filter(leader -> leader.leaseRemainingMillis() > 0)
+                        .flatMap(leader -> leader.nodes().stream()
+                                .filter(node -> node.hot() && !node.name().equals(leader.node()))
+                                .findFirst()
+                                .map(standby -> new Topology(lab, leader.node(), standby.name(), leader.epoch()))));
+    }
+
+    /**
+     * Waits until the cluster has recovered: the leader is serving, every other candidate is a hot standby, and every
+     * chunkserver is connected.
+     */
+    static Topology awaitSteadyState(Lab lab, Duration timeout)
+            throws IOException, InterruptedException, TimeoutException {
+        return Await.value("a leader, hot standbys and all chunkservers", timeout, () -> {
+            Optional<AgentStatus> leader = lab.leader()
+                    .filter(status -> status.leaseRemainingMillis() > 0
+                            && status.nodes().stream().allMatch(node -> isHealthy(status, node)));
+            return leader.isPresent()
+                            // Check the host too: an agent whose guard was killed briefly still reports serving.
+                            && ServingHosts.among(lab, List.of(leader.get().node()))
+                                            .size()
+                                    == 1
+                            && allFollow(lab, leader.get().node())
+                            && allChunkserversConnected(lab)
+                    ? leader.map(status -> of(lab, status))
+                    : Optional.empty();
+        });
+    }
+
+    private static boolean isHealthy(AgentStatus leader, AgentStatus.Node node) {
+        return node.reachable()
+                && (node.hot() || node.kind().equals("witness") || leader.node().equals(node.name()));
+    }
+
+    /** Queries each agent directly, because the leader detects a killed agent only after a delay. */
+    private static boolean allFollow(Lab lab, String leader) throws InterruptedException {
+        List<AgentStatus> agents = lab.agents();
+        return agents.size() == lab.hosts().stream().filter(Host::hasAgent).count()
+                && agents.stream().allMatch(agent -> agent.leader().equals(Optional.of(leader)));
+    }
+
+    private static boolean allChunkserversConnected(Lab lab) throws IOException {
+        for (Host host : lab.hosts(HostKind.CHUNKSERVER)) {
+            List<HostProcess> running = lab.processes(host.name(), CHUNKSERVER);
+            if (running.isEmpty()
+                    || !HostProcess.isConnected(
+                            running.getFirst().pid(), lab.spec().ports().chunkservers())) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /**
+     * Restores all links, removes the injected firewall rules and starts all hosts, so that a partly injected fault
+     * does not affect later rounds.
+     */
+    static void restoreAllHosts(Lab lab) throws IOException, InterruptedException {
+        for (Host host : lab.hosts()) {
+            lab.heal(host.name());
+            NetworkFaults.removeFilter(host);
+        }
+        for (Host host : lab.hosts()) {
+            lab.start(host.name());
+        }
+    }
+
+    /** Returns the host that has the given role. */
+    Host host(Role role) throws LabException {
+        return switch (role) {
+            case LEADER -> lab.host(leader);
+            case STANDBY -> lab.host(standby);
+            case WITNESS -> lab.hosts(HostKind.WITNESS).getFirst();
+            case CHUNKSERVER -> lab.hosts(HostKind.CHUNKSERVER).getFirst();
+            case CLIENT -> lab.hosts(HostKind.CLIENT).getFirst();
+            case UNRELATED_HOST -> lab.hosts(HostKind.METALOGGER).getFirst();
+        };
+    }
+
+    /** Returns the name of the host that has the given role. */
+    String name(Role role) throws LabException {
+        return host(role).name();
+    }
+
+    /** Replaces each role name in the text with the name of the host that has the role. */
+    String substituteHostNames(String template) throws LabException {
+        String text = template;
+        for (Role role : Role.values()) {
+            if (text.contains(role.name())) {
+                text = text.replace(role.name(), name(role));
+            }
+        }
+        return text;
+    }
+
+    /** Runs a command on the host that has the given role, and throws if the command fails. */
+    void run(Role role, String... command) throws IOException, InterruptedException {
+        Commands.run(host(role).namespace().inside(List.of(command)));
+    }
+}

@@ -1,0 +1,307 @@
+package org.mfsha.lab.experiment;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.lab.control.TakeoverInfo;
+import org.mfsha.lab.experiment.Observation.InjectedFault;
+import org.mfsha.lab.experiment.Observation.LeaderHistory;
+import org.mfsha.lab.experiment.Observation.ObservedMasters;
+import org.mfsha.lab.experiment.Schedule.PlannedFault;
+import org.mfsha.lab.experiment.Violation.Rule;
+import org.mfsha.lab.load.Anomaly;
+import org.mfsha.lab.load.FileOperation;
+import org.mfsha.lab.load.LoadStats;
+
+class InvariantCheckerTest {
+    private static final long SECOND = 1_000_000_000;
+    private static final long MILLI = 1_000_000;
+    private static final long FAULT_START = 100 * SECOND;
+    private static final long FAULT_EFFECTIVE = FAULT_START + 50 * MILLI;
+    private static final long FAULT_END = 103 * SECOND;
+
+    private final Scenario scenario = new Scenario();
+
+    @Test
+    void acceptsRoundWithoutAnomalies() {
+        assertThat(violations(FaultKind.HOST_LOST)).isEmpty();
+    }
+
+    @Test
+    void permitsAndCountsLossesWithinWindowOfHostFailure() {
+        scenario.missing = List.of(lost(FAULT_START - 150 * MILLI), lost(FAULT_START + 500 * MILLI));
+
+        assertThat(violations(FaultKind.HOST_LOST)).isEmpty();
+        RoundResult result = scenario.observe(FaultKind.HOST_LOST).result(List.of(), "", List.of());
+        assertThat(result.number("missing")).isEqualTo(2);
+        assertThat(result.number("missing_without_excuse")).isZero();
+    }
+
+    @Test
+    void rejectsLossAcknowledgedLongBeforeHostFailure() {
+        scenario.missing = List.of(lost(FAULT_START - 250 * MILLI));
+
+        assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.NO_ACKNOWLEDGED_LOSS);
+    }
+
+    @Test
+    void rejectsLossAcknowledgedByNewLeader() {
+        scenario.lastListening = FAULT_START + 400 * MILLI;
+        scenario.missing = List.of(lost(FAULT_START + 700 * MILLI));
+
+        assertThat(violations(FaultKind.CUT_FROM_PEERS)).containsExactly(Rule.NO_ACKNOWLEDGED_LOSS);
+    }
+
+    @Test
+    void rejectsLossAcknowledgedAfterLatestPossibleLeaseExpiry() {
+        long end = FAULT_EFFECTIVE + OutageBounds.LAST_LEASE_NANOS;
+        scenario.missing = List.of(lost(end));
+        assertThat(violations(FaultKind.CUT_FROM_PEERS)).isEmpty();
+
+        scenario.missing = List.of(lost(end + MILLI));
+        assertThat(violations(FaultKind.CUT_FROM_PEERS)).containsExactly(Rule.NO_ACKNOWLEDGED_LOSS);
+    }
+
+    @Test
+    void permitsLossOfBufferedLineOnlyIfWrittenBeforeLeaseExpired() {
+        FileOperation append = FileOperation.on(FileOperation.Kind.APPEND, "f");
+        long end = FAULT_EFFECTIVE + OutageBounds.LAST_LEASE_NANOS;
+        scenario.missing = List.of(new Anomaly(append, FAULT_START - SECOND, FAULT_END + SECOND, "lost"));
+        assertThat(violations(FaultKind.HOST_LOST)).isEmpty();
+
+        scenario.missing = List.of(new Anomaly(append, end + MILLI, FAULT_END + SECOND, "lost"));
+        assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.NO_ACKNOWLEDGED_LOSS);
+    }
+
+    @Test
+    void rejectsLossThatFormerLeaderDoesNotReport() {
+        scenario.missing = List.of(lost(FAULT_START));
+        scenario.lostPaths = Set.of("g");
+
+        assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.NO_ACKNOWLEDGED_LOSS);
+        assertThat(violations(FaultKind.DISK_FULL)).containsExactly(Rule.NO_ACKNOWLEDGED_LOSS);
+    }
+
+    @Test
+    void permitsLostRenameIfFormerLeaderReportsItsTargetPath() {
+        scenario.missing = List.of(new Anomaly(FileOperation.rename("g", "h"), FAULT_START, "h does not exist"));
+        scenario.lostPaths = Set.of("h");
+
+        assertThat(violations(FaultKind.HOST_LOST)).isEmpty();
+    }
+
+    @Test
+    void rejectsLossWithoutTakeover() {
+        scenario.missing = List.of(lost(FAULT_START));
+        scenario.takeovers = List.of();
+        scenario.leader = "m1";
+        scenario.servers = List.of("m1");
+
+        assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.NO_ACKNOWLEDGED_LOSS);
+    }
+
+    @Test
+    void rejectsLossIfNewLeaderReportsLosslessTakeover() {
+        scenario.missing = List.of(lost(FAULT_START));
+        scenario.takeovers = List.of(takeover(true));
+
+        assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.NO_ACKNOWLEDGED_LOSS);
+    }
+
+    @Test
+    void rejectsLossAfterMasterCrashHangSwitchoverOrStandbyFailure() {
+        scenario.missing = List.of(lost(FAULT_START));
+
+        for (FaultKind kind :
+                List.of(FaultKind.MASTER_KILLED, FaultKind.MASTER_HUNG, FaultKind.SWITCHOVER, FaultKind.STANDBY_LOST)) {
+            assertThat(violations(kind)).as("%s", kind).containsExactly(Rule.NO_ACKNOWLEDGED_LOSS);
+        }
+    }
+
+    @Test
+    void permitsLossWhileLeaderLinkFlapsButNotAfterwards() {
+        scenario.lastListening = FAULT_END + 10 * SECOND;
+        scenario.missing = List.of(lost(FAULT_END));
+        assertThat(violations(FaultKind.LINK_FLAPS)).isEmpty();
+
+        scenario.missing = List.of(lost(FAULT_END + SECOND));
+        assertThat(violations(FaultKind.LINK_FLAPS)).containsExactly(Rule.NO_ACKNOWLEDGED_LOSS);
+    }
+
+    @Test
+    void reportsApplicationErrorAsViolation() {
+        scenario.errors = List.of("CREATE f: Input/output error");
+
+        assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.NO_ERRORS);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "MKDIR d/e: java.nio.file.FileSystemException: d/e: Stale file handle",
+                "WRITE d/f: java.io.IOException: Bad file descriptor"
+            })
+    void permitsLostInodeErrorsOnlyAfterPermittedLoss(String error) {
+        scenario.errors = List.of(error);
+        assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.NO_ERRORS);
+
+        scenario.missing = List.of(lost(FAULT_START));
+        assertThat(violations(FaultKind.HOST_LOST)).isEmpty();
+
+        scenario.errors = List.of("MKDIR d/e: java.nio.file.FileSystemException: d/e: Input/output error");
+        assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.NO_ERRORS);
+    }
+
+    @Test
+    void rejectsLockGrantedTwiceUnlessFirstGrantWasPermittedLoss() {
+        scenario.lockViolations = List.of(lost(FAULT_START - 10 * MILLI));
+        assertThat(violations(FaultKind.MASTER_KILLED)).containsExactly(Rule.LOCKS_ARE_EXCLUSIVE);
+        assertThat(violations(FaultKind.HOST_LOST)).isEmpty();
+
+        scenario.lostPaths = Set.of();
+        assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.LOCKS_ARE_EXCLUSIVE);
+    }
+
+    @Test
+    void reportsHostThatServedWithoutBeingLeader() {
+        scenario.leaders = List.of("m1", "m2", "m1", "m2");
+        scenario.servers = List.of("m1", "m2");
+        assertThat(violations(FaultKind.HOST_LOST)).isEmpty();
+
+        scenario.leaders = List.of("m1", "m2");
+        scenario.servers = List.of("m1", "m2", "m1", "m2");
+        assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.SINGLE_MASTER);
+    }
+
+    @Test
+    void reportsPacketCaptureWithoutRepliesFromLeader() {
+        scenario.servers = List.of();
+        assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.MONITOR_SEES_LEADER);
+
+        scenario.servers = List.of("m1");
+        assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.MONITOR_SEES_LEADER);
+    }
+
+    @Test
+    void reportsHostPollingThatMissedLeader() {
+        scenario.onHosts = Set.of("m1");
+
+        assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.MONITOR_SEES_LEADER);
+    }
+
+    @Test
+    void reportsTwoHostsAbleToServeConcurrently() {
+        scenario.concurrentMasters = List.of("m1 and m2");
+
+        assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.SINGLE_MASTER);
+    }
+
+    @Test
+    void reportsStallThatExceedsBound() {
+        long bound = OutageBounds.metadataMillis(
+                scenario.observe(FaultKind.HOST_LOST).faults(), true, 0);
+        scenario.stallNanos = bound * MILLI;
+        assertThat(violations(FaultKind.HOST_LOST)).isEmpty();
+
+        scenario.stallNanos = (bound + 1) * MILLI;
+        assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.OUTAGE_IS_BOUNDED);
+    }
+
+    @Test
+    void extendsBoundByReplayTimeOfEarlierBulkOperations() {
+        long replayMillis = OutageBounds.replayMillis(scenario.observe(FaultKind.MASTER_BUSY));
+        assertThat(replayMillis).isEqualTo(12_000);
+        assertThat(OutageBounds.replayMillis(scenario.observe(FaultKind.POWER_CUT)))
+                .isZero();
+
+        Observation powerCut = scenario.observe(FaultKind.POWER_CUT);
+        scenario.stallNanos = (OutageBounds.metadataMillis(powerCut.faults(), true, 0) + 1) * MILLI;
+        assertThat(violations(FaultKind.POWER_CUT)).containsExactly(Rule.OUTAGE_IS_BOUNDED);
+        assertThat(InvariantChecker.violations(scenario.observe(FaultKind.POWER_CUT), replayMillis))
+                .isEmpty();
+    }
+
+    @Test
+    void reportsOperationThatExceedsBoundWhileOthersProgress() {
+        scenario.worstNanos = (OutageBounds.metadataMillis(
+                                scenario.observe(FaultKind.HOST_LOST).faults(), true, 0)
+                        + 1)
+                * MILLI;
+
+        assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.OUTAGE_IS_BOUNDED);
+    }
+
+    @Test
+    void permitsStallAfterWitnessFailureOnlyIfTakeoverOccurred() {
+        scenario.stallNanos = 4 * SECOND;
+        assertThat(violations(FaultKind.WITNESS_LOST)).isEmpty();
+
+        scenario.takeovers = List.of();
+        assertThat(violations(FaultKind.WITNESS_LOST)).containsExactly(Rule.OUTAGE_IS_BOUNDED);
+    }
+
+    @Test
+    void permitsStallForDurationOfPartitionPlusTcpBackoff() {
+        scenario.takeovers = List.of();
+        scenario.stallNanos = 2 * (FAULT_END - FAULT_START) + SECOND;
+        assertThat(violations(FaultKind.CUT_FROM_CLIENTS)).isEmpty();
+
+        scenario.faultEnd = FAULT_START + SECOND;
+        assertThat(violations(FaultKind.CUT_FROM_CLIENTS)).containsExactly(Rule.OUTAGE_IS_BOUNDED);
+    }
+
+    private List<Rule> violations(FaultKind kind) {
+        return InvariantChecker.violations(scenario.observe(kind), 0).stream()
+                .map(Violation::rule)
+                .toList();
+    }
+
+    private static TakeoverInfo takeover(boolean hasAllAcked) {
+        return new TakeoverInfo(2, "m2", Optional.of("m1"), "lease-lost", 1, 2, Map.of(), List.of(), hasAllAcked);
+    }
+
+    private static Anomaly lost(long acknowledgedNanos) {
+        return new Anomaly(FileOperation.on(FileOperation.Kind.CREATE, "f"), acknowledgedNanos, "f does not exist");
+    }
+
+    /** The observations of a round. The defaults describe a takeover without violations. */
+    private static final class Scenario {
+        private long faultEnd = FAULT_END;
+        private long stallNanos = SECOND;
+        private long worstNanos = SECOND;
+        private List<String> errors = List.of();
+        private List<Anomaly> missing = List.of();
+        private List<Anomaly> lockViolations = List.of();
+        private List<String> concurrentMasters = List.of();
+        private String leader = "m2";
+        private List<String> leaders = List.of("m1", "m2");
+        private List<String> servers = List.of("m1", "m2");
+        private Set<String> onHosts = Set.of("m1", "m2");
+        private Set<String> lostPaths = Set.of("f");
+        private long lastListening = FAULT_END;
+        private List<TakeoverInfo> takeovers = List.of(takeover(false));
+
+        Observation observe(FaultKind kind) {
+            PlannedFault planned = new PlannedFault(kind, kind.createFault(new SplittableRandom(1)), 0, 3000);
+            LoadStats metadata = new LoadStats(1, 0, errors, stallNanos, worstNanos, "CREATE f");
+            LoadStats other = new LoadStats(1, 0, List.of(), 1, 1, "CREATE f");
+            return new Observation(
+                    List.of(new InjectedFault(planned, FAULT_START, FAULT_EFFECTIVE, faultEnd)),
+                    faultEnd,
+                    metadata,
+                    other,
+                    other,
+                    missing,
+                    lockViolations,
+                    new LeaderHistory(leader, takeovers, leaders, lastListening, lostPaths),
+                    new ObservedMasters(servers, onHosts, concurrentMasters));
+        }
+    }
+}

@@ -1,0 +1,48 @@
+package org.mfsha.lab.packaging;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The code blocks of a Markdown document for operators.
+ *
+ * @param name the path of the document in the source checkout
+ * @param blocks all fenced code blocks, in order
+ */
+record GuideDocument(String name, List<CodeBlock> blocks) {
+    private static final String FENCE = "```";
+    private static final String CHAPTER = "## ";
+
+    static GuideDocument read(String name) {
+        List<String> lines = lines(name);
+        List<CodeBlock> blocks = new ArrayList<>();
+        String chapter = "";
+        for (int i = 0; i < lines.size(); i++) {
+            String line = lines.get(i);
+            if (line.startsWith(CHAPTER)) {
+                chapter = line.substring(CHAPTER.length());
+            } else if (line.strip().startsWith(FENCE)) {
+                int indent = line.indexOf(FENCE);
+                List<String> text = lines.subList(i + 1, lines.size()).stream()
+                        .takeWhile(each -> !each.strip().equals(FENCE))
+                        .map(each -> each.substring(Math.min(indent, each.length())))
+                        .toList();
+                blocks.add(new CodeBlock(i + 1, chapter, line.substring(indent + FENCE.length()), text));
+                i += text.size() + 1;
+            }
+        }
+        return new GuideDocument(name, List.copyOf(blocks));
+    }
+
+    private static List<String> lines(String name) {
+        try {
+            return Files.readAllLines(Path.of(System.getProperty("mfsha.root"), name));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

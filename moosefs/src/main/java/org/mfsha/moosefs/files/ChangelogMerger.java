@@ -1,0 +1,101 @@
+package org.mfsha.moosefs.files;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.PriorityQueue;
+
+/**
+ * Merges several changelog files into one gap-free sequence of entries. Entries that occur in several files must be
+ * identical, and a gap in one file may be filled from another. Holds one entry per file in memory.
+ */
+final class ChangelogMerger implements AutoCloseable {
+    private final PriorityQueue<Cursor> cursors = new PriorityQueue<>(
+            Comparator.comparingLong(cursor -> cursor.entry().version()));
+    private final List<ChangelogReader> readers = new ArrayList<>();
+    private final List<Path> filesWithPartialLine = new ArrayList<>();
+    private long nextVersion;
+
+    private record Cursor(ChangelogReader reader, ChangelogEntry entry) {}
+
+    private ChangelogMerger(long fromVersion) {
+        this.nextVersion = fromVersion;
+    }
+
+    static ChangelogMerger open(List<Path> files, long fromVersion) throws IOException {
+        ChangelogMerger merger = new ChangelogMerger(fromVersion);
+        try {
+            for (Path file : files) {
+                var last = ChangelogSearch.lastVersion(file);
+                if (last.isEmpty() || last.getAsLong() >= fromVersion) {
+                    ChangelogReader reader = ChangelogReader.openWithGaps(file);
+                    merger.readers.add(reader);
+                    merger.refill(reader);
+                }
+            }
+            return merger;
+        } catch (IOException | RuntimeException e) {
+            merger.close();
+            throw e;
+        }
+    }
+
+    /** Returns the entry with the next version, or empty if all files are exhausted. */
+    Optional<ChangelogEntry> next() throws IOException {
+        Cursor first = cursors.poll();
+        if (first == null) {
+            return Optional.empty();
+        }
+        ChangelogEntry entry = first.entry();
+        if (entry.version() > nextVersion) {
+            throw new GapException(
+                    nextVersion, entry.version(), first.reader().file().toString());
+        }
+        while (!cursors.isEmpty() && cursors.peek().entry().version() == entry.version()) {
+            Cursor duplicate = cursors.remove();
+            if (!duplicate.entry().equals(entry)) {
+                throw new DivergedException(
+                        entry.version(),
+                        "changelog entry " + entry.version() + " differs between "
+                                + first.reader().file() + " ("
+                                + entry.text() + ") and " + duplicate.reader().file() + " ("
+                                + duplicate.entry().text() + ")");
+            }
+            refill(duplicate.reader());
+        }
+        refill(first.reader());
+        nextVersion = entry.version() + 1;
+        return Optional.of(entry);
+    }
+
+    /** Returns the version after the last returned entry. */
+    long nextVersion() {
+        return nextVersion;
+    }
+
+    /** Returns the files found so far that end with a partial line. */
+    List<Path> filesWithPartialLine() {
+        return List.copyOf(filesWithPartialLine);
+    }
+
+    @Override
+    public void close() throws IOException {
+        for (ChangelogReader reader : readers) {
+            reader.close();
+        }
+    }
+
+    private void refill(ChangelogReader reader) throws IOException {
+        Optional<ChangelogEntry> entry = reader.next();
+        while (entry.isPresent() && entry.get().version() < nextVersion) {
+            entry = reader.next();
+        }
+        entry.ifPresent(next -> cursors.add(new Cursor(reader, next)));
+        if (reader.hasPartialLine()) {
+            filesWithPartialLine.add(reader.file());
+        }
+    }
+}

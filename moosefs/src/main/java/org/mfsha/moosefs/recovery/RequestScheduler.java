@@ -1,0 +1,198 @@
+package org.mfsha.moosefs.recovery;
+
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.mfsha.moosefs.recovery.Messages.Slot;
+import org.mfsha.moosefs.takeover.InheritedState;
+import org.mfsha.moosefs.wire.Packet;
+
+/**
+ * Forwards each request to the master or delays it, on behalf of {@link RecoveryPolicy}. {@link #admits} lists the
+ * requests that are delayed. A delayed request never delays another one.
+ */
+final class RequestScheduler {
+    /**
+     * How long a truncation waits for the other sessions that have the file open. The master announces the new length only
+     * to connected clients, and a client whose first reconnection failed retries after 2 s.
+     */
+    static final long INVALIDATION_TIMEOUT = Duration.ofMillis(2_500).toNanos();
+
+    /** mfsmount has 250 write workers (writedata.c, MAX_WORKERS), some of which may be busy with granted writes. */
+    private static final int MANY_WRITE_WORKERS = 150;
+
+    static final long MIN_RETRY_INTERVAL = Duration.ofMillis(10).toNanos();
+    static final long MAX_RETRY_INTERVAL = Duration.ofMillis(160).toNanos();
+
+    private final InheritedState inherited;
+    private final long startedAt;
+    private final Sessions sessions;
+    private final InheritedLocks inheritedLocks;
+    private final ChunkLocks locks;
+    private final BufferedWrites bufferedWrites;
+    private final Set<Request> delayed = new LinkedHashSet<>();
+    private final Set<Slot> contended = new HashSet<>();
+    private Registration.Progress registration = Registration.Progress.NONE;
+    private long delayedTotal;
+
+    RequestScheduler(
+            InheritedState inherited,
+            Sessions sessions,
+            InheritedLocks inheritedLocks,
+            ChunkLocks locks,
+            BufferedWrites bufferedWrites,
+            long now) {
+        this.inherited = inherited;
+        this.startedAt = now;
+        this.sessions = sessions;
+        this.inheritedLocks = inheritedLocks;
+        this.locks = locks;
+        this.bufferedWrites = bufferedWrites;
+    }
+
+    /** Forwards a new request, or delays it if it has to wait. */
+    void submit(Request request, long now) {
+        if (admits(request, now)) {
+            forward(request);
+        } else {
+            delay(request);
+        }
+    }
+
+    /** Delays a request that got a premature reply, with exponential backoff. */
+    void retryLater(Request request, long now) {
+        request.retryAt = now + Math.min(MAX_RETRY_INTERVAL, MIN_RETRY_INTERVAL << Math.min(request.retries++, 8));
+        delay(request);
+    }
+
+    /** Queues a lock request that the proxy has interrupted. It does not count towards {@link #delayedTotal}. */
+    void requeue(Request request) {
+        delayed.add(request);
+    }
+
+    void remove(Request request) {
+        delayed.remove(request);
+    }
+
+    /** Applies the latest registration progress. A newly connected chunkserver resets the backoff of all requests. */
+    void updateRegistration(Registration.Progress progress, long now) {
+        if (progress.chunkserversConnected() > registration.chunkserversConnected()) {
+            for (Request request : delayed) {
+                request.retries = 0;
+                request.retryAt = now;
+            }
+        }
+        registration = progress;
+        noteStalledSessions(now);
+    }
+
+    Registration.Progress registration() {
+        return registration;
+    }
+
+    /** Returns whether a delayed request may be waiting for the chunk. */
+    boolean isContended(Slot slot) {
+        return contended.contains(slot);
+    }
+
+    int delayedRequests() {
+        return delayed.size();
+    }
+
+    long delayedTotal() {
+        return delayedTotal;
+    }
+
+    private void noteStalledSessions(long now) {
+        delayed.stream()
+                .filter(request -> request.type == Messages.WRITE_CHUNK
+                        && request.catchingUp
+                        && (request.retries > 0 || !registration.writable()))
+                .collect(Collectors.groupingBy(Request::session, Collectors.counting()))
+                .forEach((session, writes) ->
+                        sessions.stalled(session, writes >= MANY_WRITE_WORKERS, now + BufferedWrites.FOLLOW_UP_WINDOW));
+    }
+
+    private boolean admits(Request request, long now) {
+        if (!request.client.isForwarding() || now - request.retryAt < 0) {
+            return false;
+        }
+        boolean ready = switch (request.type) {
+            // Only the connected chunkservers get a new chunk or a new version, and the reply is a success.
+            case Messages.WRITE_CHUNK -> registration.writable();
+            case Messages.TRUNCATE ->
+                Messages.reservesAppend(request.packet)
+                        ? hasFinalLength(request, now)
+                        : reachesAllCaches(request, now) && (request.slot.isEmpty() || registration.writable());
+            case Messages.SNAPSHOT, Messages.APPEND_SLICE -> inheritedLocks.admitsSnapshot();
+            // Reports a full file system until the space of all chunkservers has been added up.
+            case Messages.STATFS -> registration.spaceKnown();
+            // REPAIR erases unregistered chunks or accepts an outdated copy; CHECK reports them as missing.
+            case Messages.REPAIR, Messages.CHECK -> registration.finished();
+            default -> true;
+        };
+        return ready
+                && request.slot
+                        .map(slot -> locks.admits(request, slot) && inheritedLocks.admits(request, slot, now))
+                        .orElse(true);
+    }
+
+    private boolean reachesAllCaches(Request request, long now) {
+        return now - startedAt >= INVALIDATION_TIMEOUT
+                || inherited.openers(Messages.inode(request.packet)).stream().allMatch(sessions::isConnected);
+    }
+
+    /** Returns whether the file's length covers every offset that the previous master reserved. */
+    private boolean hasFinalLength(Request request, long now) {
+        long inode = Messages.inode(request.packet);
+        return !sessions.isResending(request.session(), now)
+                && !bufferedWrites.affects(inode)
+                && !inheritedLocks.affects(inode)
+                && inherited.openers(inode).stream().noneMatch(session -> sessions.isPending(session, now));
+    }
+
+    private void delay(Request request) {
+        if (!request.wasDelayed) {
+            request.wasDelayed = true;
+            delayedTotal++;
+        }
+        delayed.add(request);
+        request.slot.ifPresent(contended::add);
+    }
+
+    /** Forwards the delayed requests that need not wait any longer. */
+    void forwardDelayed(long now) {
+        contended.clear();
+        for (Request request : List.copyOf(delayed)) {
+            if (admits(request, now)) {
+                delayed.remove(request);
+                forward(request);
+            } else {
+                request.slot.ifPresent(contended::add);
+            }
+        }
+    }
+
+    private void forward(Request request) {
+        request.inFlight = true;
+        request.finalAttempt = registration.finished() && registration.spaceKnown();
+        Packet packet = request.packet;
+        request.slot.ifPresent(slot -> locks.forwarded(request, slot));
+        if (request.type == Messages.WRITE_CHUNK) {
+            if (inheritedLocks.takesOver(request, request.slot.orElseThrow())) {
+                packet = Messages.withWriteFlags(packet, Messages.CONTINUE_OPERATION);
+            }
+            // The available space is 0 until the whole second after the chunkservers connected (matocsserv.c,
+            // matocsserv_calculate_space). The choice of chunkservers for a new chunk still tests their actual space.
+            if (request.deniedSpace && !registration.spaceKnown()) {
+                packet = Messages.withWriteFlags(packet, Messages.USE_RESERVED_SPACE);
+            }
+        } else if (request.type == Messages.SNAPSHOT || request.type == Messages.APPEND_SLICE) {
+            inheritedLocks.snapshotForwarded();
+        }
+        request.client.endpoint.toMaster(packet);
+    }
+}

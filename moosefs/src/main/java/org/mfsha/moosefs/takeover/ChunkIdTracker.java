@@ -1,0 +1,104 @@
+package org.mfsha.moosefs.takeover;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.regex.Pattern;
+import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.MetadataException;
+import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.files.ParsedEntry;
+
+/**
+ * Tracks the id of the next new chunk, and reserves the ids that a failed master may already have assigned. Not
+ * thread-safe.
+ *
+ * <p>If a master fails and its last changelog entries are lost, it may have created chunks that are unknown to its
+ * successor. Clients keep writing to these chunks and report the end of the write to the successor, which logs
+ * {@code UNLOCK} before it checks that the chunk exists (filesystem.c, fs_writeend). Replaying an entry for an unknown
+ * chunk is fatal, so no standby could follow and the successor could not restart. Worse, the successor would assign the
+ * same ids to other files.
+ *
+ * <p>The takeover entries therefore create chunks with these ids that belong to no file and have no copies. mfsmaster
+ * does the same when a chunkserver reports an unknown chunk (chunks.c, chunk_server_has_chunk), and it deletes both
+ * kinds after the same retention time.
+ *
+ * <p>Unrecognized entries: creating a chunk that already exists aborts the replay. An entry that creates a chunk always
+ * includes its id, because the replay compares it with its own result (chunks.c, chunk_mr_multi_modify). Every number
+ * in an unrecognized entry that could be the id of a new chunk is therefore treated as one. Skipping ids is harmless.
+ */
+final class ChunkIdTracker implements Tracker {
+    /** Exceeds the number of chunks that a master creates in the interval that can be lost. */
+    static final int RESERVED_IDS = 1000;
+
+    /** How long mfsmaster keeps an unused chunk (chunks.c, UNUSED_DELETE_TIMEOUT). */
+    private static final long RETENTION_SECONDS = 7L * 86_400;
+
+    /** Far below the 10^9 ids that CHUNKADD may skip (chunks.c, chunk_mr_chunkadd). */
+    private static final long MAX_GUESS_DISTANCE = 100_000_000;
+
+    private static final Pattern NUMBER = Pattern.compile("\\b\\d{1,18}\\b");
+
+    private OptionalLong nextId;
+    private long guessedNextId;
+
+    private ChunkIdTracker(OptionalLong nextId) {
+        this.nextId = nextId;
+    }
+
+    /** Creates a tracker from a checkpoint. Reads the header of the section CHNK. */
+    static ChunkIdTracker from(MetadataFile checkpoint, TolerantReader reader) throws IOException {
+        long[] next = {1};
+        boolean readable = reader.read(checkpoint, "CHNK", (record, _) -> {
+            next[0] = record.value("next chunk");
+            return false;
+        });
+        return new ChunkIdTracker(readable ? OptionalLong.of(next[0]) : OptionalLong.empty());
+    }
+
+    @Override
+    public void accept(ParsedEntry entry) throws MetadataException {
+        switch (entry.operation()) {
+            case "WRITE", "TRUNC" -> advanceTo(entry.numericResult() + 1);
+            case "CHUNKADD" -> advanceTo(entry.number(0) + 1);
+            case "NEXTCHUNKID" -> advanceTo(entry.number(0));
+            default -> {
+                // Does not create a chunk.
+            }
+        }
+    }
+
+    private void advanceTo(long next) {
+        if (nextId.isPresent()) {
+            nextId = OptionalLong.of(Math.max(nextId.getAsLong(), next));
+        }
+    }
+
+    @Override
+    public void acceptUnknown(ChangelogEntry entry) {
+        long minId = nextId.orElse(Long.MAX_VALUE);
+        NUMBER.matcher(entry.text())
+                .results()
+                .mapToLong(number -> Long.parseLong(number.group()))
+                .filter(number -> number >= minId && number - minId < MAX_GUESS_DISTANCE)
+                .forEach(number -> guessedNextId = Math.max(guessedNextId, number + 1));
+    }
+
+    /** Returns whether the next chunk id is known, which is required to reserve ids. */
+    boolean isKnown() {
+        return nextId.isPresent();
+    }
+
+    /** Returns the entries that reserve chunk ids, or an empty list if the next id is unknown. */
+    List<String> reservationEntries(long seconds) {
+        List<String> entries = new ArrayList<>(RESERVED_IDS);
+        nextId.ifPresent(minId -> {
+            long next = Math.max(minId, guessedNextId);
+            for (long id = next; id < next + RESERVED_IDS; id++) {
+                entries.add(seconds + "|CHUNKADD(" + id + ",1," + (seconds + RETENTION_SECONDS) + ")");
+            }
+        });
+        return entries;
+    }
+}

@@ -1,0 +1,194 @@
+package org.mfsha.moosefs.takeover;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.MetadataException;
+import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.files.ParsedEntry;
+import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
+
+/**
+ * Computes the takeover entries, which a standby appends to its changelog before its gate opens. To do so it processes
+ * every entry of the standby's changelog.
+ *
+ * <p>Sessions: {@code SESDISCONNECTED} restarts the full SESSION_SUSTAIN_TIME for every session. Without it, the
+ * promoted master would delete the sessions that have not reconnected within ten seconds, because its process started
+ * long ago (sessions.c, sessions_check).
+ *
+ * <p>Locks: {@code UNLOCK} releases a chunk that was locked for a truncation, or for a write to a file that no session
+ * has open. Other write locks stay in force, and the recovery proxy resolves them ({@link InheritedState}). Without the
+ * proxy, a write lock is also released if only one session has the file open and no snapshot shares the chunk: that
+ * session may have missed the grant and would wait for its own lock. Only chunks whose last entry locked them are
+ * unlocked, because an unknown chunk would abort the replay.
+ *
+ * <p>Ids: {@code CHUNKADD} reserves the chunk ids that the previous master may have assigned in lost entries; see
+ * {@link ChunkIdTracker}. {@code CREATE} and {@code UNLINK} do the same for inode numbers; see {@link FreeInodeTracker}.
+ *
+ * <p>An unrecognized entry or section suppresses only the takeover entries that it makes unsafe; each {@link Tracker}
+ * documents which ones. {@link #unrecognized} lists the unrecognized input.
+ *
+ * <p>Not thread-safe, except for {@link #unrecognized}.
+ */
+public final class TakeoverEntries {
+    private final SessionTracker sessions;
+    private final ChunkLockTracker locks;
+    private final ChunkIdTracker nextChunkId;
+    private final FreeInodeTracker freeInodes;
+    private final RecentCreations creations = new RecentCreations();
+    private final List<Tracker> trackers;
+    private final TolerantReader reader = new TolerantReader();
+    private long nextVersion;
+    private long lastSeconds;
+
+    private TakeoverEntries(MetadataFile checkpoint, long nowSeconds) throws IOException {
+        this.sessions = SessionTracker.from(checkpoint, reader);
+        this.locks = ChunkLockTracker.from(checkpoint, nowSeconds, reader);
+        this.nextChunkId = ChunkIdTracker.from(checkpoint, reader);
+        this.freeInodes = FreeInodeTracker.from(checkpoint, inode -> locks.sessionsHolding(inode) > 0, reader);
+        this.trackers = List.of(sessions, locks, nextChunkId, freeInodes, creations);
+        this.nextVersion = checkpoint.version();
+    }
+
+    /**
+     * The takeover entries and the client state that the new master inherits.
+     *
+     * @param entries the entries to append, with consecutive versions
+     * @param inherited the clients' activity; valid as long as no entries other than those of this plan are accepted
+     * @param idsAreSafe false if the new master may reuse inode numbers or chunk ids that the previous master
+     *     assigned
+     */
+    public record Plan(List<ChangelogEntry> entries, InheritedState inherited, boolean idsAreSafe) {
+        /** Copies the list. */
+        public Plan {
+            entries = List.copyOf(entries);
+        }
+    }
+
+    /**
+     * Creates an instance from a checkpoint. Reads the sections SESS, OPEN, CHNK, NODE, FREE and PATT.
+     *
+     * @param nowSeconds the current time in seconds since 1970
+     */
+    public static TakeoverEntries from(MetadataFile checkpoint, long nowSeconds) throws IOException {
+        return new TakeoverEntries(checkpoint, nowSeconds);
+    }
+
+    /**
+     * Processes the next changelog entry. Unrecognized and malformed entries are accepted too.
+     *
+     * @throws MetadataException if the entry does not have the next version
+     */
+    public void accept(ChangelogEntry entry) throws MetadataException {
+        if (entry.version() != nextVersion) {
+            throw new MetadataException(
+                    "expected changelog entry " + nextVersion + " but got entry " + entry.version());
+        }
+        nextVersion++;
+        lastSeconds = Math.max(lastSeconds, entry.seconds().orElse(0));
+        if (!applyToTrackers(entry)) {
+            reader.recordUnrecognized(entry);
+            trackers.forEach(tracker -> tracker.acceptUnknown(entry));
+        }
+    }
+
+    private boolean applyToTrackers(ChangelogEntry entry) {
+        try {
+            ParsedEntry parsed = ParsedEntry.parse(entry);
+            if (!ChangelogOperations.isKnown(parsed.operation())) {
+                return false;
+            }
+            for (Tracker tracker : trackers) {
+                tracker.accept(parsed);
+            }
+            return true;
+        } catch (MetadataException _) {
+            return false;
+        }
+    }
+
+    /**
+     * Returns the unrecognized sections and operations without duplicates, such as {@code section SESS 1.7}. The list
+     * is empty for a supported MooseFS version. Thread-safe.
+     */
+    public List<String> unrecognized() {
+        return reader.unrecognized();
+    }
+
+    /** Returns the version that the next accepted entry must have. */
+    public long nextVersion() {
+        return nextVersion;
+    }
+
+    /**
+     * Returns the entries to append for a takeover at the given time. Their timestamps are not earlier than that of the
+     * last entry, except for {@code UNLOCK}, whose timestamp mfsmaster compares with this host's clock.
+     *
+     * @param version the version of the first entry to append; must equal {@link #nextVersion}
+     * @param nowSeconds the current time in seconds since 1970
+     * @param tailMayBeLost whether the previous master may have logged entries that this changelog lacks
+     * @param proxied whether the recovery proxy will handle the clients' requests
+     */
+    public Plan plan(long version, long nowSeconds, boolean tailMayBeLost, boolean proxied) {
+        if (version != nextVersion) {
+            throw new IllegalArgumentException("takeover entries were requested at version " + version
+                    + ", but the next changelog version is " + nextVersion);
+        }
+        long seconds = Math.max(nowSeconds, lastSeconds);
+        List<String> texts = new ArrayList<>();
+        sessions.existing().forEach(id -> texts.add(seconds + "|SESDISCONNECTED(" + id + ")"));
+        locks.unlockedAfter(nowSeconds).forEach(chunkId -> texts.add(nowSeconds + "|UNLOCK(" + chunkId + ")"));
+        List<OpenWrite> writes = new ArrayList<>();
+        for (ChunkLock lock : locks.locksAt(seconds)) {
+            boolean unlock = switch (lock.cause()) {
+                case TRUNCATE -> true;
+                case WRITE -> locks.hasAllOpenFiles() && locks.sessionsHolding(lock.inode()) <= (proxied ? 0 : 1);
+                case SHARED_WRITE, UNKNOWN -> false;
+            };
+            if (unlock) {
+                texts.add(nowSeconds + "|UNLOCK(" + lock.chunkId() + ")");
+            } else {
+                writes.add(openWrite(lock, seconds));
+            }
+        }
+        List<String> inodeReservations = tailMayBeLost ? freeInodes.reservationEntries(seconds) : List.of();
+        if (tailMayBeLost) {
+            texts.addAll(nextChunkId.reservationEntries(seconds));
+            texts.addAll(inodeReservations);
+        }
+        List<ChangelogEntry> entries = new ArrayList<>(texts.size());
+        for (String text : texts) {
+            entries.add(new ChangelogEntry(version + entries.size(), text));
+        }
+        boolean safe = !tailMayBeLost || (nextChunkId.isKnown() && !inodeReservations.isEmpty());
+        return new Plan(entries, inherited(writes), safe);
+    }
+
+    private OpenWrite openWrite(ChunkLock lock, long nowSeconds) {
+        // The age is measured on the previous master's clock, which may differ from this host's.
+        long ageSeconds = Math.max(0, lastSeconds - (lock.lockedUntilSeconds() - ChunkLockTracker.LOCK_SECONDS));
+        return new OpenWrite(
+                lock.chunkId(),
+                lock.cause() == ChunkLock.Cause.UNKNOWN ? 0 : lock.inode(),
+                lock.index(),
+                lock.cause() != ChunkLock.Cause.WRITE,
+                Duration.ofSeconds(Math.max(0, InheritedState.MAX_WRITE_SECONDS - ageSeconds)),
+                Duration.ofSeconds(Math.min(ChunkLockTracker.LOCK_SECONDS, lock.lockedUntilSeconds() - nowSeconds)));
+    }
+
+    private InheritedState inherited(List<OpenWrite> writes) {
+        OpenInodes open = locks.openInodes();
+        List<InheritedState.RecentWrite> recent = locks.recentWrites(lastSeconds);
+        if (locks.hasAllOpenFiles()) {
+            return new InheritedState(writes, recent, open.sessions(), open::isOpen, creations.inodes(sessions));
+        }
+        Set<Long> all = Stream.concat(sessions.existing().stream(), open.sessions().stream())
+                .collect(Collectors.toUnmodifiableSet());
+        return new InheritedState(writes, recent, all, (_, _) -> true, creations.inodes(sessions));
+    }
+}

@@ -1,0 +1,216 @@
+package org.mfsha.moosefs.recovery;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.mfsha.moosefs.recovery.ClientPackets.chunkLocationReply;
+import static org.mfsha.moosefs.recovery.ClientPackets.reserve;
+import static org.mfsha.moosefs.recovery.ClientPackets.status;
+import static org.mfsha.moosefs.recovery.ClientPackets.write;
+import static org.mfsha.moosefs.recovery.ClientPackets.writeEnd;
+import static org.mfsha.moosefs.recovery.RecoveryFixtures.CHUNK;
+import static org.mfsha.moosefs.recovery.RecoveryFixtures.END;
+import static org.mfsha.moosefs.recovery.RecoveryFixtures.FILE;
+import static org.mfsha.moosefs.recovery.RecoveryFixtures.OPEN_IN_BOTH_SESSIONS;
+import static org.mfsha.moosefs.recovery.RecoveryFixtures.WRITE;
+import static org.mfsha.moosefs.recovery.Scenario.FINISHED;
+import static org.mfsha.moosefs.recovery.Scenario.NO_CHUNKSERVER;
+import static org.mfsha.moosefs.recovery.Scenario.REGISTERING;
+import static org.mfsha.moosefs.recovery.Scenario.inherited;
+import static org.mfsha.moosefs.recovery.Scenario.openWrite;
+
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.mfsha.moosefs.recovery.Scenario.Mount;
+import org.mfsha.moosefs.wire.Packet;
+
+/** Tests that {@link RecoveryPolicy} delays append reservations until the length of the file is final. */
+final class AppendReservationTest {
+    @Test
+    void delaysAppendReservationUntilResentWriteAndFollowUpWriteHaveEnded() {
+        var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
+        Mount writer = scenario.reconnect(1);
+        Mount appender = scenario.reconnect(2);
+        appender.assertDelayed(reserve(1, FILE));
+        scenario.advance(600);
+
+        for (int job = 0; job < 2; job++) {
+            writer.assertForwarded(write(1, FILE));
+            writer.assertDelivered(chunkLocationReply(WRITE, 1, CHUNK, 2));
+            scenario.advance(3_000);
+            writer.assertForwarded(writeEnd(1, FILE, CHUNK));
+            writer.assertDelivered(status(END, 1, 0));
+            scenario.advance(400);
+            appender.assertMasterReceived();
+        }
+        appender.assertForwarded(reserve(2, 6));
+
+        scenario.advance(100);
+        appender.assertMasterReceived(reserve(1, FILE));
+    }
+
+    @Test
+    void delaysAppendReservationUntilInheritedWriteOfSameSessionHasEnded() {
+        var scenario = new Scenario(Map.of((long) FILE, Set.of(1L)), openWrite(CHUNK, FILE, false));
+        Mount mount = scenario.reconnect(1);
+        mount.assertDelayed(reserve(1, FILE));
+        scenario.advance(60_000);
+
+        mount.assertForwarded(writeEnd(2, FILE, CHUNK));
+        mount.assertDelivered(status(END, 2, 0));
+        scenario.advance(490);
+        mount.assertMasterReceived();
+        scenario.advance(10);
+        mount.assertMasterReceived(reserve(1, FILE));
+    }
+
+    @Test
+    void waitsForAnAbsentSessionThatHasTheFileOpenUntilItIsPresumedDead() {
+        var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
+        Mount appender = scenario.reconnect(2);
+        appender.assertDelayed(reserve(1, FILE));
+
+        scenario.advance(14_990);
+        appender.assertMasterReceived();
+        scenario.advance(10);
+        appender.assertMasterReceived(reserve(1, FILE));
+    }
+
+    @Test
+    void waitsOnlyBrieflyForASessionThatHadNoConnectionToThePreviousMaster() {
+        var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
+        Mount appender = scenario.reconnect(2);
+        appender.assertDelayed(reserve(1, FILE));
+
+        scenario.policy.allConnectionsRestored();
+
+        scenario.advance(2_990);
+        appender.assertMasterReceived();
+        scenario.advance(10);
+        appender.assertMasterReceived(reserve(1, FILE));
+    }
+
+    @Test
+    void doesNotWaitForASessionThatHasUnmounted() {
+        var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
+        Mount leaving = scenario.reconnect(1);
+        Mount appender = scenario.reconnect(2);
+        appender.assertDelayed(reserve(1, FILE));
+        Packet closeSession = ClientPackets.reconnect(1, 0);
+        closeSession.payload()[64] = 6;
+
+        leaving.assertForwarded(closeSession);
+        scenario.policy.close(leaving.client, scenario.now);
+
+        scenario.advance(700);
+        appender.assertMasterReceived(reserve(1, FILE));
+    }
+
+    @Test
+    void waitsAgainForASessionThatLosesItsConnectionWithBufferedData() {
+        var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
+        Mount writer = scenario.reconnect(1);
+        Mount appender = scenario.reconnect(2);
+        writer.assertForwarded(write(1, FILE));
+        appender.assertDelayed(reserve(1, FILE));
+        scenario.advance(20_000);
+
+        scenario.policy.close(writer.client, scenario.now);
+        scenario.advance(10_000);
+        scenario.reconnect(1);
+        scenario.advance(2_500);
+        appender.assertMasterReceived();
+
+        scenario.advance(500);
+        appender.assertMasterReceived(reserve(1, FILE));
+    }
+
+    @Test
+    void restartsSessionTimeoutsAfterMasterWasSuspended() {
+        var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
+        Mount appender = scenario.reconnect(2);
+        appender.assertDelayed(reserve(1, FILE));
+        scenario.now += Duration.ofMinutes(1).toNanos();
+
+        scenario.policy.resumed(Duration.ofMinutes(1), scenario.now);
+
+        scenario.advance(14_990);
+        appender.assertMasterReceived();
+    }
+
+    @Test
+    void doesNotWaitAgainForDeadSessionAfterMasterWasSuspended() {
+        var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
+        Mount appender = scenario.reconnect(2);
+        scenario.advance(16_000);
+        assertThat(scenario.policy.awaitsResends(scenario.now)).isFalse();
+
+        scenario.policy.resumed(Duration.ofMillis(100), scenario.now);
+        scenario.advance(1_000);
+
+        appender.assertForwarded(reserve(1, FILE));
+    }
+
+    @Test
+    void waitsForASessionWhoseOtherWritesMayOccupyItsCache() {
+        var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
+        scenario.registration(NO_CHUNKSERVER);
+        Mount busy = scenario.reconnect(1);
+        Mount appender = scenario.reconnect(2);
+        busy.assertDelayed(write(1, 6));
+        appender.assertDelayed(reserve(1, FILE));
+        scenario.advance(5_000);
+        busy.assertForwarded(reserve(2, 7));
+
+        scenario.registration(REGISTERING);
+        scenario.advance(400);
+        appender.assertMasterReceived();
+        scenario.advance(100);
+        appender.assertMasterReceived(reserve(1, FILE));
+    }
+
+    @Test
+    void waitsForMaximumClientRetryDelayAfterLongOutage() {
+        var scenario = new Scenario(inherited(OPEN_IN_BOTH_SESSIONS, Map.of()), true, Duration.ofMinutes(5));
+        scenario.reconnect(1);
+        Mount appender = scenario.reconnect(2);
+        appender.assertDelayed(reserve(1, FILE));
+
+        scenario.advance(10_000);
+        appender.assertMasterReceived();
+        scenario.advance(500);
+        appender.assertMasterReceived(reserve(1, FILE));
+    }
+
+    @Test
+    void delaysEveryAppendReservationWhileWriteToUnknownFileIsOpen() {
+        var scenario = new Scenario(Map.of(9L, Set.of(1L)), openWrite(CHUNK, 0, true));
+        Mount mount = scenario.reconnect(1);
+        scenario.advance(5_000);
+        mount.assertDelayed(reserve(1, FILE));
+
+        mount.assertForwarded(writeEnd(2, 9, CHUNK));
+        mount.assertDelivered(status(END, 2, 0));
+        scenario.advance(0);
+
+        mount.assertMasterReceived(reserve(1, FILE));
+    }
+
+    @Test
+    void completesRecoveryEvenIfClientWritesContinuously() {
+        var scenario = new Scenario(Map.of((long) FILE, Set.of(1L)));
+        scenario.registration(FINISHED);
+        Mount database = scenario.reconnect(1);
+
+        int writes = 0;
+        while (!scenario.policy.isRecovered(scenario.now) && writes++ < 1_000) {
+            database.assertForwarded(write(1, FILE));
+            database.assertDelivered(chunkLocationReply(WRITE, 1, CHUNK, 2));
+            database.assertForwarded(writeEnd(1, FILE, CHUNK));
+            database.assertDelivered(status(END, 1, 0));
+            scenario.advance(100);
+        }
+
+        assertThat(writes).isBetween(7 + BufferedWrites.MAX_FOLLOW_UPS, 30);
+    }
+}

@@ -1,0 +1,163 @@
+package org.mfsha.moosefs.recovery;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import org.mfsha.moosefs.wire.Packet;
+
+/**
+ * Builds packets of the client protocol as specified in MFSCommunication.h of MooseFS 4.59.2, independently of
+ * {@link Messages}.
+ */
+final class ClientPackets {
+    static final int VERSION_4_59_2 = 0x043b04;
+
+    private ClientPackets() {}
+
+    static Packet reconnect(long session, int version) {
+        return packet(
+                400,
+                buffer().put(new byte[64])
+                        .put((byte) 3)
+                        .putInt((int) session)
+                        .putInt(version)
+                        .putLong(1));
+    }
+
+    static Packet reconnectReply(int status) {
+        return packet(401, buffer().putInt(VERSION_4_59_2).putLong(9).put((byte) status));
+    }
+
+    static Packet read(int id, int inode) {
+        return packet(432, buffer().putInt(id).putInt(inode).putInt(0).put((byte) 0));
+    }
+
+    static Packet write(int id, int inode) {
+        return write(id, inode, 0);
+    }
+
+    static Packet write(int id, int inode, int flags) {
+        return packet(434, buffer().putInt(id).putInt(inode).putInt(0).put((byte) flags));
+    }
+
+    static Packet writeEnd(int id, int inode, long chunk) {
+        return packet(
+                436,
+                buffer().putInt(id)
+                        .putLong(chunk)
+                        .putInt(inode)
+                        .putInt(0)
+                        .putLong(100)
+                        .put(new byte[9]));
+    }
+
+    static Packet reserve(int id, int inode) {
+        return truncate(id, inode, 1 | 2 | 8, 10);
+    }
+
+    static Packet truncate(int id, int inode, int flags, long length) {
+        return packet(
+                464,
+                credentials(buffer().putInt(id).putInt(inode).put((byte) flags)).putLong(length));
+    }
+
+    static Packet create(int id, String name) {
+        return packet(482, credentials(named(id, name).putShort((short) 0644).putShort((short) 022)));
+    }
+
+    static Packet lookup(int id, String name) {
+        return packet(406, credentials(named(id, name)));
+    }
+
+    static Packet flock(int id, int command) {
+        return packet(492, buffer().putInt(id).putInt(5).putInt(77).putLong(88).put((byte) command));
+    }
+
+    static Packet posixLock(int id, int command) {
+        return packet(
+                494,
+                buffer().putInt(id)
+                        .putInt(5)
+                        .putInt(77)
+                        .putLong(88)
+                        .putInt(99)
+                        .put((byte) command)
+                        .put(new byte[17]));
+    }
+
+    /** Builds a request whose content the proxy does not read. */
+    static Packet other(int type, int id) {
+        return packet(type, buffer().putInt(id).put(new byte[24]));
+    }
+
+    static Packet status(int requestType, int id, int status) {
+        return packet(requestType + 1, buffer().putInt(id).put((byte) status));
+    }
+
+    static Packet chunkLocationReply(int requestType, int id, long chunk, int copies) {
+        return packet(
+                requestType + 1,
+                buffer().putInt(id)
+                        .put((byte) 2)
+                        .putLong(100)
+                        .putLong(chunk)
+                        .putInt(1)
+                        .put(new byte[14 * copies]));
+    }
+
+    static Packet lookupReply(int id, int inode, int flags) {
+        return packet(407, attributes(buffer().putInt(id).putInt(inode)).putShort((short) flags));
+    }
+
+    static Packet lookupReply(int id, int inode, long chunk, int copies) {
+        return packet(
+                407,
+                buffer().put(lookupReply(id, inode, 0x1ff).payload())
+                        .put((byte) 2)
+                        .putLong(chunk)
+                        .putInt(1)
+                        .put(new byte[14 * copies]));
+    }
+
+    static Packet createReply(int id, int openFlags, int inode) {
+        return packet(483, attributes(buffer().putInt(id).put((byte) openFlags).putInt(inode)));
+    }
+
+    /** Builds a cache invalidation, which includes a byte range if {@code range} is not empty. */
+    static Packet chunkChanged(int inode, int version, long length, int truncated, int... range) {
+        ByteBuffer payload = buffer().putInt(0)
+                .putInt(inode)
+                .putInt(0)
+                .putLong(70)
+                .putInt(version)
+                .putLong(length)
+                .put((byte) truncated);
+        Arrays.stream(range).forEach(payload::putInt);
+        return packet(702, payload);
+    }
+
+    private static ByteBuffer named(int id, String name) {
+        return buffer().putInt(id).putInt(1).put((byte) name.length()).put(name.getBytes(StandardCharsets.US_ASCII));
+    }
+
+    private static ByteBuffer credentials(ByteBuffer payload) {
+        return payload.putInt(1000).putInt(2).putInt(100).putInt(101);
+    }
+
+    private static ByteBuffer attributes(ByteBuffer payload) {
+        for (int i = 1; i <= 36; i++) {
+            payload.put((byte) i);
+        }
+        return payload;
+    }
+
+    private static ByteBuffer buffer() {
+        return ByteBuffer.allocate(256);
+    }
+
+    private static Packet packet(int type, ByteBuffer payload) {
+        byte[] bytes = new byte[payload.flip().remaining()];
+        payload.get(bytes);
+        return new Packet(type, bytes);
+    }
+}

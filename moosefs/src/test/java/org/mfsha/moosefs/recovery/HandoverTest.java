@@ -1,0 +1,209 @@
+package org.mfsha.moosefs.recovery;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.mfsha.moosefs.recovery.ClientPackets.chunkChanged;
+import static org.mfsha.moosefs.recovery.ClientPackets.chunkLocationReply;
+import static org.mfsha.moosefs.recovery.ClientPackets.other;
+import static org.mfsha.moosefs.recovery.ClientPackets.status;
+import static org.mfsha.moosefs.recovery.ClientPackets.truncate;
+import static org.mfsha.moosefs.recovery.ClientPackets.write;
+import static org.mfsha.moosefs.recovery.RecoveryFixtures.FILE;
+import static org.mfsha.moosefs.recovery.RecoveryFixtures.WRITE;
+import static org.mfsha.moosefs.recovery.Scenario.FINISHED;
+
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.mfsha.moosefs.recovery.Scenario.Mount;
+import org.mfsha.moosefs.wire.Packet;
+
+/** Tests how {@link RecoveryPolicy} hands clients over from the proxy to direct connections. */
+final class HandoverTest {
+    private final Scenario scenario = new Scenario(Map.of());
+    private final Mount mount = scenario.reconnect(1);
+
+    private void startHandover() {
+        scenario.policy.startHandover();
+        scenario.registration(FINISHED);
+    }
+
+    @Test
+    void closesAfterTheLastReplyAndForwardsNoLaterRequest() {
+        mount.assertForwarded(other(418, 1));
+        startHandover();
+        mount.assertDelayed(other(418, 2));
+        assertThat(mount.handedOver).isFalse();
+
+        mount.assertDelivered(status(418, 1, 0));
+
+        assertThat(mount.handedOver).isTrue();
+        mount.assertDelayed(other(418, 3));
+        scenario.advance(5_000);
+        mount.assertMasterReceived();
+        assertThat(scenario.policy.delayedRequests()).isZero();
+    }
+
+    @Test
+    void forwardsOneWayMessagesBeforeAndAfterTheHandover() {
+        mount.assertForwarded(other(701, 5));
+        startHandover();
+
+        assertThat(mount.handedOver).isTrue();
+        mount.assertForwarded(other(701, 5));
+    }
+
+    @Test
+    void resumesForwardingWhenReplyIsSlowAndRetriesHandoverLater() {
+        mount.assertForwarded(write(1, FILE));
+        startHandover();
+        mount.assertDelayed(other(418, 2));
+
+        scenario.advance(260);
+        mount.assertMasterReceived(other(418, 2));
+        mount.assertDelivered(status(418, 2, 0));
+        scenario.advance(1_900);
+        mount.assertForwarded(other(418, 3));
+        scenario.advance(100);
+        mount.assertDelayed(other(418, 4));
+        assertThat(mount.handedOver).isFalse();
+    }
+
+    @Test
+    void retriesHandoverWhenSlowReplyArrivesBeforeClientRepeatsRequest() {
+        mount.assertForwarded(write(1, FILE));
+        startHandover();
+        scenario.advance(1_000);
+        mount.assertForwarded(other(418, 2));
+
+        mount.assertDelivered(status(WRITE, 1, 11)); // LOCKED
+        mount.assertDelayed(write(1, FILE));
+        mount.assertDelivered(status(418, 2, 0));
+
+        assertThat(mount.handedOver).isTrue();
+    }
+
+    @Test
+    void delaysRequestForLockOfHandedOverClientUntilRequesterIsHandedOver() {
+        Mount waiter = waiterForMountsLock();
+        scenario.policy.startHandover();
+        mount.assertDelivered(Packet.empty(Packet.NOP));
+        assertThat(mount.handedOver).isTrue();
+
+        scenario.advance(0);
+
+        waiter.assertMasterReceived();
+        assertThat(waiter.handedOver).isTrue();
+    }
+
+    @Test
+    void forwardsRequestForLockOfHandedOverClientIfRequestersHandoverIsBlocked() {
+        Mount waiter = waiterForMountsLock();
+        waiter.assertForwarded(other(418, 2));
+        startHandover();
+
+        scenario.advance(2_500);
+        waiter.assertMasterReceived();
+        scenario.advance(300);
+        waiter.assertMasterReceived(write(1, FILE));
+    }
+
+    private Mount waiterForMountsLock() {
+        Mount waiter = scenario.reconnect(2);
+        mount.assertForwarded(write(1, FILE));
+        mount.assertDelivered(chunkLocationReply(WRITE, 1, 71, 2));
+        waiter.assertDelayed(write(1, FILE));
+        return waiter;
+    }
+
+    @Test
+    void cancelsWaitingFileLockRequestsTransparentlyToClient() {
+        mount.assertForwarded(ClientPackets.flock(1, 4));
+        mount.assertForwarded(ClientPackets.posixLock(2, 1));
+        startHandover();
+        mount.assertMasterReceived(
+                ClientPackets.flock(Client.INTERRUPT_ID, 5), ClientPackets.posixLock(Client.INTERRUPT_ID, 3));
+
+        mount.masterSends(status(492, 1, 46));
+        mount.masterSends(status(492, Client.INTERRUPT_ID, 0));
+        mount.assertDelivered(status(494, 2, 0)); // Granted before the interrupt arrived.
+        assertThat(mount.handedOver).isFalse();
+        mount.masterSends(status(494, Client.INTERRUPT_ID, 0));
+
+        assertThat(mount.handedOver).isTrue();
+        mount.assertClientReceived();
+    }
+
+    @Test
+    void waitsForTheEndOfALongReply() throws Exception {
+        assertThat(scenario.policy.onLongRequest(mount.client, 480, 1, scenario.now))
+                .isTrue();
+        startHandover();
+        assertThat(mount.handedOver).isFalse();
+
+        scenario.policy.onLongReply(mount.client, 1, scenario.now);
+        scenario.advance(0);
+
+        assertThat(mount.handedOver).isTrue();
+        assertThat(scenario.policy.onLongRequest(mount.client, 480, 1, scenario.now))
+                .isFalse();
+        assertThat(scenario.policy.onLongRequest(mount.client, 700, 1, scenario.now))
+                .isTrue();
+    }
+
+    @Test
+    void invalidatesRecentlyWrittenChunksWithTheirLatestVersion() {
+        mount.assertDelivered(chunkChanged(FILE, 1, 500, 0, 0, 10));
+        mount.assertDelivered(chunkChanged(FILE, 2, 300, 1, 0, 10));
+
+        startHandover();
+
+        mount.assertClientReceived(chunkChanged(FILE, 2, 0, 0));
+    }
+
+    @Test
+    void invalidatesNewChunkInsteadOfChunkReplacedByClientsOwnWrite() {
+        mount.assertDelivered(chunkChanged(FILE, 2, 100, 0));
+        mount.assertForwarded(write(1, FILE));
+        mount.assertDelivered(chunkLocationReply(WRITE, 1, 71, 2));
+
+        startHandover();
+
+        mount.assertClientReceived(Messages.invalidation(new Messages.Slot(FILE, 0), 71));
+    }
+
+    @Test
+    void sendsNoInvalidationForChunkOfFileThatClientHasTruncated() {
+        mount.assertDelivered(chunkChanged(FILE, 2, 100, 0));
+        mount.assertForwarded(truncate(1, FILE, 0, 0));
+        mount.assertDelivered(status(464, 1, 0));
+
+        startHandover();
+
+        assertThat(mount.handedOver).isTrue();
+        mount.assertClientReceived();
+    }
+
+    @Test
+    void reportsTheRequestThatBlocksTheHandover() {
+        mount.assertForwarded(write(1, FILE));
+        startHandover();
+        scenario.advance(1_000);
+
+        assertThat(scenario.policy.pendingWork(scenario.now))
+                .containsExactly(
+                        "the reply to a request of session 1 (type 434, inode " + FILE + ", sent 1000 ms ago)");
+    }
+
+    @Test
+    void waitsForReplyToMonitoringToolBeforeHandover() {
+        Mount tool = scenario.new Mount();
+        startHandover();
+        scenario.advance(9_000);
+        tool.assertForwarded(Packet.empty(Packet.INFO));
+        scenario.advance(5_000);
+        assertThat(tool.handedOver).isFalse();
+
+        tool.assertDelivered(Packet.empty(Packet.INFO_REPLY));
+
+        assertThat(tool.handedOver).isTrue();
+    }
+}

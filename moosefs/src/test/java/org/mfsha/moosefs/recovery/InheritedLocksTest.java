@@ -1,0 +1,211 @@
+package org.mfsha.moosefs.recovery;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.mfsha.moosefs.recovery.ClientPackets.chunkLocationReply;
+import static org.mfsha.moosefs.recovery.ClientPackets.other;
+import static org.mfsha.moosefs.recovery.ClientPackets.read;
+import static org.mfsha.moosefs.recovery.ClientPackets.reserve;
+import static org.mfsha.moosefs.recovery.ClientPackets.status;
+import static org.mfsha.moosefs.recovery.ClientPackets.write;
+import static org.mfsha.moosefs.recovery.ClientPackets.writeEnd;
+import static org.mfsha.moosefs.recovery.RecoveryFixtures.CHUNK;
+import static org.mfsha.moosefs.recovery.RecoveryFixtures.END;
+import static org.mfsha.moosefs.recovery.RecoveryFixtures.FILE;
+import static org.mfsha.moosefs.recovery.RecoveryFixtures.OPEN_IN_BOTH_SESSIONS;
+import static org.mfsha.moosefs.recovery.RecoveryFixtures.WRITE;
+import static org.mfsha.moosefs.recovery.Scenario.FINISHED;
+import static org.mfsha.moosefs.recovery.Scenario.inherited;
+import static org.mfsha.moosefs.recovery.Scenario.openWrite;
+
+import java.time.Duration;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.moosefs.recovery.Scenario.Mount;
+import org.mfsha.moosefs.wire.Packet;
+
+/** Tests how {@link RecoveryPolicy} resolves the chunk locks that the previous master granted. */
+final class InheritedLocksTest {
+    private static final int CONTINUEOP = 2;
+
+    private final Scenario scenario = new Scenario(OPEN_IN_BOTH_SESSIONS, openWrite(CHUNK, FILE, false));
+    private final Mount first = scenario.reconnect(1);
+    private final Mount second = scenario.reconnect(2);
+
+    private static Packet unlock() {
+        return Messages.unlock(Client.UNLOCK_ID, CHUNK, FILE);
+    }
+
+    @Test
+    void forwardsAWaiterUnchangedWhenTheOwnerEndsItsWrite() {
+        second.assertDelayed(write(1, FILE));
+
+        first.assertForwarded(writeEnd(1, FILE, CHUNK));
+        first.assertDelivered(status(END, 1, 0));
+
+        second.assertMasterReceived(write(1, FILE));
+    }
+
+    @Test
+    void takesOverLockImmediatelyWhenEveryPossibleOwnerHasRequestedIt() {
+        first.assertDelayed(write(1, FILE));
+        second.clientSends(write(1, FILE));
+
+        second.assertMasterReceived(write(1, FILE, CONTINUEOP));
+        scenario.advance(2_000);
+        first.assertMasterReceived();
+    }
+
+    @Test
+    void fencesSilentOwnerAndDelaysItsLateWriteEndUntilNewHolderFinishes() {
+        second.assertDelayed(write(1, FILE));
+        scenario.advance(1_000);
+        second.assertMasterReceived(write(1, FILE, CONTINUEOP));
+        first.assertDelayed(writeEnd(1, FILE, CHUNK));
+        second.assertDelivered(chunkLocationReply(WRITE, 1, CHUNK, 2));
+        first.assertDelayed(reserve(2, FILE));
+        scenario.advance(30_000);
+        first.assertMasterReceived();
+
+        second.assertForwarded(writeEnd(1, FILE, CHUNK));
+        second.assertDelivered(status(END, 1, 0));
+
+        first.assertMasterReceived(writeEnd(1, FILE, CHUNK));
+        second.assertDelayed(write(1, FILE));
+        first.assertDelivered(status(END, 1, 0));
+        second.assertMasterReceived(write(1, FILE));
+    }
+
+    @Test
+    void unlocksAChunkThatTheMasterMustRepairAndKeepsItsAppendsWaiting() {
+        scenario.registration(FINISHED);
+        first.assertDelayed(write(1, FILE));
+        first.assertDelayed(reserve(2, FILE));
+        scenario.advance(1_000);
+        first.assertMasterReceived(write(1, FILE, CONTINUEOP));
+        first.assertDelivered(status(WRITE, 1, 45));
+
+        scenario.advance(5_000);
+        first.assertMasterReceived(unlock());
+        first.masterSends(status(END, Client.UNLOCK_ID, 0));
+
+        for (int retry = 0; retry < 40; retry++) {
+            first.assertForwarded(write(1, FILE));
+            first.assertDelivered(status(WRITE, 1, 45));
+            scenario.advance(500);
+        }
+        first.assertMasterReceived();
+    }
+
+    @Test
+    void keepsAppendsWaitingWhenTheOwnerContinuesLate() {
+        second.assertDelayed(reserve(1, FILE));
+        scenario.advance(5_000);
+
+        first.assertForwarded(write(1, FILE, CONTINUEOP));
+        first.assertDelivered(chunkLocationReply(WRITE, 1, CHUNK, 2));
+        scenario.advance(5_000);
+
+        second.assertMasterReceived();
+    }
+
+    @Test
+    void keepsLockWhenMasterRejectsWriteEnd() {
+        Mount readOnly = scenario.reconnect(3);
+        readOnly.assertForwarded(writeEnd(1, FILE, CHUNK));
+        readOnly.assertDelivered(status(END, 1, 33));
+
+        second.assertDelayed(read(1, FILE));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {468, 438})
+    void forwardsSnapshotImmediatelyAndNoLongerFencesTheOwner(int snapshot) {
+        second.assertForwarded(other(snapshot, 1));
+        second.assertDelivered(status(snapshot, 1, 0));
+        second.assertDelayed(write(1, FILE));
+        scenario.advance(60_000);
+        second.assertMasterReceived();
+
+        first.assertForwarded(writeEnd(1, FILE, CHUNK));
+        first.assertDelivered(status(END, 1, 0));
+
+        second.assertMasterReceived(write(1, FILE));
+    }
+
+    @Test
+    void delaysSnapshotWhileALockIsBeingTakenOver() {
+        scenario.advance(1_000);
+        second.clientSends(write(1, FILE));
+        first.assertDelayed(other(468, 1));
+
+        second.assertDelivered(chunkLocationReply(WRITE, 1, CHUNK, 2));
+        scenario.advance(0);
+
+        first.assertMasterReceived(other(468, 1));
+    }
+
+    @Test
+    void forwardsOwnersContinuedWriteEvenAfterSnapshot() {
+        second.assertForwarded(other(468, 1));
+
+        first.assertForwarded(write(1, FILE, CONTINUEOP));
+    }
+
+    @Test
+    void unlocksChunkForReadersThroughSessionWithWriteAccess() {
+        first.assertDelayed(read(1, FILE));
+        scenario.advance(10_000);
+        first.assertMasterReceived();
+        second.assertDelayed(read(1, FILE));
+
+        scenario.advance(0);
+        first.assertMasterReceived(unlock());
+        first.masterSends(status(END, Client.UNLOCK_ID, 33));
+        scenario.advance(0);
+        second.assertMasterReceived(unlock());
+        second.masterSends(status(END, Client.UNLOCK_ID, 0));
+
+        first.assertMasterReceived(read(1, FILE));
+        second.assertMasterReceived(read(1, FILE));
+        first.assertClientReceived();
+        second.assertClientReceived();
+    }
+
+    @Test
+    void keepsAnOwnerlessLockUntilRegistrationHasFinished() {
+        scenario.advance(90_000);
+        first.assertMasterReceived();
+
+        scenario.registration(FINISHED);
+        assertThat(scenario.policy.isRecovered(scenario.now)).isFalse();
+        first.assertMasterReceived(unlock());
+        first.masterSends(status(END, Client.UNLOCK_ID, 0));
+
+        assertThat(scenario.policy.isRecovered(scenario.now)).isTrue();
+    }
+
+    @Test
+    void neverUnlocksAfterTheLockHasExpiredBecauseTheChunkMayBeGone() {
+        scenario.advance(120_000);
+        scenario.registration(FINISHED);
+
+        first.assertMasterReceived();
+        assertThat(scenario.policy.isRecovered(scenario.now)).isTrue();
+    }
+
+    @Test
+    void usesShorterOwnerTimeoutWhenWriteEndMayBeMissingFromChangelog() {
+        var lossy = new Scenario(
+                inherited(OPEN_IN_BOTH_SESSIONS, Map.of(), openWrite(CHUNK, FILE, false)), false, Duration.ZERO);
+        lossy.reconnect(1);
+        Mount appender = lossy.reconnect(2);
+        appender.assertDelayed(reserve(1, FILE));
+
+        lossy.advance(19_990);
+        appender.assertMasterReceived();
+        lossy.advance(20);
+        appender.assertMasterReceived(reserve(1, FILE));
+    }
+}

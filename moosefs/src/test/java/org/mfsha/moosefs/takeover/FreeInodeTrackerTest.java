@@ -1,0 +1,241 @@
+package org.mfsha.moosefs.takeover;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.testing.TestMetadataFiles;
+
+class FreeInodeTrackerTest {
+    private static final long NOW = 100_000;
+    private static final Pattern ONE_CREATED = Pattern.compile("(CREATE.*:(\\d+)|SNAPSHOT.*:(\\d+),0,0,0,0,1)$");
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void reservesInodesByCreatingAndRemovingPipes() throws Exception {
+        List<String> entries = plannerAfter().plan();
+
+        assertThat(entries).hasSize(3 + 31 + 31 + 4);
+        assertThat(entries.getFirst()).matches("100000\\|CREATE\\(1,\\.mfsha-[-0-9a-f]{36},2,448,0,0,0,0\\):4");
+        assertThat(entries.subList(1, 5))
+                .containsExactly(
+                        "100000|CREATE(4,pipe,4,384,0,0,0,0):6",
+                        "100000|CREATE(4,copies,2,448,0,0,0,0):10",
+                        "100000|SNAPSHOT(6,10,0,0,0,0,[0],0):13,0,0,0,0,1",
+                        "100000|SNAPSHOT(6,10,1,0,0,0,[0],0):14,0,0,0,0,1");
+        long first = LongStream.range(44, 76).reduce(0, (a, b) -> a ^ b);
+        long all = LongStream.range(13, 1036).reduce(0, (a, b) -> a ^ b);
+        assertThat(entries.get(34)).isEqualTo("100000|SNAPSHOT(10,4,0,0,0,0,[0],0):" + first + ",0,0,0,0,32");
+        assertThat(entries.get(65)).endsWith(",132,0,0,[0],0):" + all + ",1023,0,0,0,0");
+        assertThat(entries.subList(66, 68)).containsExactly("100000|UNLINK(4,copies):10", "100000|UNLINK(4,pipe):6");
+        assertThat(entries.getLast()).isEqualTo(entries.getFirst().replaceFirst("CREATE(.*),2,448.*", "UNLINK$1):4"));
+    }
+
+    @Test
+    void usesRandomNameForReservationDirectory() throws Exception {
+        assertThat(plannerAfter().plan().getFirst())
+                .isNotEqualTo(plannerAfter().plan().getFirst());
+    }
+
+    @Test
+    void creationAllocatesLowestFreeInode() throws Exception {
+        assertThat(plannerAfter("1|CREATE(1,a,1,420,0,0,0,0):4", "2|SYMLINK(1,b,a,0,0):6", "3|UNLINK(1,a):4")
+                        .reservedInodes())
+                .startsWith(10, 13);
+    }
+
+    @Test
+    void reservesNothingAfterCreationWithUnexpectedInode() throws Exception {
+        assertThat(plannerAfter("1|CREATE(1,a,1,420,0,0,0,0):6").plan()).isEmpty();
+        assertThat(plannerAfter("1|CREATE(1,a,1,420,0,0,0,0):3").plan()).isEmpty();
+        assertThat(plannerAfter("1|CREATE(1,a,1,420,0,0,0,0):9999999999").plan())
+                .isEmpty();
+    }
+
+    @Test
+    void freeInodesEntryReleasesInodesOfRemovedFiles() throws Exception {
+        assertThat(plannerAfter("86501|FREEINODES(86400):2,0," + (12 ^ 3)).reservedInodes())
+                .startsWith(3, 4, 6, 10, 12, 13);
+        assertThat(plannerAfter("86501|FREEINODES(86400):2,0," + (12 ^ 3), "86600|FREEINODES(86400):1,0,11")
+                        .reservedInodes())
+                .startsWith(3, 4, 6, 10, 11, 12, 13);
+    }
+
+    @Test
+    void freeInodesEntryDoesNotReleaseOpenInodes() throws Exception {
+        assertThat(plannerAfter("5|ACQUIRE(7,3)", "86501|FREEINODES(86400):1,1," + (12 ^ 3))
+                        .reservedInodes())
+                .startsWith(4, 6, 10, 12, 13);
+    }
+
+    @Test
+    void reservesNothingWhenFreeInodesEntryDoesNotMatchCheckpoint() throws Exception {
+        assertThat(plannerAfter("86501|FREEINODES(86400):2,0,12").plan()).isEmpty();
+        assertThat(plannerAfter("86501|FREEINODES(86400):1,1," + (12 ^ 3)).plan())
+                .isEmpty();
+        assertThat(plannerAfter("90000|FREEINODES(86400):4,0,99").plan()).isEmpty();
+        assertThat(plannerAfter("86501|FREEINODES():2").plan()).isEmpty();
+    }
+
+    @Test
+    void reservesNothingWhenCheckpointIsDeletedBeforeFreeInodesEntry() throws Exception {
+        ReservationPlanner planner = plannerAfter();
+        Files.delete(directory.resolve("base"));
+        planner.accept("86501|FREEINODES(86400):2,0," + (12 ^ 3));
+        assertThat(planner.plan()).isEmpty();
+    }
+
+    @Test
+    void snapshotAllocatesOneInodePerNewObject() throws Exception {
+        assertThat(plannerAfter("1|SNAPSHOT(5,1,n,0,0,0,[0],18):7,0,0,0,1,2").reservedInodes())
+                .startsWith(10, 13);
+        assertThat(plannerAfter("1|SNAPSHOT(0,1,n,128,0,0,[0],18):7,3,0,0,0,0").reservedInodes())
+                .startsWith(4, 6);
+    }
+
+    @Test
+    void reservesNothingWhileNumberOfAllocatedInodesIsUnknown() throws Exception {
+        for (String entryWithoutCount : List.of(
+                "1|SNAPSHOT(5,1,n,1,0,0,[0],18):7,0,0,1,0,1",
+                "1|SNAPSHOT(5,1,n,0,0,0,0,18)",
+                "1|UNDEL(5)",
+                "1|TRASH_RECOVER(5,1,,0,0,0,0):(p/q)")) {
+            assertThat(plannerAfter(entryWithoutCount).plan()).isEmpty();
+            assertThat(plannerAfter(entryWithoutCount, "2|CREATE(1,a,1,420,0,0,0,0):10")
+                            .reservedInodes())
+                    .startsWith(13, 14);
+            assertThat(plannerAfter(
+                                    entryWithoutCount,
+                                    "86501|FREEINODES(86400):2,0," + (12 ^ 3),
+                                    "86502|CREATE(1,a,1,420,0,0,0,0):3")
+                            .plan())
+                    .isEmpty();
+        }
+    }
+
+    @Test
+    void reservesNextInodesAfterReplayingEarlierReservation() throws Exception {
+        ReservationPlanner planner = plannerAfter();
+        planner.plan().forEach(planner::accept);
+        assertThat(planner.reservedInodes()).startsWith(1036, 1037);
+    }
+
+    @Test
+    void reservesNothingWhenChangelogIsComplete() throws Exception {
+        TakeoverEntries takeoverEntries = plannerAfter().takeoverEntries();
+        assertThat(takeoverEntries
+                        .plan(takeoverEntries.nextVersion(), NOW, false, false)
+                        .entries())
+                .isEmpty();
+        assertThat(takeoverEntries
+                        .plan(takeoverEntries.nextVersion(), NOW, false, false)
+                        .idsAreSafe())
+                .isTrue();
+    }
+
+    @Test
+    void reportsIdsAsUnsafeWhenRequiredReservationIsImpossible() throws Exception {
+        TakeoverEntries takeoverEntries = plannerAfter("1|UNDEL(5)").takeoverEntries();
+        assertThat(takeoverEntries
+                        .plan(takeoverEntries.nextVersion(), NOW, true, false)
+                        .idsAreSafe())
+                .isFalse();
+        TakeoverEntries fullyTracked = plannerAfter().takeoverEntries();
+        assertThat(fullyTracked
+                        .plan(fullyTracked.nextVersion(), NOW, true, false)
+                        .idsAreSafe())
+                .isTrue();
+    }
+
+    @Test
+    void reservesNothingAfterUnknownOperation() throws Exception {
+        assertThat(plannerAfter("1|MAKE(1,a):4").plan()).isEmpty();
+        assertThat(plannerAfter("1|MAKE(1,a):4", "2|CREATE(1,a,1,420,0,0,0,0):6")
+                        .plan())
+                .isEmpty();
+    }
+
+    /** The replay could not remove the reservation files either, and would abort. */
+    @Test
+    void reservesNothingWhenPatternMakesNewFilesUndeletable() throws Exception {
+        assertThat(plannerAfter("1|PATADD(*,4294967295,4294967295,128,4,0,0,32,0)")
+                        .plan())
+                .isEmpty();
+        assertThat(plannerAfter("1|PATADD(*,4294967295,4294967295,128,4,0,0,8,0)")
+                        .plan())
+                .isNotEmpty();
+    }
+
+    @Test
+    void reportsIdsAsUnsafeWhenCheckpointLayoutIsUnknown() throws Exception {
+        Path file = TestMetadataFiles.write(
+                directory.resolve("old"),
+                10,
+                7,
+                Map.of("NODE 1.3", new byte[10], "FREE 1.0", TestMetadataFiles.removedInodes()));
+        TakeoverEntries takeoverEntries = TakeoverEntries.from(MetadataFile.open(file), NOW);
+        assertThat(takeoverEntries.plan(10, NOW, true, false).idsAreSafe()).isFalse();
+    }
+
+    /**
+     * Feeds changelog entries to a {@link TakeoverEntries} and returns the planned inode reservations, without chunk and
+     * session entries.
+     */
+    private record ReservationPlanner(TakeoverEntries takeoverEntries) {
+        void accept(String text) {
+            try {
+                takeoverEntries.accept(new ChangelogEntry(takeoverEntries.nextVersion(), text));
+            } catch (IOException e) {
+                throw new java.io.UncheckedIOException(e);
+            }
+        }
+
+        List<String> plan() {
+            return takeoverEntries.plan(takeoverEntries.nextVersion(), NOW, true, false).entries().stream()
+                    .map(ChangelogEntry::text)
+                    .filter(text -> !text.contains("CHUNKADD"))
+                    .filter(text -> !text.contains("SESDISCONNECTED"))
+                    .toList();
+        }
+
+        List<Integer> reservedInodes() {
+            return plan().stream()
+                    .flatMap(text -> ONE_CREATED.matcher(text).results())
+                    .map(created -> created.group(2) == null ? created.group(3) : created.group(2))
+                    .map(Integer::parseInt)
+                    .toList();
+        }
+    }
+
+    /**
+     * Returns a planner that has processed the given entries. In its checkpoint, inodes 1, 2, 5, 7, 8 and 9 exist; 12,
+     * 3 and 11 were removed; and 4, 6, 10, 13 and above are free.
+     */
+    private ReservationPlanner plannerAfter(String... texts) throws IOException {
+        Path file = TestMetadataFiles.write(
+                directory.resolve("base"),
+                10,
+                7,
+                Map.of(
+                        "NODE 1.4",
+                        TestMetadataFiles.inodes(8, 1, 5, 9, 2, 7),
+                        "FREE 1.0",
+                        TestMetadataFiles.removedInodes(12, 90, 3, 100, 11, 150)));
+        ReservationPlanner planner = new ReservationPlanner(TakeoverEntries.from(MetadataFile.open(file), NOW));
+        for (String text : texts) {
+            planner.accept(text);
+        }
+        return planner;
+    }
+}

@@ -1,0 +1,358 @@
+package org.mfsha.moosefs.takeover;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.MetadataException;
+import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
+import org.mfsha.moosefs.testing.TestMetadataFiles;
+
+class TakeoverEntriesTest {
+    private static final long NOW = 1000;
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void renewsEveryExistingSessionIncludingDisconnectedOnes() throws Exception {
+        TakeoverEntries planner = plannerAfter(
+                sessions(1, 2),
+                "990|SESADD(#1,1,0,0000,0,0,999,999,1,9,0,1,0x0,1,x):3",
+                "991|SESDEL(1)",
+                "992|SESDISCONNECTED(2)");
+        assertThat(plannedEntries(planner)).containsExactly("1000|SESDISCONNECTED(2)", "1000|SESDISCONNECTED(3)");
+    }
+
+    @Test
+    void entriesContinueVersionSequenceWithNonDecreasingTimestamps() throws Exception {
+        TakeoverEntries planner = plannerAfter(sessions(1, 2), "2000|ACCESS(1)");
+        assertThat(planner.plan(11, NOW, false, false).entries())
+                .containsExactly(
+                        new ChangelogEntry(11, "2000|SESDISCONNECTED(1)"),
+                        new ChangelogEntry(12, "2000|SESDISCONNECTED(2)"));
+    }
+
+    @Test
+    void repeatsUnlockWhoseTimestampIsAheadOfLocalClock() throws Exception {
+        TakeoverEntries planner = plannerAfter(
+                Map.of(),
+                "999|UNLOCK(70)",
+                "1020|UNLOCK(71)",
+                "1020|UNLOCK(72)",
+                "1021|CHUNKDEL(72,1)",
+                "1022|TRUNC(5,0):73");
+
+        assertThat(plannedEntries(planner)).containsExactly("1000|UNLOCK(71)", "1000|UNLOCK(73)");
+    }
+
+    @Test
+    void unlocksUnfinishedTruncationEvenIfTwoSessionsHaveFileOpen() throws Exception {
+        assertThat(plannedEntries(plannerAfter(Map.of(), "990|ACQUIRE(1,5)", "990|ACQUIRE(2,5)", "995|TRUNC(5,0):77")))
+                .containsExactly("1000|UNLOCK(77)");
+    }
+
+    @Test
+    void unlocksUnfinishedWriteWhenOneSessionHasFileOpen() throws Exception {
+        assertThat(plannedEntries(plannerAfter(
+                        Map.of("OPEN 1.0", TestMetadataFiles.openFiles(1, 5, 2, 5)),
+                        "990|RELEASE(2,5)",
+                        "995|WRITE(5,0,1,1):77")))
+                .containsExactly("1000|UNLOCK(77)");
+    }
+
+    @Test
+    void keepsWriteLockWhenTwoSessionsHaveTheFileOpen() throws Exception {
+        TakeoverEntries planner = plannerAfter(
+                Map.of("OPEN 1.0", TestMetadataFiles.openFiles(1, 5)), "990|ACQUIRE(2,5)", "995|WRITE(5,3,1,1):77");
+
+        assertThat(plannedEntries(planner)).isEmpty();
+        assertThat(planWithProxy(planner).inherited().openers(5)).containsExactlyInAnyOrder(1L, 2L);
+    }
+
+    @Test
+    void leavesWriteLockToTheProxyUnlessNoSessionHasTheFileOpen() throws Exception {
+        TakeoverEntries.Plan plan = planWithProxy(plannerAfter(
+                Map.of(), "980|ACQUIRE(1,5)", "985|WRITE(5,3,1,1):77", "986|WRITE(6,0,1,1):78", "995|ACCESS(1)"));
+
+        assertThat(plan.entries()).extracting(ChangelogEntry::text).containsExactly("1000|UNLOCK(78)");
+        assertThat(plan.inherited().writes())
+                .containsExactly(new OpenWrite(77, 5, 3, false, Duration.ofSeconds(71), Duration.ofSeconds(105)));
+    }
+
+    @Test
+    void listsChunksWithRecentOrUnfinishedWrites() throws Exception {
+        TakeoverEntries planner = plannerAfter(
+                Map.of(),
+                "950|WRITE(5,0,1,1):71",
+                "950|WRITE(5,1,1,1):72",
+                "951|WRITE(6,0,1,1):73",
+                "980|UNLOCK(71)",
+                "995|UNLOCK(72)");
+
+        assertThat(planWithProxy(planner).inherited().recentWrites())
+                .containsExactly(new InheritedState.RecentWrite(72, 5, 1), new InheritedState.RecentWrite(73, 6, 0));
+    }
+
+    @Test
+    void attributesCreationOnlyToTheSessionThatAcquiresItInTheNextEntry() throws Exception {
+        InheritedState inherited = planWithProxy(plannerAfter(
+                        Map.of(),
+                        "990|CREATE(1,a%2Cb,1,420,18,0,0,0):5",
+                        "990|ACQUIRE(7,5)",
+                        "990|ACQUIRE(8,5)",
+                        "991|CREATE(1,node,1,420,18,0,0,0):6",
+                        "991|ACQUIRE(7,5)",
+                        "991|ACQUIRE(7,6)"))
+                .inherited();
+
+        assertThat(inherited.created(7, 1, "a,b".getBytes(US_ASCII))).hasValue(5);
+        assertThat(inherited.created(8, 1, "a,b".getBytes(US_ASCII))).isEmpty();
+        assertThat(inherited.created(7, 1, "node".getBytes(US_ASCII))).isEmpty();
+    }
+
+    @Test
+    void identifiesCreationByParentInodeAsSeenByTheSession() throws Exception {
+        InheritedState inherited = planWithProxy(plannerAfter(
+                        Map.of(),
+                        "989|SESADD(#1,3,0):7",
+                        "990|CREATE(3,lock,1,420,18,0,0,0):5",
+                        "990|ACQUIRE(7,5)",
+                        "990|CREATE(4,lock,1,420,18,0,0,0):6",
+                        "990|ACQUIRE(7,6)"))
+                .inherited();
+
+        byte[] name = "lock".getBytes(US_ASCII);
+        assertThat(inherited.created(7, 1, name)).hasValue(5);
+        assertThat(inherited.created(7, 4, name)).hasValue(6);
+        assertThat(inherited.created(7, 9, name)).isEmpty();
+    }
+
+    @Test
+    void keepsLockOfUnfinishedWriteBeyondNewEndOfFile() throws Exception {
+        TakeoverEntries planner = plannerAfter(
+                Map.of("OPEN 1.0", TestMetadataFiles.openFiles(1, 5)),
+                "990|ACQUIRE(2,5)",
+                "995|WRITE(5,3,1,1):77",
+                "996|LENGTH(5,100,0)");
+
+        assertThat(plannedEntries(planner)).isEmpty();
+        assertThat(planner.plan(planner.nextVersion(), NOW, false, false)
+                        .inherited()
+                        .writes())
+                .containsExactly(new OpenWrite(77, 5, 3, true, Duration.ofSeconds(80), Duration.ofSeconds(115)));
+    }
+
+    @Test
+    void deletedSessionNoLongerHoldsFilesOpen() throws Exception {
+        assertThat(plannedEntries(plannerAfter(
+                        Map.of("OPEN 1.0", TestMetadataFiles.openFiles(1, 5, 2, 5)),
+                        "995|WRITE(5,0,1,1):77",
+                        "996|SESDEL(2)")))
+                .containsExactly("1000|UNLOCK(77)");
+    }
+
+    @Test
+    void keepsWriteLockAfterSnapshot() throws Exception {
+        assertThat(plannedEntries(plannerAfter(
+                        Map.of(), "995|WRITE(5,0,1,1):77", "996|SNAPSHOT(5,1,n,0,0,0,[0],18):1,2,3,4,5,6")))
+                .isEmpty();
+    }
+
+    @Test
+    void doesNotUnlockChunksThatWereUnlockedRolledBackOrDeleted() throws Exception {
+        assertThat(plannedEntries(plannerAfter(
+                        Map.of(),
+                        "990|WRITE(5,0,1,1):71",
+                        "991|UNLOCK(71)",
+                        "990|WRITE(5,1,1,1):72",
+                        "992|ROLLBACK(5,1,0,72)",
+                        "990|TRUNC(5,2):73",
+                        "993|CHUNKDEL(73,1)",
+                        "994|CHUNKADD(74,1,700000)")))
+                .isEmpty();
+    }
+
+    @Test
+    void treatsLocksOlderThanTwoMinutesAsExpired() throws Exception {
+        assertThat(plannedEntries(plannerAfter(Map.of(), "879|TRUNC(5,0):71", "880|TRUNC(5,1):72")))
+                .containsExactly("1000|UNLOCK(72)");
+    }
+
+    @Test
+    void keepsLockFromCheckpointAndReportsItUnlessSetByChunkadd() throws Exception {
+        TakeoverEntries planner =
+                plannerAfter(Map.of("CHNK 1.1", TestMetadataFiles.chunks(71, 1100, 72, 700_000, 73, 0, 74, 999)));
+        assertThat(plannedEntries(planner)).isEmpty();
+        assertThat(planner.plan(planner.nextVersion(), NOW, false, false)
+                        .inherited()
+                        .writes())
+                .extracting(OpenWrite::chunkId)
+                .containsExactly(71L);
+    }
+
+    @Test
+    void reservesChunkIdsThatFailedLeaderMayHaveAllocated() throws Exception {
+        TakeoverEntries planner =
+                plannerAfter(Map.of(), "990|CHUNKADD(70,1,5000)", "995|WRITE(5,0,1,1):77", "996|UNLOCK(77)");
+
+        assertThat(plannedEntries(planner)).isEmpty();
+        assertThat(planner.plan(planner.nextVersion(), NOW, true, false).entries())
+                .hasSize(1000)
+                .startsWith(new ChangelogEntry(13, "1000|CHUNKADD(78,1,605800)"))
+                .endsWith(new ChangelogEntry(1012, "1000|CHUNKADD(1077,1,605800)"));
+    }
+
+    @Test
+    void reservationStartsAtNextChunkIdOfCheckpoint() throws Exception {
+        TakeoverEntries planner = plannerAfter(Map.of("CHNK 1.1", TestMetadataFiles.chunks()), "990|TRUNC(5,0):7");
+
+        assertThat(planner.plan(planner.nextVersion(), NOW, true, false).entries())
+                .extracting(ChangelogEntry::text)
+                .contains("1000|CHUNKADD(1000,1,605800)")
+                .doesNotContain("1000|CHUNKADD(999,1,605800)");
+    }
+
+    @Test
+    void ignoresExpiredLockInMooseFs4Checkpoint() throws Exception {
+        ByteBuffer chunks = ByteBuffer.allocate(8 + 18 + 9 + 18 + 4 + 18).putLong(100);
+        chunks.putLong(71).putInt(1).putInt(999).put((byte) 0).put((byte) 2).put(new byte[9]);
+        chunks.putLong(72).putInt(1).putInt(1100).put((byte) 0).put((byte) 1).put(new byte[4]);
+        TakeoverEntries planner = plannerAfter(Map.of("CHNK 1.2", chunks.array()));
+
+        assertThat(planner.plan(planner.nextVersion(), 0, false, false)
+                        .inherited()
+                        .writes())
+                .extracting(OpenWrite::chunkId, OpenWrite::isLocated)
+                .containsExactly(tuple(72L, false));
+    }
+
+    @Test
+    void recognizesMooseFs4Operations() throws Exception {
+        TakeoverEntries planner = plannerAfter(
+                sessions(1),
+                "990|SESADD(#1,1,8,0000,0,0,999,999,0xFFFF,0,4294967295,0x00000000,2130706433,/mnt):2",
+                "990|SESDISCONNECTED(2)",
+                "991|SESCONNECTED(2)",
+                "991|SCSET(two,1,C(0:0:0),K(2:0:255),A(0:0:0:0),T(0:0:0:0),1,(1:24:0),0,0,FF,FF):10",
+                "991|SCECVERSION(2)",
+                "992|PATADD(*.tmp,4294967295,4294967295,128,6,0,24,32,1)",
+                "993|TRASH_REMOVE(7)",
+                "993|TRASH_RECOVER(7,1,,0,0,0,0):(p)",
+                "994|MOVE(1,one,1,two,1):0",
+                "995|AUTOARCH(5,990,0):1,0",
+                "995|ADDATTR(5,1,%00a)",
+                "996|EMPTYTRASH(3):1,0,0,12",
+                "997|CHUNKFLAGSCLR(9)");
+
+        assertThat(planner.unrecognized()).isEmpty();
+        assertThat(plannedEntries(planner)).containsExactly("1000|SESDISCONNECTED(1)", "1000|SESDISCONNECTED(2)");
+    }
+
+    @Test
+    void unknownEntryInvalidatesSessionsOnlyIfItMayBeSessionOperation() throws Exception {
+        assertThat(plannedEntries(plannerAfter(sessions(1, 2), "990|WORMSEAL(1,2)")))
+                .containsExactly("1000|SESDISCONNECTED(1)", "1000|SESDISCONNECTED(2)");
+        assertThat(plannedEntries(plannerAfter(sessions(1, 2), "990|SESCLOSE(all)")))
+                .isEmpty();
+        assertThat(plannedEntries(plannerAfter(sessions(1, 2), "990|SESDEL(?)")))
+                .isEmpty();
+        assertThat(plannedEntries(plannerAfter(sessions(1, 2), "unparsable entry")))
+                .isEmpty();
+    }
+
+    @Test
+    void renewsSessionsNamedInChangelogWhenSessionSectionLayoutIsUnknown() throws Exception {
+        assertThat(plannedEntries(
+                        plannerAfter(Map.of("SESS 9.9", new byte[9]), "990|SESDISCONNECTED(2)", "991|SESCONNECTED(3)")))
+                .containsExactly("1000|SESDISCONNECTED(2)", "1000|SESDISCONNECTED(3)");
+    }
+
+    @Test
+    void keepsLocksAcquiredBeforeUnknownOperation() throws Exception {
+        TakeoverEntries planner =
+                plannerAfter(Map.of(), "995|TRUNC(5,0):71", "995|WRITE(5,1,1,1):72", "996|WORMSEAL(5)");
+
+        assertThat(plannedEntries(planner)).isEmpty();
+        TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), NOW, false, false);
+        assertThat(plan.inherited().writes()).extracting(OpenWrite::chunkId).containsExactly(71L, 72L);
+    }
+
+    @Test
+    void keepsWriteLockWhenOpenFilesAreNotFullyKnown() throws Exception {
+        assertThat(plannedEntries(
+                        plannerAfter(Map.of(), "994|WORMSEAL(5)", "995|ACQUIRE(1,5)", "995|WRITE(5,3,1,1):77")))
+                .isEmpty();
+        assertThat(plannedEntries(plannerAfter(Map.of(), "994|WORMSEAL(5)", "995|WRITE(5,3,1,1):77")))
+                .isEmpty();
+        assertThat(plannedEntries(plannerAfter(Map.of("OPEN 1.9", new byte[9]), "995|WRITE(5,3,1,1):77")))
+                .isEmpty();
+    }
+
+    @Test
+    void reservationSkipsChunkIdsThatAppearInUnknownOperation() throws Exception {
+        TakeoverEntries planner = plannerAfter(
+                Map.of("CHNK 1.1", TestMetadataFiles.chunks()),
+                "990|WRITEMANY(5,0,1790000000):1000,1001,1002",
+                "991|SEAL(7)");
+
+        assertThat(planner.plan(planner.nextVersion(), NOW, true, false).entries())
+                .extracting(ChangelogEntry::text)
+                .hasSize(1000)
+                .contains("1000|CHUNKADD(1003,1,605800)")
+                .doesNotContain("1000|CHUNKADD(1002,1,605800)");
+    }
+
+    @Test
+    void reservesNoChunkIdsWhenChunkSectionLayoutIsUnknown() throws Exception {
+        TakeoverEntries planner =
+                plannerAfter(Map.of("CHNK 2.0", new byte[100]), "990|WRITE(5,0,1,1):7", "991|UNLOCK(7)");
+
+        TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), NOW, true, false);
+        assertThat(plan.entries()).isEmpty();
+        assertThat(plan.idsAreSafe()).isFalse();
+        assertThat(planner.unrecognized()).containsExactly("section CHNK 2.0");
+    }
+
+    @Test
+    void rejectsEntryWithUnexpectedVersion() throws Exception {
+        TakeoverEntries planner = plannerAfter(Map.of());
+        assertThatThrownBy(() -> planner.accept(new ChangelogEntry(12, "1|ACCESS(1)")))
+                .isInstanceOf(MetadataException.class)
+                .hasMessageContaining("expected changelog entry 10");
+    }
+
+    private Map<String, byte[]> sessions(int... ids) throws IOException {
+        return Map.of("SESS 1.5", TestMetadataFiles.sessions(ids));
+    }
+
+    private TakeoverEntries plannerAfter(Map<String, byte[]> sections, String... texts) throws IOException {
+        Path file = TestMetadataFiles.write(directory.resolve("base"), 10, 7, sections);
+        TakeoverEntries planner = TakeoverEntries.from(MetadataFile.open(file), NOW);
+        for (String text : texts) {
+            planner.accept(new ChangelogEntry(planner.nextVersion(), text));
+        }
+        return planner;
+    }
+
+    private static List<String> plannedEntries(TakeoverEntries planner) {
+        return planner.plan(planner.nextVersion(), NOW, false, false).entries().stream()
+                .map(ChangelogEntry::text)
+                .toList();
+    }
+
+    private static TakeoverEntries.Plan planWithProxy(TakeoverEntries planner) {
+        return planner.plan(planner.nextVersion(), NOW, false, true);
+    }
+}
