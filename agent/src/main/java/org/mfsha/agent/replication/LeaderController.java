@@ -74,10 +74,10 @@ final class LeaderController {
                     failure.isPresent()
                             ? new Event.MasterFailed(epoch, failure.get())
                             : new Event.MasterListening(epoch));
-            standbyController.reconcile();
         };
         Duration timeout = TAKEOVER_TIMEOUT.plusMillis(config.get().master().startTimeoutMillis());
         thread.runWithin(timeout, "serve in epoch " + epoch, serve);
+        thread.run("update the replica after the takeover", standbyController::reconcile);
     }
 
     /** Runs the takeover. Returns the reason for its failure, or empty if mfsmaster is listening. */

@@ -18,6 +18,7 @@ final class Task implements Runnable {
     private final Work work;
     private final Runnable exitAgent;
     private final CompletableFuture<Void> done = new CompletableFuture<>();
+    private volatile boolean awaited;
 
     /** The body of a task. */
     interface Work {
@@ -32,10 +33,11 @@ final class Task implements Runnable {
     }
 
     /**
-     * Makes the agent exit if this task has not finished within the timeout, counted from this call. For tasks whose
-     * result is awaited without a timeout.
+     * Makes the agent exit if this task fails unexpectedly or has not finished within the timeout, counted from this
+     * call. For tasks whose result is awaited without a timeout.
      */
     Task withTimeout(Duration timeout) {
+        awaited = true;
         var _ = done.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS).exceptionally(_ -> {
             LOG.log(Level.ERROR, "could not {0} within {1} s; the agent exits", description, timeout.toSeconds());
             exitAgent.run();
@@ -49,7 +51,11 @@ final class Task implements Runnable {
         try {
             work.run();
         } catch (IOException | RuntimeException e) {
-            LOG.log(Level.ERROR, "could not " + description, e);
+            boolean fatal = awaited && e instanceof RuntimeException;
+            LOG.log(Level.ERROR, "could not " + description + (fatal ? "; the agent exits" : ""), e);
+            if (fatal) {
+                exitAgent.run();
+            }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (Error e) {

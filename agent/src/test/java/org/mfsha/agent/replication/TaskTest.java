@@ -40,6 +40,19 @@ final class TaskTest {
         assertThat(processExited.await(30, TimeUnit.SECONDS)).isTrue();
     }
 
+    @Test
+    void runtimeExceptionExitsProcessOnlyIfResultIsAwaited() {
+        Task.Work failing = () -> {
+            throw new IllegalStateException("unexpected");
+        };
+
+        task(failing).run();
+        assertThat(processExited.getCount()).isOne();
+
+        task(failing).withTimeout(Duration.ofHours(1)).run();
+        assertThat(processExited.getCount()).isZero();
+    }
+
     private Task task(Task.Work task) {
         return new Task("take over", task, processExited::countDown);
     }
