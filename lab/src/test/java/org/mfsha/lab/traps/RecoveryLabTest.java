@@ -163,6 +163,52 @@ class RecoveryLabTest extends TwoMountsTests {
         });
     }
 
+    /** A write stalls only if the frozen chunkserver is the second in its chain, which mfsmaster chooses. */
+    @Tag("long")
+    @Test
+    void keepsAppendsThatAreStalledOnFrozenChunkserver() throws Exception {
+        List<Path> files = writeFiles("stalled", 12);
+        List<FileChannel> channels = new ArrayList<>();
+        List<FileChannel> others = new ArrayList<>();
+        try {
+            for (Path file : files) {
+                channels.add(FileChannel.open(first.resolve(second.relativize(file)), APPEND));
+                others.add(FileChannel.open(file, APPEND));
+            }
+            cluster.lab().freeze("cs1", CHUNKSERVER);
+            long version = cluster.leader().node(leader).orElseThrow().positionVersion();
+            for (FileChannel channel : channels) {
+                append(channel, "1");
+            }
+            cluster.awaitStatus(
+                    leader,
+                    "the chunks to be locked",
+                    status -> status.node(leader).orElseThrow().positionVersion() >= version + files.size());
+            cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
+            cluster.awaitLeaderAbove(epoch);
+
+            List<Future<FileChannel>> later = others.stream()
+                    .map(other -> start(() -> append(other, "2")))
+                    .toList();
+            Await.until(
+                    "the proxy to stop waiting for the owners of the locks",
+                    Cluster.TIMEOUT,
+                    () -> later.stream().anyMatch(Future::isDone)
+                            || cluster.log(standby).contains("stalled on an absent chunkserver"));
+            thawChunkservers();
+            for (Future<FileChannel> append : later) {
+                append.get(Cluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+            }
+        } finally {
+            thawChunkservers();
+            channels.addAll(others);
+            for (FileChannel channel : channels) {
+                channel.close();
+            }
+        }
+        assertThat(files).allSatisfy(file -> assertThat(file).hasContent(CONTENT + "12"));
+    }
+
     private void assertKeepsBufferedAppend(String name, Callable<AgentStatus> takeover) throws Exception {
         try (FileChannel one = FileChannel.open(first.resolve(name), CREATE, APPEND);
                 FileChannel other = FileChannel.open(second.resolve(name), APPEND)) {

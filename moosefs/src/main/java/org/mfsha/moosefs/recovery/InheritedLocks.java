@@ -30,6 +30,8 @@ import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
  *   <li>No possible owner remains, and the proxy unlocks the chunk. A session is ruled out when it sends a request for
  *       the chunk, which shows that it is not writing to it (chunkrwlock.c), or when it is presumed dead.
  * </ol>
+ *
+ * <p>The timeouts for an owner assume that its chunkservers respond. {@link StalledWriters} covers the other case.
  */
 final class InheritedLocks {
     /** Time for the owner to reconnect and end its write before another writer may fence it. */
@@ -57,17 +59,19 @@ final class InheritedLocks {
         final OpenWrite write;
         private final Set<Long> possibleOwners;
         private final long expiresAt;
+        private final long writeAbortedAt;
         private long writerGoneAt;
         private boolean shared;
         private boolean blocksReader;
         private boolean ending;
         private State state = State.HELD;
 
-        private Lock(OpenWrite write, Set<Long> possibleOwners, long writerGoneAt, long expiresAt) {
+        private Lock(OpenWrite write, Set<Long> possibleOwners, long writerGoneAt, long now) {
             this.write = write;
             this.possibleOwners = new HashSet<>(possibleOwners);
             this.writerGoneAt = writerGoneAt;
-            this.expiresAt = expiresAt;
+            this.expiresAt = now + write.lockTimeout().toNanos();
+            this.writeAbortedAt = now + write.writerTimeout().toNanos();
             this.shared = write.shared();
         }
 
@@ -80,19 +84,17 @@ final class InheritedLocks {
     private final Map<Long, Lock> byChunk = new HashMap<>();
     private final Map<Slot, Lock> bySlot = new HashMap<>();
     private final Set<Request> takeoversInFlight = new HashSet<>();
+    private final StalledWriters stalled;
 
     /** @param changelogComplete whether the changelog contains every entry that the previous master acknowledged */
     InheritedLocks(InheritedState inherited, boolean changelogComplete, long now) {
         this.startedAt = now;
+        this.stalled = new StalledWriters(now);
         for (OpenWrite write : inherited.writes()) {
             long writerNanos = Math.min(
                     write.writerTimeout().toNanos(), changelogComplete ? Long.MAX_VALUE : UNCERTAIN_WRITER_TIMEOUT);
             Set<Long> possibleOwners = write.isLocated() ? inherited.openers(write.inode()) : inherited.sessions();
-            var lock = new Lock(
-                    write,
-                    possibleOwners,
-                    now + writerNanos,
-                    now + write.lockTimeout().toNanos());
+            var lock = new Lock(write, possibleOwners, now + writerNanos, now);
             byChunk.put(write.chunkId(), lock);
             if (write.isLocated()) {
                 bySlot.put(
@@ -102,14 +104,14 @@ final class InheritedLocks {
         }
     }
 
-    /** Records the arrival of a request for a chunk, and returns whether the chunk has an inherited lock. */
+    /** Records the arrival of a request for a chunk, and returns whether it may continue an inherited write. */
     boolean requested(Request request, Slot slot) {
         Lock lock = bySlot.get(slot);
         if (lock != null && !request.continuesWrite()) {
             lock.possibleOwners.remove(request.session());
             lock.blocksReader |= request.type != Messages.WRITE_CHUNK;
         }
-        return lock != null;
+        return stalled.requested(request.session(), slot) || lock != null;
     }
 
     Optional<Slot> slotOf(long chunkId) {
@@ -180,51 +182,64 @@ final class InheritedLocks {
         }
     }
 
-    /** Records that the chunk has been unlocked. */
+    /** Records that the owner has ended its write. */
     void ended(long chunkId) {
+        unlocked(chunkId);
+        stalled.ended(chunkId);
+    }
+
+    /** Records that the chunk has been unlocked. */
+    void unlocked(long chunkId) {
         Optional.ofNullable(byChunk.get(chunkId)).ifPresent(this::remove);
     }
 
     /**
      * Drops the possible owners and the locks that have timed out.
-     *
-     * @param registered whether chunk registration has finished. Until then a lock is kept unless it blocks a request:
+     * @param registration the progress of chunk registration. Until it has finished, a lock is kept unless it blocks a request:
      *     the master deletes a new chunk that is unlocked and unregistered (chunks.c, chunk_fileloop_task), although
      *     its owner may request it again
      * @return the locks that have no owner and should be unlocked now
      */
-    List<Lock> expire(Sessions sessions, boolean registered, long now) {
+    List<Lock> expire(Sessions sessions, Registration.Progress registration, long now) {
         List<Lock> ownerless = new ArrayList<>();
         for (Lock lock : List.copyOf(byChunk.values())) {
-            lock.possibleOwners.removeIf(session -> now - lock.writerGoneAt >= 0 || sessions.isGone(session, now));
+            lock.possibleOwners.removeIf(session -> sessions.isGone(session, now));
+            if (now - lock.writerGoneAt >= 0 && !lock.possibleOwners.isEmpty()) {
+                stalled.add(lock.write, lock.possibleOwners, lock.writeAbortedAt);
+                lock.possibleOwners.clear();
+            }
             boolean needsUnlock = lock.state != State.FENCED && lock.write.isLocated();
             if (now - lock.expiresAt >= 0 || (lock.possibleOwners.isEmpty() && !needsUnlock)) {
                 remove(lock);
             } else if (lock.possibleOwners.isEmpty()
                     && lock.state == State.HELD
                     && !lock.ending
-                    && (registered || lock.shared || lock.blocksReader)) {
+                    && (registration.finished() || lock.shared || lock.blocksReader)) {
                 ownerless.add(lock);
             }
         }
+        stalled.expire(sessions, registration.chunkserverAbsent(), now);
         return ownerless;
     }
 
     /** Returns whether a client may still be writing to the file under an inherited lock. */
     boolean affects(long inode) {
-        return byChunk.values().stream()
-                .anyMatch(lock ->
-                        !lock.possibleOwners.isEmpty() && (!lock.write.isLocated() || lock.write.inode() == inode));
+        return stalled.affects(inode)
+                || byChunk.values().stream()
+                        .anyMatch(lock -> !lock.possibleOwners.isEmpty()
+                                && (!lock.write.isLocated() || lock.write.inode() == inode));
     }
 
     Stream<String> describe() {
-        return byChunk.values().stream()
-                .map(lock -> "one of sessions " + lock.possibleOwners + " to unlock chunk " + lock.write.chunkId()
-                        + " of inode " + lock.write.inode());
+        return Stream.concat(
+                stalled.describe(),
+                byChunk.values().stream()
+                        .map(lock -> "one of sessions " + lock.possibleOwners + " to unlock chunk "
+                                + lock.write.chunkId() + " of inode " + lock.write.inode()));
     }
 
     boolean isEmpty() {
-        return byChunk.isEmpty();
+        return byChunk.isEmpty() && stalled.isEmpty();
     }
 
     private void remove(Lock lock) {

@@ -164,7 +164,7 @@ public final class RecoveryPolicy {
         locks.expire(now);
         bufferedWrites.expire(now);
         scheduler.forwardDelayed(now);
-        inheritedLocks.expire(sessions, progress.finished(), now).forEach(this::unlock);
+        inheritedLocks.expire(sessions, progress, now).forEach(this::unlock);
         if (handingOver) {
             clients.forEach(client -> advanceHandover(client, now));
         }
@@ -442,7 +442,7 @@ public final class RecoveryPolicy {
                 client.mayUnlock = false;
                 inheritedLocks.ending(chunkId, false);
             } else {
-                inheritedLocks.ended(chunkId);
+                inheritedLocks.unlocked(chunkId);
                 scheduler.forwardDelayed(now);
             }
         });

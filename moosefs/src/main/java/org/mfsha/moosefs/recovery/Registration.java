@@ -46,8 +46,9 @@ public final class Registration {
     }
 
     /**
-     * The state of registration. Immutable. The four flags never return to false.
-     *
+     * The state of registration. Immutable. The flags from {@code writable} on never return to false.
+     * @param chunkserverAbsent whether any known chunkserver is disconnected, even one that is not awaited because it is
+     *     in maintenance or its host was lost
      * @param copiesRegistered the chunk copies registered with the master, counted up to each chunk's goal
      * @param copiesExpected the sum of the goals of all chunks
      * @param remaining the time remaining, estimated from the rate so far; empty until a rate is known
@@ -61,6 +62,7 @@ public final class Registration {
     public record Progress(
             int chunkserversConnected,
             int chunkserversExpected,
+            boolean chunkserverAbsent,
             long copiesRegistered,
             long copiesExpected,
             Optional<Duration> remaining,
@@ -69,13 +71,15 @@ public final class Registration {
             boolean finished,
             boolean settled) {
         /** The state before the first sample. */
-        public static final Progress NONE = new Progress(0, 0, 0, 0, Optional.empty(), false, false, false, false);
+        public static final Progress NONE =
+                new Progress(0, 0, true, 0, 0, Optional.empty(), false, false, false, false);
     }
 
     private final Expectation expectation;
     private Optional<ChunkProgress> chunks = Optional.empty();
     private int connected;
     private int expected;
+    private boolean absent = true;
     private int maxConnected;
     private long lastArrivalAt;
     private Optional<Long> completeAt = Optional.empty();
@@ -107,6 +111,7 @@ public final class Registration {
                 : (int) list.servers().stream()
                         .filter(server -> server.connected() || !server.maintenance())
                         .count();
+        absent = connected < list.servers().size();
         if (connected > maxConnected) {
             maxConnected = connected;
             lastArrivalAt = now;
@@ -147,6 +152,7 @@ public final class Registration {
         return new Progress(
                 connected,
                 expected,
+                absent,
                 chunks.map(ChunkProgress::registeredCopies).orElse(0L),
                 chunks.map(ChunkProgress::expectedCopies).orElse(0L),
                 remaining(now),

@@ -124,4 +124,13 @@ final class RegistrationTest {
 
         assertThat(registration.progress(nanos(100_010)).writable()).isFalse();
     }
+
+    @Test
+    void reportsEveryDisconnectedChunkserverAsAbsent() {
+        registration = expecting(2, "10.0.0.0");
+
+        assertThat(sample(100, "-++", 0, true).chunkserverAbsent()).isTrue();
+        assertThat(sample(200, "m++", 0, true).chunkserverAbsent()).isTrue();
+        assertThat(sample(300, "+++", 0, true).chunkserverAbsent()).isFalse();
+    }
 }

@@ -23,6 +23,10 @@ final class Scenario {
     static final Registration.Progress REGISTERING = progress(true, false);
     static final Registration.Progress FINISHED = progress(true, true);
 
+    /** Registration has finished without a chunkserver that was lost with the previous leader's host. */
+    static final Registration.Progress CHUNKSERVER_ABSENT =
+            new Registration.Progress(1, 1, true, 1, 2, Optional.empty(), true, true, true, true);
+
     final RecoveryPolicy policy;
     Registration.Progress registration = REGISTERING;
 
@@ -54,7 +58,7 @@ final class Scenario {
     }
 
     private static Registration.Progress progress(boolean spaceKnown, boolean finished) {
-        return new Registration.Progress(2, 2, 1, 2, Optional.empty(), true, spaceKnown, finished, finished);
+        return new Registration.Progress(2, 2, false, 1, 2, Optional.empty(), true, spaceKnown, finished, finished);
     }
 
     /** Advances virtual time, with a tick every 10 ms and one at the end. */

@@ -40,7 +40,7 @@ import org.mfsha.moosefs.takeover.InheritedState;
 @Timeout(60)
 final class ProxyLoopTest implements Interceptor {
     private static final int TIMEOUT_MILLIS = 20_000;
-    private static final Progress RECOVERED = new Progress(1, 1, 0, 0, Optional.empty(), true, true, true, true);
+    private static final Progress RECOVERED = new Progress(1, 1, false, 0, 0, Optional.empty(), true, true, true, true);
 
     private final Set<SocketAddress> closedVisibly = ConcurrentHashMap.newKeySet();
     private final List<Socket> sockets = new ArrayList<>();
