@@ -56,10 +56,10 @@ class ReplicaRenewalLabTest {
         Await.until("new replicas on " + standbys, Cluster.TIMEOUT, () -> {
             AgentStatus now = cluster.lab().agent(before.node()).status();
             // Until the leader's next heartbeat, a standby mistakes the step of all clocks for an offset of its own
-            // clock.
+            // clock. The reason for that is cleared a moment before the standby is reported as hot again.
             if (now.nodes().stream()
                     .noneMatch(node ->
-                            node.hot() || node.notReadyReason().matches("its clock .*|the node is degraded.*"))) {
+                            node.hot() || node.notReadyReason().matches("|its clock .*|the node is degraded.*"))) {
                 statusesWithoutHotStandby.add(now.toString());
             }
             List<String> currentReplicas = replicasInUse(standbys);
