@@ -314,7 +314,8 @@ final class TakeoverTest {
             Standby standby = Standby.load(host.createReplica(CREATE), BEFORE, host.store(), host.silentLauncher());
             opened.add(standby);
 
-            takeOver(standby, openVirtualIp(), AFTER, lease(40_000), Duration.ofSeconds(8));
+            // Longer than the test may run, because a takeover can also succeed after this timeout.
+            takeOver(standby, openVirtualIp(), AFTER, lease(40_000), Duration.ofMinutes(10));
 
             try (MasterProbe probe = MasterProbe.connect(clients(), TIMEOUT)) {
                 assertThat(probe.version().toString()).isNotEmpty();
