@@ -1,251 +1,460 @@
 package org.mfsha.core.election;
 
-import java.util.HashMap;
-import java.util.HashSet;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
+import org.mfsha.core.MemberSet;
+import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
-import org.mfsha.core.election.LogComparison.Verdict.Fetch;
+import org.mfsha.core.election.CampaignState.Stage.Accept;
+import org.mfsha.core.election.CampaignState.Stage.CatchUp;
+import org.mfsha.core.election.CampaignState.Stage.PreVote;
+import org.mfsha.core.election.CampaignState.Stage.Vote;
+import org.mfsha.core.election.CampaignState.TimedPromise;
+import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
-import org.mfsha.core.history.Position;
-import org.mfsha.core.protocol.InSyncSet;
+import org.mfsha.core.protocol.Message;
+import org.mfsha.core.protocol.Message.Grant;
+import org.mfsha.core.protocol.Message.Paused;
 import org.mfsha.core.protocol.Message.Promise;
+import org.mfsha.core.protocol.Message.Propose;
+import org.mfsha.core.protocol.Message.VoteDenied;
 import org.mfsha.core.protocol.ReplicaStatus;
+import org.mfsha.core.protocol.Resignation;
 
 /**
- * The state of a campaign: one attempt to become the leader of an epoch. Immutable.
- *
- * @param epoch the proposed epoch
- * @param stage the current stage
- * @param deadline the time at which the campaign is aborted
- * @param resendAt the time at which unanswered requests are resent
- * @param promises the promises received so far, including this node's own
- * @param deniedBy the voters that denied their vote
- * @param deniedForLiveLeader the voters that denied their vote only because they were still in contact with a leader
- * @param peerStatuses the replica status that each peer has reported during the campaign, with or without a promise
+ * The role of a node that tries to become the leader of a new epoch. Decides when a campaign starts, drives it through
+ * the pre-vote, the vote, the catch-up ({@link CatchUpStage}) and the accept stage, and aborts it if it cannot succeed.
+ * A successful campaign ends with {@link Leader#elected}.
  */
-record Campaign(
-        long epoch,
-        Stage stage,
-        long deadline,
-        long resendAt,
-        Map<NodeId, TimedPromise> promises,
-        Set<NodeId> deniedBy,
-        Set<NodeId> deniedForLiveLeader,
-        Map<NodeId, ReplicaStatus> peerStatuses) {
-    Campaign {
-        promises = Map.copyOf(promises);
-        deniedBy = Set.copyOf(deniedBy);
-        deniedForLiveLeader = Set.copyOf(deniedForLiveLeader);
-        peerStatuses = Map.copyOf(peerStatuses);
+final class Campaign extends Role {
+    private static final int MAX_BACKOFF_DOUBLINGS = 4;
+
+    final CatchUpStage catchUpStage;
+    final ForcedFailover forcedFailover;
+
+    Campaign(Context context) {
+        super(context);
+        this.catchUpStage = new CatchUpStage(context);
+        this.forcedFailover = new ForcedFailover(context);
     }
 
-    /** A promise and its time of receipt. The grant age in the promise was measured no later than that time. */
-    record TimedPromise(Promise promise, long receivedAt) {
-        /** Returns an upper bound for the time of the voter's latest grant, on this node's clock. */
-        long grantedAt() {
-            return receivedAt - promise.lastGrant().ageNanos();
+    /** Starts a campaign when one is due, and handles the timeouts of the current one. */
+    void tick() {
+        if (nextCampaignAt().filter(at -> now >= at).isPresent()) {
+            startPreVote();
         }
+        state.campaign.ifPresent(this::checkTimeouts);
+    }
 
-        /**
-         * Returns this promise with the earlier of the two estimates of the grant time, if both promises refer to a
-         * grant for the same epoch. The promise that spent less time in transit gives the more accurate estimate.
-         */
-        private TimedPromise withEarlierGrantTime(TimedPromise other) {
-            boolean sameEpoch =
-                    promise.lastGrant().epoch() == other.promise.lastGrant().epoch();
-            return sameEpoch && other.grantedAt() < grantedAt()
-                    ? new TimedPromise(
-                            promise, other.grantedAt() + promise.lastGrant().ageNanos())
-                    : this;
+    private void checkTimeouts(CampaignState campaign) {
+        if (now >= campaign.deadline()) {
+            abort(campaign, timeoutReason(campaign));
+        } else if (state.leadership.isEmpty() && !state.localStatus.hot()) {
+            abort(campaign, "this node is no longer a hot standby");
+        } else if (now >= campaign.resendAt()) {
+            state.campaign = Optional.of(campaign.resentAt(now + timing.retryNanos()));
+            resend();
+        } else if (campaign.stage() instanceof CatchUp catchUp) {
+            catchUpStage.advance(campaign, catchUp);
         }
     }
 
-    /** The stages of a campaign, in order. */
-    sealed interface Stage {
-        /** Checks whether a quorum would promise the epoch. Ends when a quorum has agreed, or at the deadline. */
-        record PreVote() implements Stage {}
-
-        /** Collects promises. Ends when a quorum has promised, or at the deadline. */
-        record Vote() implements Stage {}
-
-        /**
-         * Waits for older leases to expire and fetches missing changelog entries. Ends when both are done, or at the
-         * deadline.
-         *
-         * @param fetching the fetch in progress, if any
-         * @param failures the number of failed fetches per peer
-         * @param nextFetchAt the earliest time for the next fetch
-         * @param startedAt the time at which a quorum had promised
-         * @param finalReportsRequestedAt the time at which the candidates that had promised were asked for a final report of their log
-         *     position
-         * @param finalReportsFrom the nodes that have sent their final report
-         */
-        record CatchUp(
-                Optional<Fetch> fetching,
-                Map<NodeId, Integer> failures,
-                long nextFetchAt,
-                long startedAt,
-                OptionalLong finalReportsRequestedAt,
-                Set<NodeId> finalReportsFrom)
-                implements Stage {
-            public CatchUp {
-                failures = Map.copyOf(failures);
-                finalReportsFrom = Set.copyOf(finalReportsFrom);
-            }
-
-            static CatchUp startedAt(long now) {
-                return new CatchUp(Optional.empty(), Map.of(), now, now, OptionalLong.empty(), Set.of());
-            }
-
-            CatchUp fetching(Fetch fetch) {
-                return new CatchUp(
-                        Optional.of(fetch),
-                        failures,
-                        nextFetchAt,
-                        startedAt,
-                        finalReportsRequestedAt,
-                        finalReportsFrom);
-            }
-
-            CatchUp fetched() {
-                return new CatchUp(
-                        Optional.empty(), failures, nextFetchAt, startedAt, finalReportsRequestedAt, finalReportsFrom);
-            }
-
-            CatchUp requestingFinalReports(long now) {
-                return new CatchUp(fetching, failures, nextFetchAt, startedAt, OptionalLong.of(now), finalReportsFrom);
-            }
-
-            boolean awaitsFinalReport(NodeId candidate) {
-                return finalReportsRequestedAt.isPresent() && !finalReportsFrom.contains(candidate);
-            }
-
-            CatchUp withFinalReport(NodeId candidate) {
-                return new CatchUp(
-                        fetching,
-                        failures,
-                        nextFetchAt,
-                        startedAt,
-                        finalReportsRequestedAt,
-                        with(finalReportsFrom, candidate));
-            }
-
-            CatchUp failed(NodeId from, long retryAt) {
-                var updated = new HashMap<>(failures);
-                updated.merge(from, 1, Integer::sum);
-                return new CatchUp(
-                        Optional.empty(), updated, retryAt, startedAt, finalReportsRequestedAt, finalReportsFrom);
-            }
+    /** Returns the time of this role's next timeout, or {@link #NEVER}. */
+    long nextDeadline() {
+        if (state.campaign.isEmpty()) {
+            return nextCampaignAt().orElse(NEVER);
         }
-
-        /**
-         * Collects acceptances. Ends when a quorum has accepted, or at the deadline.
-         *
-         * @param lineage the lineage that ends with the proposed epoch
-         * @param round the latest round sent
-         * @param lease tracks the acceptances, each of which is also a lease grant
-         */
-        record Accept(Lineage lineage, long round, LeaseTracker lease) implements Stage {}
+        CampaignState campaign = state.campaign.get();
+        long next = Math.min(campaign.deadline(), campaign.resendAt());
+        return campaign.stage() instanceof CatchUp catchUp
+                ? Math.min(next, catchUpStage.nextAt(campaign, catchUp).orElse(NEVER))
+                : next;
     }
 
-    Campaign withStage(Stage next, long newDeadline, long newResendAt) {
-        return new Campaign(
-                epoch, next, newDeadline, newResendAt, promises, deniedBy, deniedForLiveLeader, peerStatuses);
-    }
+    // ---------------------------------------------------------------- start time
 
-    Campaign withStage(Stage next) {
-        return new Campaign(epoch, next, deadline, resendAt, promises, deniedBy, deniedForLiveLeader, peerStatuses);
-    }
-
-    Campaign withoutPromises() {
-        return new Campaign(epoch, stage, deadline, resendAt, Map.of(), Set.of(), Set.of(), peerStatuses);
+    /** Returns the time at which this node starts a campaign if nothing changes, or empty if it would not start one. */
+    private Optional<Long> nextCampaignAt() {
+        if (!context.members.isCandidate() || state.campaign.isPresent() || context.voter.isPaused()) {
+            return Optional.empty();
+        }
+        if (state.leadership.isPresent()) {
+            return nextEpochBumpAt(state.leadership.get());
+        }
+        if (!state.localStatus.hot()) {
+            return Optional.empty();
+        }
+        long ready = state.follower
+                .currentResignation()
+                .map(resignation -> state.follower.resignationAt() + delayAfterResignation(resignation))
+                .orElseGet(() -> context.follower.followsUntil() + stagger());
+        return Optional.of(Math.max(ready, state.backoff.backoffUntil()));
     }
 
     /**
-     * Adds a promise. Promises from one voter may arrive in any order, so the one with the higher log position is kept.
+     * Returns the time at which the leader campaigns for an epoch bump, which is its only reason to campaign. A
+     * suspended leader first waits to see whether another node takes over.
      */
-    Campaign withPromise(NodeId voter, TimedPromise promise) {
-        var updated = new HashMap<>(promises);
-        updated.merge(
-                voter,
-                promise,
-                (old, recent) -> positionOf(recent).isBehind(positionOf(old))
-                        ? old.withEarlierGrantTime(recent)
-                        : recent.withEarlierGrantTime(old));
-        return new Campaign(
+    private Optional<Long> nextEpochBumpAt(LeaderState leadership) {
+        boolean mayContinue = switch (leadership.stage()) {
+            case LeaderState.Stage.Elected _, LeaderState.Stage.Starting _, LeaderState.Stage.Serving _ -> true;
+            default -> false;
+        };
+        if (!leadership.needsEpochBump() || !mayContinue || leadership.pauseState().isActive()) {
+            return Optional.empty();
+        }
+        long earliest = leadership.suspended() ? leadership.lease().until() + 2 * timing.detectionNanos() : 0;
+        return Optional.of(Math.max(earliest, state.backoff.backoffUntil()));
+    }
+
+    private long delayAfterResignation(Resignation resignation) {
+        if (resignation.successor().isEmpty()) {
+            return stagger();
+        }
+        boolean isSuccessor = resignation.successor().get().equals(context.members.self());
+        return isSuccessor ? 0 : 2 * timing.renewNanos() + stagger();
+    }
+
+    /**
+     * Returns this node's campaign delay. Candidates campaign one after another in order of preference, except that the
+     * previous leader comes last.
+     */
+    private long stagger() {
+        List<NodeId> candidates = context.members.candidates();
+        int rank = context.members.rank();
+        boolean comesLast = rank < 0 || state.voter.hasAccepted(context.members.self());
+        long candidatesAhead = candidates.subList(0, comesLast ? candidates.size() : rank).stream()
+                .filter(node -> !state.voter.hasAccepted(node))
+                .count();
+        return candidatesAhead * timing.staggerNanos();
+    }
+
+    // ---------------------------------------------------------------- pre-vote and vote
+
+    /** Starts a campaign for the next epoch with a pre-vote. */
+    private void startPreVote() {
+        long epoch = Math.max(state.highestSeen, state.voter.promised()) + 1;
+        context.observeEpoch(epoch);
+        state.leadership = state.leadership.map(LeaderState::campaigning);
+        long deadline = now + electionTimeout();
+        var campaign = new CampaignState(
                 epoch,
-                stage,
+                new PreVote(),
                 deadline,
-                resendAt,
-                updated,
-                without(deniedBy, voter),
-                without(deniedForLiveLeader, voter),
-                peerStatuses);
+                now + timing.retryNanos(),
+                Map.of(),
+                Set.of(),
+                Set.of(),
+                Map.of());
+        state.campaign = Optional.of(campaign.withPromise(
+                context.members.self(), new TimedPromise(context.voter.promise(epoch, true), now)));
+        context.broadcast(new Propose(epoch, true, state.localStatus));
+        advance();
     }
 
-    private static Position positionOf(TimedPromise timed) {
-        return timed.promise().status().position();
+    /** Records a peer's replica status, which counts whether or not the peer has promised. */
+    void onPeerStatus(NodeId from, ReplicaStatus status) {
+        state.campaign = state.campaign.map(campaign -> campaign.withPeerStatus(from, status));
     }
 
-    Campaign withDenial(NodeId voter, boolean liveLeader) {
-        Set<NodeId> liveLeaderDenials =
-                liveLeader ? with(deniedForLiveLeader, voter) : without(deniedForLiveLeader, voter);
-        return new Campaign(
-                epoch, stage, deadline, resendAt, promises, with(deniedBy, voter), liveLeaderDenials, peerStatuses);
+    void onPromise(NodeId from, Promise promise) {
+        context.observeEpoch(promise.accepted().epoch());
+        state.campaign
+                .filter(campaign -> campaign.epoch() == promise.epoch())
+                .filter(campaign -> promise.preVote() == (campaign.stage() instanceof PreVote))
+                .filter(campaign -> !(campaign.stage() instanceof Accept))
+                .ifPresent(campaign -> {
+                    CampaignState promised = campaign.withPromise(from, new TimedPromise(promise, now));
+                    state.campaign = Optional.of(
+                            campaign.stage() instanceof CatchUp catchUp && catchUp.awaitsFinalReport(from)
+                                    ? promised.withStage(catchUp.withFinalReport(from))
+                                    : promised);
+                    advance();
+                });
     }
 
-    Campaign withPeerStatus(NodeId peer, ReplicaStatus status) {
-        var updated = new HashMap<>(peerStatuses);
-        updated.put(peer, status);
-        return new Campaign(epoch, stage, deadline, resendAt, promises, deniedBy, deniedForLiveLeader, updated);
+    /** Starts the next stage once enough voters have promised. */
+    private void advance() {
+        CampaignState campaign = state.campaign.orElseThrow();
+        if (promiseCount(campaign) < requiredPromises(campaign)) {
+            return;
+        }
+        switch (campaign.stage()) {
+            case PreVote _ -> onPreVotePassed(campaign);
+            case Vote _ -> catchUpStage.start(campaign);
+            case CatchUp catchUp -> catchUpStage.advance(campaign, catchUp);
+            case Accept _ -> {}
+        }
     }
 
-    private static Set<NodeId> with(Set<NodeId> nodes, NodeId node) {
-        var updated = new HashSet<>(nodes);
-        updated.add(node);
-        return updated;
+    /**
+     * Proceeds to the vote unless this node is ineligible, in which case its vote request would only obstruct a better
+     * candidate.
+     */
+    private void onPreVotePassed(CampaignState campaign) {
+        if (catchUpStage.verdict(campaign, Map.of()) instanceof LogComparison.Verdict.Ineligible ineligible) {
+            catchUpStage.markIneligible(campaign, ineligible, campaign.deadline());
+        } else {
+            state.backoff = state.backoff.withIneligible(Optional.empty());
+            requestVotes(campaign);
+        }
     }
 
-    private static Set<NodeId> without(Set<NodeId> nodes, NodeId node) {
-        var updated = new HashSet<>(nodes);
-        updated.remove(node);
-        return updated;
+    /**
+     * Persists this node's own promise and then requests votes. This order ensures that a node never requests votes
+     * twice for the same epoch. Otherwise, after a crash between the two steps, delayed promises for the first campaign
+     * would count for the second, with outdated log positions, and the node could become the leader without entries
+     * that a voter has received since. The write adds no delay if the node has to wait for an old lease anyway.
+     */
+    private void requestVotes(CampaignState preVoted) {
+        Promise localPromise = context.voter.promise(preVoted.epoch(), false);
+        CampaignState voting = preVoted.withoutPromises()
+                .withStage(
+                        new Vote(),
+                        now + electionTimeout(),
+                        now + timing.retryNanos());
+        context.broadcast(new Propose(voting.epoch(), false, state.localStatus));
+        state.campaign = Optional.of(voting.withPromise(context.members.self(), new TimedPromise(localPromise, now)));
+        advance();
     }
 
-    Campaign resentAt(long next) {
-        return new Campaign(epoch, stage, deadline, next, promises, deniedBy, deniedForLiveLeader, peerStatuses);
+    /**
+     * Returns the number of promises required: a quorum, or all voters in the first election, so that no node with
+     * metadata unknown to the others is left out.
+     */
+    private int requiredPromises(CampaignState campaign) {
+        Membership electorate = electorate(campaign);
+        return campaign.isFirstElection() ? electorate.voters().size() : electorate.quorum();
     }
 
-    /** Returns whether this is the cluster's first election: no voter that promised has ever accepted an epoch. */
-    boolean isFirstElection() {
-        return latestEpoch() == 0;
+    /** Returns the number of promises from members of the campaign's electorate. */
+    private int promiseCount(CampaignState campaign) {
+        Membership electorate = electorate(campaign);
+        return (int) campaign.promises().keySet().stream()
+                .filter(electorate::contains)
+                .count();
     }
 
-    /** Returns the latest epoch accepted by any voter that promised, or 0 if there is none. */
-    long latestEpoch() {
-        return receivedPromises().stream()
-                .mapToLong(promise -> promise.accepted().epoch())
-                .max()
-                .orElse(0);
+    /** Returns the voters of a campaign: the members of the latest accepted epoch that any promise reports. */
+    Membership electorate(CampaignState campaign) {
+        return context.membersOf(latestMemberSet(campaign));
     }
 
-    /** Returns the number of voters that have either promised or denied their vote. */
-    int replyCount() {
-        return promises.size() + deniedBy.size();
+    private static MemberSet latestMemberSet(CampaignState campaign) {
+        return campaign.receivedPromises().stream()
+                .max(Comparator.comparingLong(promise -> promise.accepted().epoch()))
+                .map(Promise::memberSet)
+                .orElse(MemberSet.CONFIGURED);
     }
 
-    /** Returns the latest in-sync set reported in any promise. */
-    InSyncSet inSync() {
-        return InSyncSet.latest(
-                promises.values().stream().map(timed -> timed.promise().inSync()));
+    // ---------------------------------------------------------------- accept
+
+    /**
+     * Starts the accept stage. The requests are sent before this node persists its own acceptance. A crash in between
+     * leaves an epoch that other nodes have accepted but whose leader never served. This node's promise is already on
+     * disk (see {@link #requestVotes}), so its next campaign uses a higher epoch.
+     */
+    void startAccept(CampaignState campaign) {
+        Lineage lineage = lineage(campaign);
+        MemberSet memberSet = nextMemberSet(campaign);
+        Membership previousMembers = context.members;
+        context.members = context.membersOf(memberSet);
+        state.leadership = state.leadership.map(LeaderState::withoutPendingMembership);
+        state.hasAllAcked = catchUpStage.hasAllAcked(campaign.inSync(), lineage);
+        state.inSync = campaign.inSync();
+        var accepting = new Accept(lineage, 0, LeaseTracker.EMPTY);
+        CampaignState next = campaign.withStage(accepting, now + electionTimeout(), now + timing.retryNanos());
+        state.campaign = Optional.of(next);
+        sendAccepts(next, accepting, memberSet);
+        previousMembers.peers().stream() // Notify removed nodes too; their replies do not count.
+                .filter(node -> !context.members.contains(node))
+                .forEach(node -> context.send(
+                        node, new Message.Accept(campaign.epoch(), 1, lineage, state.localStatus, memberSet)));
+        context.voter.update(state.voter
+                .accepting(campaign.epoch(), lineage, memberSet, now)
+                .granting(campaign.epoch(), now));
+        checkAccepted();
     }
 
-    /** Returns all promises, in no particular order. */
-    List<Promise> receivedPromises() {
-        return promises.values().stream().map(TimedPromise::promise).toList();
+    /**
+     * Returns the membership to propose with the campaign's epoch: the leader's pending change if there is one,
+     * otherwise the latest accepted membership.
+     */
+    private MemberSet nextMemberSet(CampaignState campaign) {
+        return state.leadership.flatMap(LeaderState::pendingMembership).orElseGet(() -> latestMemberSet(campaign));
+    }
+
+    private Lineage lineage(CampaignState campaign) {
+        Optional<LeaderState> incumbent = state.leadership;
+        if (incumbent.isPresent()) {
+            var bumped = new EpochRecord(
+                    campaign.epoch(), context.members.self(), EpochRecord.SAME_LOG, EpochRecord.Reason.EPOCH_BUMP);
+            return incumbent.get().lineage().followedBy(bumped);
+        }
+        long firstVersion = state.localStatus.position().version();
+        return catchUpStage.compareLogs(campaign)
+                .lineageWith(new EpochRecord(
+                        campaign.epoch(), context.members.self(), firstVersion, reason(campaign)));
+    }
+
+    private EpochRecord.Reason reason(CampaignState campaign) {
+        if (campaign.isFirstElection()) {
+            return EpochRecord.Reason.FIRST_START;
+        }
+        if (state.backoff.isLossAccepted(now)) {
+            return EpochRecord.Reason.FORCED;
+        }
+        return state.follower
+                .currentResignation()
+                .filter(resignation ->
+                        resignation.epoch() >= campaign.latestEpoch()) // Otherwise there has been another leader since.
+                .map(resignation -> resignation.isLosslessFor(state.localStatus.position())
+                        ? EpochRecord.Reason.SWITCHOVER
+                        : EpochRecord.Reason.MASTER_LOST)
+                .orElse(EpochRecord.Reason.LEASE_LOST);
+    }
+
+    private void sendAccepts(CampaignState campaign, Accept accepting, MemberSet memberSet) {
+        long round = accepting.round() + 1;
+        LeaseTracker lease = accepting.lease().sent(round, now).granted(context.members.self(), round);
+        state.campaign = Optional.of(campaign.withStage(
+                new Accept(accepting.lineage(), round, lease),
+                campaign.deadline(),
+                now + timing.retryNanos()));
+        context.broadcast(
+                new Message.Accept(campaign.epoch(), round, accepting.lineage(), state.localStatus, memberSet));
+    }
+
+    /** Counts a grant as an acceptance if this node's campaign is in the accept stage. */
+    void onGrant(NodeId from, Grant grant) {
+        state.campaign
+                .filter(campaign -> campaign.epoch() == grant.epoch())
+                .ifPresent(campaign -> {
+                    if (campaign.stage() instanceof Accept(Lineage lineage, long round, LeaseTracker lease)) {
+                        state.campaign = Optional.of(
+                                campaign.withStage(new Accept(lineage, round, lease.granted(from, grant.round()))));
+                        checkAccepted();
+                    }
+                });
+    }
+
+    private void checkAccepted() {
+        CampaignState campaign = state.campaign.orElseThrow();
+        if (campaign.stage() instanceof Accept(Lineage lineage, long round, LeaseTracker lease)
+                && lease.voters() >= context.members.quorum()) {
+            state.campaign = Optional.empty();
+            context.leader.elected(lineage, round, lease);
+        }
+    }
+
+    // ---------------------------------------------------------------- retries, denials and abort
+
+    private void resend() {
+        CampaignState campaign = state.campaign.orElseThrow();
+        switch (campaign.stage()) {
+            case PreVote _ -> resendProposals(campaign, true);
+            case Vote _ -> resendProposals(campaign, false);
+            case CatchUp catchUp -> {
+                resendProposals(campaign, false);
+                catchUpStage.advance(campaign, catchUp);
+            }
+            case Accept accepting -> sendAccepts(campaign, accepting, state.voter.memberSet());
+        }
+    }
+
+    private void resendProposals(CampaignState campaign, boolean preVote) {
+        var propose = new Propose(campaign.epoch(), preVote, state.localStatus);
+        electorate(campaign).peers().stream()
+                .filter(peer -> !campaign.promises().containsKey(peer) || needsFreshStatus(campaign, peer))
+                .forEach(peer -> context.send(peer, propose));
+    }
+
+    private boolean needsFreshStatus(CampaignState campaign, NodeId peer) {
+        boolean awaitsFinalReport = campaign.stage() instanceof CatchUp catchUp && catchUp.awaitsFinalReport(peer);
+        return electorate(campaign).candidates().contains(peer)
+                && (awaitsFinalReport
+                        || campaign.promises().get(peer).hasNoData());
+    }
+
+    void onVoteDenied(NodeId from, VoteDenied denial) {
+        context.observeEpoch(denial.promised());
+        deniedCampaign(from, denial.epoch()).ifPresent(campaign -> {
+            CampaignState denied = campaign.withDenial(from, denial.liveLeader());
+            state.campaign = Optional.of(denied);
+            if (isLost(denied) || isSuperseded(denied, from, denial)) {
+                state.backoff = state.backoff.backoffUntil(now + denial.retryNanos());
+                abort(
+                        denied,
+                        denial.liveLeader()
+                                ? from + " is still in contact with a leader"
+                                : from + " has already promised this or a higher epoch");
+            }
+        });
+    }
+
+    /**
+     * Handles a denial from a paused voter. The pause may end at any time, so the backoff is short. The voter's replica
+     * status still counts, because entries can be fetched from it.
+     */
+    void onPaused(NodeId from, Paused paused) {
+        context.observeEpoch(paused.promised());
+        onPeerStatus(from, paused.status());
+        deniedCampaign(from, paused.epoch()).ifPresent(campaign -> {
+            CampaignState denied = campaign.withDenial(from, false);
+            state.campaign = Optional.of(denied);
+            if (isLost(denied)) {
+                long retry = Math.min(paused.remainingNanos(), timing.detectionNanos());
+                state.backoff = state.backoff.backoffUntil(now + retry);
+                abort(denied, from + " does not vote while the cluster is paused");
+            }
+        });
+    }
+
+    /**
+     * Returns the campaign that a denial refers to. Returns empty if the voter has already promised: the denial then
+     * answers a duplicate request, and the promise remains valid.
+     */
+    private Optional<CampaignState> deniedCampaign(NodeId from, long epoch) {
+        return state.campaign.filter(campaign -> campaign.epoch() == epoch && !campaign.promises().containsKey(from));
+    }
+
+    private boolean isLost(CampaignState campaign) {
+        long remaining = electorate(campaign).voters().stream()
+                .filter(voter -> !campaign.deniedBy().contains(voter))
+                .count();
+        return remaining < requiredPromises(campaign);
+    }
+
+    /**
+     * Returns whether another candidate has promised a higher epoch. That candidate is reachable and may have the most
+     * recent log, but reports its position only to a campaign for a still higher epoch.
+     */
+    private boolean isSuperseded(CampaignState campaign, NodeId from, VoteDenied denial) {
+        return denial.promised() > campaign.epoch()
+                && electorate(campaign).candidates().contains(from)
+                && state.leadership.isEmpty()
+                && !(campaign.stage() instanceof Accept);
+    }
+
+    private String timeoutReason(CampaignState campaign) {
+        boolean preVotePassed = campaign.stage() instanceof PreVote
+                && promiseCount(campaign) >= requiredPromises(campaign);
+        return preVotePassed
+                        && catchUpStage.verdict(campaign, Map.of())
+                                instanceof LogComparison.Verdict.Ineligible(String reason, boolean _)
+                ? reason
+                : "not enough voters replied within the election timeout";
+    }
+
+    void abort(CampaignState campaign, String reason) {
+        state.campaign = Optional.empty();
+        state.leadership = state.leadership.map(LeaderState::withoutPendingMembership);
+        int doublings = Math.min(state.backoff.failedAttempts(), MAX_BACKOFF_DOUBLINGS);
+        long delay = (timing.retryNanos() << doublings) + stagger();
+        state.backoff = state.backoff.attemptFailed().backoffUntil(now + delay);
+        context.log("election attempt aborted: " + reason);
     }
 }

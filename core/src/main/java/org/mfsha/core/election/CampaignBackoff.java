@@ -77,6 +77,14 @@ record CampaignBackoff(
         return new CampaignBackoff(backoffUntil, failedAttempts, fetchFailingSince, verdict, lossAcceptedUntil);
     }
 
+    /**
+     * Returns whether the operator currently permits this node to become the leader without entries that no reachable
+     * node has.
+     */
+    boolean isLossAccepted(long now) {
+        return now < lossAcceptedUntil;
+    }
+
     /** Records that the operator accepts data loss until the given time, and allows a campaign to start immediately. */
     CampaignBackoff acceptingLoss(long until, long now) {
         return new CampaignBackoff(now, failedAttempts, fetchFailingSince, Optional.empty(), until);

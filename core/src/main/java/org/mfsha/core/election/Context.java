@@ -4,11 +4,13 @@ import java.util.Optional;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.Membership;
 import org.mfsha.core.Timing;
-import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Actions;
 import org.mfsha.core.protocol.Message;
 
-/** The context for handling one event: the node's state, the current time and the actions produced so far. */
+/**
+ * The context for handling one event: the node's roles and state, the current time, and the actions produced so far.
+ * Not thread-safe.
+ */
 final class Context extends Actions {
     /** The membership of the latest epoch that this node has accepted. */
     Membership members;
@@ -16,6 +18,11 @@ final class Context extends Actions {
     final Timing timing;
     final NodeState state;
     final long now;
+    final Voter voter;
+    final Follower follower;
+    final Campaign campaign;
+    final Leader leader;
+    final PauseControl pause;
     private final Membership configured;
 
     /**
@@ -29,6 +36,11 @@ final class Context extends Actions {
         this.timing = timing;
         this.state = state;
         this.now = now;
+        this.voter = new Voter(this);
+        this.follower = new Follower(this);
+        this.campaign = new Campaign(this);
+        this.leader = new Leader(this);
+        this.pause = new PauseControl(this);
     }
 
     /** Returns the given member set from this node's point of view. */
@@ -38,23 +50,6 @@ final class Context extends Actions {
 
     void broadcast(Message message) {
         send(members.peers(), message);
-    }
-
-    /**
-     * Replaces the voter. If its persistent state changes, the state is written to disk before any later message is
-     * sent.
-     */
-    void updateVoter(Voter next) {
-        Action.VoterState before = state.voter.voterState();
-        state.voter = next;
-        if (next.promised() > before.promised()) {
-            ElectionTimeout.onPromised(this);
-        }
-        if (!next.voterState().equals(before)) {
-            members = membersOf(next.memberSet());
-            state.localStatus = MasterRules.withKnownEpoch(this, state.localStatus);
-            emit(new Action.Persist(next.voterState()));
-        }
     }
 
     /** Replaces the state of the current leadership. */

@@ -15,13 +15,12 @@ import org.mfsha.core.protocol.Message;
 
 /**
  * The state machine of one node in the internal election: takes an event and returns actions. Not thread-safe; the
- * runtime calls it from a single thread.
+ * runtime calls it from a single thread. It passes each event to the roles of the node: {@link Voter},
+ * {@link Follower}, {@link Campaign}, {@link Leader} and {@link PauseControl}.
  *
  * <p>Times are nanoseconds of a monotonic clock that includes time spent suspended ({@code CLOCK_BOOTTIME} on Linux).
  */
 public final class Coordinator implements ElectionStateMachine {
-    private static final long NEVER = Long.MAX_VALUE;
-
     private final Membership members;
     private final Timing timing;
     private final NodeState state;
@@ -54,11 +53,11 @@ public final class Coordinator implements ElectionStateMachine {
     public List<Action> handle(Event event, long now) {
         var context = new Context(members, timing, state, now);
         // Process timeouts first, so that the event cannot revive an expired lease.
-        LeaderRules.tick(context);
+        context.leader.tick();
         dispatch(context, event);
-        FollowerRules.tick(context);
-        LeaderRules.tick(context);
-        CampaignRules.tick(context);
+        context.follower.tick();
+        context.leader.tick();
+        context.campaign.tick();
         return context.actions();
     }
 
@@ -66,28 +65,29 @@ public final class Coordinator implements ElectionStateMachine {
         switch (event) {
             case Event.Tick _ -> {}
             case Event.Received(NodeId from, Message message) -> receive(context, from, message);
-            case Event.LocalStatusChanged(var status) -> MasterRules.onLocalStatus(context, status);
+            case Event.LocalStatusChanged(var status) -> context.state.updateLocalStatus(status);
             case Event.TailFetched(var status) -> {
-                MasterRules.onLocalStatus(context, status);
-                CatchUpRules.onTailFetched(context);
+                context.state.updateLocalStatus(status);
+                context.campaign.catchUpStage.onTailFetched();
             }
-            case Event.TailFailed(NodeId from, String reason) -> CatchUpRules.onTailFailed(context, from, reason);
-            case Event.MasterListening listening -> MasterRules.onListening(context, listening);
-            case Event.MasterFailed failed -> MasterRules.onFailed(context, failed);
-            case Event.MasterHangs hangs -> MasterRules.onHangs(context, hangs);
-            case Event.MasterResponsive responsive -> MasterRules.onResponsive(context, responsive);
-            case Event.MasterLost lost -> MasterRules.onLost(context, lost);
-            case Event.Salvaged salvaged -> MasterRules.onSalvaged(context, salvaged);
-            case Event.Drained drained -> SwitchoverRules.onDrained(context, drained);
-            case Event.DrainFailed failed -> SwitchoverRules.onDrainFailed(context, failed);
-            case Event.SyncStandbysChanged changed -> InSyncRules.onSyncStandbysChanged(context, changed);
-            case Event.LeaseShortened shortened -> PauseRules.onShortened(context, shortened);
-            case Event.SwitchoverRequested request -> SwitchoverRules.onSwitchover(context, request);
-            case Event.SwitchoverDryRun dryRun -> SwitchoverRules.onDryRun(context, dryRun);
-            case Event.FailoverRequested request -> FailoverRules.onRequest(context, request);
-            case Event.MembershipChangeRequested request -> MemberRules.onRequest(context, request);
-            case Event.PauseRequested request -> PauseRules.onRequest(context, request);
-            case Event.ResumeRequested _ -> PauseRules.onResume(context);
+            case Event.TailFailed(NodeId from, String reason) ->
+                context.campaign.catchUpStage.onTailFailed(from, reason);
+            case Event.MasterListening listening -> context.leader.onListening(listening);
+            case Event.MasterFailed failed -> context.leader.onFailed(failed);
+            case Event.MasterHangs hangs -> context.leader.onHangs(hangs);
+            case Event.MasterResponsive responsive -> context.leader.onResponsive(responsive);
+            case Event.MasterLost lost -> context.leader.onLost(lost);
+            case Event.Salvaged salvaged -> context.leader.onSalvaged(salvaged);
+            case Event.Drained drained -> context.leader.switchover.onDrained(drained);
+            case Event.DrainFailed failed -> context.leader.switchover.onDrainFailed(failed);
+            case Event.SyncStandbysChanged changed -> context.leader.inSyncTracker.onSyncStandbysChanged(changed);
+            case Event.LeaseShortened shortened -> context.pause.onShortened(shortened);
+            case Event.SwitchoverRequested request -> context.leader.switchover.onRequest(request);
+            case Event.SwitchoverDryRun dryRun -> context.leader.switchover.onDryRun(dryRun);
+            case Event.FailoverRequested request -> context.campaign.forcedFailover.onRequest(request);
+            case Event.MembershipChangeRequested request -> context.leader.membershipChange.onRequest(request);
+            case Event.PauseRequested request -> context.pause.onRequest(request);
+            case Event.ResumeRequested _ -> context.pause.onResume();
             case Event.VirtualIpObserved _ -> {}
             case Event.FailoverManagerCommand _ ->
                 context.reply(
@@ -105,33 +105,33 @@ public final class Coordinator implements ElectionStateMachine {
         boolean member = context.members.isPeer(from);
         switch (message) {
             case Message.Renew renew -> {
-                VoterRules.onRenew(context, from, renew);
+                context.voter.onRenew(from, renew);
                 if (member && !renew.leased() && continuesLocalLog(context, renew)) {
                     // A leader without a lease serves no clients, but its entries can still be fetched.
-                    CampaignRules.onPeerStatus(context, from, renew.status());
+                    context.campaign.onPeerStatus(from, renew.status());
                 }
             }
-            case Message.Accept accept -> VoterRules.onAccept(context, from, accept);
+            case Message.Accept accept -> context.voter.onAccept(from, accept);
             case Message.Propose propose -> {
                 if (member) {
-                    CampaignRules.onPeerStatus(context, from, propose.status());
+                    context.campaign.onPeerStatus(from, propose.status());
                 }
-                VoterRules.onPropose(context, from, propose);
+                context.voter.onPropose(from, propose);
             }
             case Message.Grant _ when !member -> {}
             case Message.Grant grant -> {
-                AcceptRules.onGrant(context, from, grant);
-                LeaseRules.onGrant(context, from, grant);
+                context.campaign.onGrant(from, grant);
+                context.leader.onGrant(from, grant);
             }
-            case Message.LeaseDenied denial -> LeaseRules.onLeaseDenied(context, from, denial);
+            case Message.LeaseDenied denial -> context.leader.onLeaseDenied(from, denial);
             case Message.Promise promise -> {
-                CampaignRules.onPeerStatus(context, from, promise.status());
-                CampaignRules.onPromise(context, from, promise);
+                context.campaign.onPeerStatus(from, promise.status());
+                context.campaign.onPromise(from, promise);
             }
-            case Message.VoteDenied denial -> CampaignRules.onVoteDenied(context, from, denial);
-            case Message.Paused paused -> CampaignRules.onPaused(context, from, paused);
-            case Message.PauseEnded ended -> VoterPauseRules.onEnded(context, from, ended);
-            case Message.Resign(var resignation) -> FollowerRules.onResignation(context, resignation);
+            case Message.VoteDenied denial -> context.campaign.onVoteDenied(from, denial);
+            case Message.Paused paused -> context.campaign.onPaused(from, paused);
+            case Message.PauseEnded ended -> context.voter.onPauseEnded(from, ended);
+            case Message.Resign(var resignation) -> context.follower.onResignation(resignation);
         }
     }
 
@@ -149,44 +149,10 @@ public final class Coordinator implements ElectionStateMachine {
     @Override
     public OptionalLong nextDeadline(long now) {
         var context = new Context(members, timing, state, now);
-        long next = CampaignTiming.nextCampaignAt(context).orElse(NEVER);
-        if (state.campaign.isPresent()) {
-            Campaign campaign = state.campaign.get();
-            next = Math.min(next, Math.min(campaign.deadline(), campaign.resendAt()));
-            if (campaign.stage() instanceof Campaign.Stage.CatchUp catchUp) {
-                next = Math.min(
-                        next, CatchUpRules.nextAt(context, campaign, catchUp).orElse(NEVER));
-            }
-        }
-        if (state.leadership.isPresent()) {
-            next = Math.min(next, nextDeadline(state.leadership.get()));
-        } else if (state.follower.leader().isPresent()) {
-            next = Math.min(next, FollowerRules.followsUntil(context));
-        }
-        if (state.resignationNotice.isPresent()) {
-            next = Math.min(next, state.resignationNotice.get().nextAt());
-        }
-        if (VoterPauseRules.isPaused(context)) {
-            next = Math.min(next, state.voter.pausedUntil());
-        }
-        return next == NEVER ? OptionalLong.empty() : OptionalLong.of(Math.max(next, now));
-    }
-
-    private static long nextDeadline(LeaderState leadership) {
-        long next =
-                Math.min(leadership.lease().renewAt(), stageDeadline(leadership).orElse(NEVER));
-        next = Math.min(next, PauseRules.deadline(leadership.pauseState()).orElse(NEVER));
-        boolean serves = !leadership.suspended() && !(leadership.stage() instanceof LeaderState.Stage.Elected);
-        return serves ? Math.min(next, leadership.servesUntil()) : next;
-    }
-
-    private static Optional<Long> stageDeadline(LeaderState leadership) {
-        return switch (leadership.stage()) {
-            case LeaderState.Stage.Draining(NodeId _, long deadline) -> Optional.of(deadline);
-            case LeaderState.Stage.AwaitingSuccessor(NodeId _, var _, long deadline) -> Optional.of(deadline);
-            case LeaderState.Stage.Salvaging(long deadline) -> Optional.of(deadline);
-            default -> Optional.empty();
-        };
+        long next = Math.min(
+                Math.min(context.voter.nextDeadline(), context.follower.nextDeadline()),
+                Math.min(context.campaign.nextDeadline(), context.leader.nextDeadline()));
+        return next == Role.NEVER ? OptionalLong.empty() : OptionalLong.of(Math.max(next, now));
     }
 
     /**
@@ -194,7 +160,7 @@ public final class Coordinator implements ElectionStateMachine {
      * leader.
      */
     public long electionTimeoutNanos() {
-        return ElectionTimeout.nanos(timing, state);
+        return state.electionTimeoutNanos(timing);
     }
 
     /** Returns an independent copy of this state machine, for searches that explore every possible continuation. */

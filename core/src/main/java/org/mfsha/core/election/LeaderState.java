@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.NodeId;
-import org.mfsha.core.election.InSyncRules.Progress;
+import org.mfsha.core.election.InSyncTracker.Progress;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.ReplicaStatus;

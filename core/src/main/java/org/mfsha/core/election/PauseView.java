@@ -34,7 +34,7 @@ public record PauseView(
         if (paused.isPresent()) {
             return Optional.of(ofLeader(context, paused.get()));
         }
-        return VoterPauseRules.isPaused(context)
+        return context.voter.isPaused()
                 ? state.voter
                         .accepted()
                         .last()

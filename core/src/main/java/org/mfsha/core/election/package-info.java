@@ -1,37 +1,47 @@
 /**
  * The internal election: leader election, leases and takeover.
  *
- * <p><b>Node state</b> ({@code NodeState}) consists of a few immutable values: the node's state as a voter
- * ({@code Voter}), as a follower ({@code FollowerState}), as a campaigning node ({@code CampaignBackoff}, {@code Campaign}) and as the
- * leader ({@code LeaderState}). Each value defines its own transitions and rejects invalid ones. The rule classes decide
- * when a transition happens.
+ * <p><b>Roles.</b> {@code Coordinator} passes each event to the roles of the node. A node has several roles at a time:
+ * it is always a voter, and a leader campaigns for an epoch bump.
+ *
+ * <ul>
+ *   <li>{@code Voter} replies to vote, accept and lease requests. Its state is a {@code VotingState}.
+ *   <li>{@code Follower} tracks the leader and detects its failure. Its state is a {@code FollowerState}.
+ *   <li>{@code Campaign} tries to make this node the leader, with {@code CatchUpStage} and {@code ForcedFailover}. Its
+ *       state is a {@code CampaignState} and a {@code CampaignBackoff}.
+ *   <li>{@code Leader} renews the lease and handles failures of mfsmaster, with {@code Switchover},
+ *       {@code MembershipChange} and {@code InSyncTracker}. Its state is a {@code LeaderState}.
+ *   <li>{@code PauseControl} starts and ends a pause. Its state is a {@code PauseState}.
+ * </ul>
+ *
+ * <p>The states are immutable values that define their own transitions and reject invalid ones. The roles decide when a
+ * transition happens. {@code NodeState} holds all these values.
  *
  * <p><b>Consensus.</b> Every node is a voter and persists two values: the highest epoch that it has promised and the
  * latest epoch that it has accepted. The nodes agree on the leader of each epoch as in Paxos: first a quorum promises,
  * then a quorum accepts.
  *
- * <p><b>Lease</b> ({@code LeaseRules}). The leader periodically requests a renewal of its lease ({@code Renew}). A
+ * <p><b>Lease</b> ({@code Leader}). The leader periodically requests a renewal of its lease ({@code Renew}). A
  * voter grants it only for the epoch that it promised last. With grants from a quorum, the leader may serve for the
  * lease duration, counted from the time it <em>sent</em> the oldest of those requests. When the lease expires, the
  * leader suspends: mfsmaster is stopped but not killed, and the virtual IP is removed. If a quorum grants the same
  * epoch again, no other node can have served in the meantime, and the leader resumes.
  *
- * <p><b>Takeover</b> ({@code Campaign.Stage}). {@code CampaignTiming} determines when a campaign starts, and {@code CampaignRules}
- * advances or aborts it. The steps are:
+ * <p><b>Takeover</b> ({@code Campaign}). The steps are:
  *
  * <ol>
- *   <li><em>Pre-vote</em> ({@code VoteRequestRules}): a hot standby that has lost contact with the leader asks the voters
+ *   <li><em>Pre-vote</em>: a hot standby that has lost contact with the leader asks the voters
  *       whether they would promise the next epoch. The voters reply without changing their state. A node that alone has
  *       lost contact with the leader, or whose log makes it ineligible, stops here and cannot disrupt the cluster.
  *   <li><em>Vote</em>: if a quorum would promise, the node persists its own promise and requests the real votes. A
  *       voter that promises no longer grants leases for older epochs. It reports the age of its latest grant, the
  *       latest epoch that it has accepted, and its log position.
- *   <li><em>Catch-up</em> ({@code CatchUpRules}): the node waits until every lease that those grants may have
- *       supported has expired ({@code LeaseFence}), unless the leader has resigned. Meanwhile it fetches missing
- *       changelog entries from any node that has them ({@code DataCheck}, {@code LogComparison}).
- *   <li><em>Accept</em> ({@code AcceptRules}): a quorum accepts the epoch, its leader and its first version. An
+ *   <li><em>Catch-up</em> ({@code CatchUpStage}): the node waits until every lease that those grants may have
+ *       supported has expired, unless the leader has resigned. Meanwhile it fetches missing
+ *       changelog entries from any node that has them ({@code LogComparison}).
+ *   <li><em>Accept</em>: a quorum accepts the epoch, its leader and its first version. An
  *       acceptance is also a lease grant.
- *   <li><em>Serve</em> ({@code LeaderRules}, {@code MasterRules}): the runtime adds the virtual IP, opens the gate,
+ *   <li><em>Serve</em> ({@code Leader}): the runtime adds the virtual IP, opens the gate,
  *       waits for mfsmaster to listen, and announces the virtual IP.
  * </ol>
  *
@@ -40,23 +50,23 @@
  * reported the age of its last grant. The campaigning node waits until a lease based on that grant has expired, plus a
  * margin for clock drift.
  *
- * <p><b>Resignation</b> ({@code SwitchoverRules}, {@code ResignationRules}). A leader that has lost its mfsmaster or is
+ * <p><b>Resignation</b> ({@code Leader}, {@code Switchover}). A leader that has lost its mfsmaster or is
  * switching over first stops serving and then announces its final log position. The other nodes then do not wait for
  * its lease to expire.
  *
- * <p><b>In-sync set</b> ({@code InSyncRules}). With each lease request, the leader lists the standbys that are in sync
+ * <p><b>In-sync set</b> ({@code InSyncTracker}). With each lease request, the leader lists the standbys that are in sync
  * with it. All voters, including witnesses, persist the list. A node outside the set may replace the leader only after
  * catching up with a node in the set. If a former leader cannot deliver the entries announced in its resignation, the
  * campaigning node continues without them after three failed requests. If the former leader's agent responds and may
  * still be reading its disk, the node also waits for {@code Timing.graceNanos}. Entries that a reachable node reports
  * <em>now</em> are never abandoned.
  *
- * <p><b>Pause</b> ({@code PauseRules}, {@code VoterPauseRules}). The operator can disable automatic failover for a limited
+ * <p><b>Pause</b> ({@code PauseControl}, {@code Voter}). The operator can disable automatic failover for a limited
  * time. The leader asks the voters to refuse to vote for that time. Once a quorum has persisted the request, the leader
  * may serve without renewals for slightly less than that time, counted from when it sent the request. The leader and
  * its guard drop this extended lease before any voter is released.
  *
- * <p><b>Membership</b> ({@code MemberRules}). Each epoch has a membership, which is accepted together with it. The
+ * <p><b>Membership</b> ({@code MembershipChange}). Each epoch has a membership, which is accepted together with it. The
  * leader changes the membership with an epoch bump. A campaign counts votes by the membership of the latest epoch that
  * any promise reports.
  *

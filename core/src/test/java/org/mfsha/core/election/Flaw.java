@@ -122,7 +122,7 @@ public enum Flaw {
         @Override
         Promise intercept(NodeState state, Promise promise) {
             boolean voting = state.campaign
-                    .filter(campaign -> campaign.stage() instanceof Campaign.Stage.Vote)
+                    .filter(campaign -> campaign.stage() instanceof CampaignState.Stage.Vote)
                     .isPresent();
             return voting
                     ? new Promise(
@@ -142,7 +142,7 @@ public enum Flaw {
         @Override
         Event intercept(NodeState state, Event event) {
             Event intercepted = super.intercept(state, event);
-            state.campaign = state.campaign.map(campaign -> new Campaign(
+            state.campaign = state.campaign.map(campaign -> new CampaignState(
                     campaign.epoch(),
                     campaign.stage(),
                     campaign.deadline(),
@@ -248,8 +248,8 @@ public enum Flaw {
     /** Applies this flaw to the state that a node has just loaded from disk. */
     void onStart(NodeState state) {}
 
-    private static Voter with(Voter voter, VoterState voterState) {
-        return new Voter(voterState, voter.promisedTo(), voter.grantedEpoch(), voter.grantedAt(), voter.pausedUntil());
+    private static VotingState with(VotingState voter, VoterState voterState) {
+        return new VotingState(voterState, voter.promisedTo(), voter.grantedEpoch(), voter.grantedAt(), voter.pausedUntil());
     }
 
     private static Promise withLastGrant(Promise promise, LastGrant grant) {

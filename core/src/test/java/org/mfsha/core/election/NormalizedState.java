@@ -130,9 +130,9 @@ public final class NormalizedState {
     /** Returns the epoch for which the node is collecting real promises, as opposed to pre-votes. */
     public Optional<Long> voteEpoch() {
         return state.campaign
-                .filter(campaign -> campaign.stage() instanceof Campaign.Stage.Vote
-                        || campaign.stage() instanceof Campaign.Stage.CatchUp)
-                .map(Campaign::epoch);
+                .filter(campaign -> campaign.stage() instanceof CampaignState.Stage.Vote
+                        || campaign.stage() instanceof CampaignState.Stage.CatchUp)
+                .map(CampaignState::epoch);
     }
 
     /** Returns whether the node is a leader whose lease has expired. */

@@ -8,12 +8,12 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.Timing;
-import org.mfsha.core.election.Campaign.Stage.Accept;
-import org.mfsha.core.election.Campaign.Stage.CatchUp;
-import org.mfsha.core.election.Campaign.Stage.PreVote;
-import org.mfsha.core.election.Campaign.TimedPromise;
-import org.mfsha.core.election.InSyncRules.Progress;
-import org.mfsha.core.election.InSyncRules.SyncStandbyUpdate;
+import org.mfsha.core.election.CampaignState.Stage.Accept;
+import org.mfsha.core.election.CampaignState.Stage.CatchUp;
+import org.mfsha.core.election.CampaignState.Stage.PreVote;
+import org.mfsha.core.election.CampaignState.TimedPromise;
+import org.mfsha.core.election.InSyncTracker.Progress;
+import org.mfsha.core.election.InSyncTracker.SyncStandbyUpdate;
 import org.mfsha.core.election.NormalizedState.NodeSettings;
 import org.mfsha.core.protocol.Message.LastGrant;
 import org.mfsha.core.protocol.Message.Promise;
@@ -59,11 +59,11 @@ final class StateNormalizer {
         state.campaign = state.campaign.map(this::normalize);
         state.leadership = state.leadership.map(this::normalize);
         state.resignationNotice = state.resignationNotice.map(notice ->
-                new ResignationRules.Notice(notice.message(), shift(notice.nextAt(), 0), shift(notice.until(), 0)));
+                new Leader.Notice(notice.message(), shift(notice.nextAt(), 0), shift(notice.until(), 0)));
     }
 
-    private Voter normalize(Voter voter, FollowerState follower) {
-        return new Voter(
+    private VotingState normalize(VotingState voter, FollowerState follower) {
+        return new VotingState(
                 voter.voterState(),
                 voter.promisedTo(),
                 voter.grantedEpoch(),
@@ -75,7 +75,7 @@ final class StateNormalizer {
      * Returns the normalized end of the voter's pause. An ended pause matters only if it outlasted the detection
      * timeout since the last contact with the leader.
      */
-    private long pausedUntil(Voter voter, FollowerState follower) {
+    private long pausedUntil(VotingState voter, FollowerState follower) {
         boolean paused = voter.pause().durationNanos() > 0 && voter.pausedUntil() - elapsed > NormalizedState.NOW;
         boolean delaysCampaign = voter.pausedUntil() > follower.lastContactAt() + timing.detectionNanos();
         return paused || delaysCampaign ? shift(voter.pausedUntil(), maxSilence()) : NormalizedState.NOW - maxSilence();
@@ -130,11 +130,11 @@ final class StateNormalizer {
         return 2 * timing.detectionNanos();
     }
 
-    private Campaign normalize(Campaign campaign) {
+    private CampaignState normalize(CampaignState campaign) {
         Map<NodeId, TimedPromise> promises = campaign.promises().entrySet().stream()
                 .collect(Collectors.toUnmodifiableMap(
                         Map.Entry::getKey, entry -> normalize(campaign, entry.getValue())));
-        return new Campaign(
+        return new CampaignState(
                 campaign.epoch(),
                 normalize(campaign.stage()),
                 shift(campaign.deadline(), 0),
@@ -149,7 +149,7 @@ final class StateNormalizer {
      * Keeps only the time of the voter's last grant, and only in the stages in which the campaign may still have to
      * wait for that lease to expire.
      */
-    private TimedPromise normalize(Campaign campaign, TimedPromise timed) {
+    private TimedPromise normalize(CampaignState campaign, TimedPromise timed) {
         Promise promise = timed.promise();
         boolean awaitsFence = !(campaign.stage() instanceof PreVote || campaign.stage() instanceof Accept);
         long grantedAt = awaitsFence ? timed.receivedAt() - promise.lastGrant().ageNanos() : 0;
@@ -166,7 +166,7 @@ final class StateNormalizer {
         return new TimedPromise(normalized, shift(grantedAt, fenceNanos(timing)));
     }
 
-    private Campaign.Stage normalize(Campaign.Stage stage) {
+    private CampaignState.Stage normalize(CampaignState.Stage stage) {
         return switch (stage) {
             case CatchUp(
                     var fetch,

@@ -3,6 +3,7 @@ package org.mfsha.core.election;
 import java.util.Optional;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.LeaderState.Stage;
+import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.Message.PauseEnded;
@@ -14,37 +15,39 @@ import org.mfsha.core.protocol.Pause;
  * refuse to vote for even longer. Both the leader and its guard stop using the extended lease before any voter is
  * released.
  */
-final class PauseRules {
-    private PauseRules() {}
+final class PauseControl extends Role {
+    PauseControl(Context context) {
+        super(context);
+    }
 
     // ---------------------------------------------------------------- starting a pause
 
-    static void onRequest(Context context, Event.PauseRequested request) {
-        Optional<String> blocker = blocker(context, request);
+    void onRequest(Event.PauseRequested request) {
+        Optional<String> blocker = blocker(request);
         if (blocker.isPresent()) {
             context.reply(false, blocker.get());
             return;
         }
-        LeaderState leadership = context.state.leadership.orElseThrow();
-        long deadline = context.now + context.timing.switchoverNanos();
-        set(context, leadership.pauseState().requesting(context.now + request.nanos(), deadline, request.note()));
+        LeaderState leadership = state.leadership.orElseThrow();
+        long deadline = now + timing.switchoverNanos();
+        set(leadership.pauseState().requesting(now + request.nanos(), deadline, request.note()));
         context.reply(true, "asking a quorum to confirm a pause of " + Durations.format(request.nanos()));
-        LeaseRules.renew(context);
+        context.leader.renew();
     }
 
-    private static Optional<String> blocker(Context context, Event.PauseRequested request) {
+    private Optional<String> blocker(Event.PauseRequested request) {
         if (request.nanos() <= 0 || request.nanos() > Pause.MAX_NANOS) {
             return Optional.of("the pause duration must be positive and at most " + Durations.format(Pause.MAX_NANOS));
         }
-        Optional<LeaderState> leadership = context.state.leadership;
+        Optional<LeaderState> leadership = state.leadership;
         if (leadership.isEmpty()) {
-            return Optional.of(LeaderRules.notLeaderMessage(
-                    context, "the cluster has no leader, so a pause would only prolong the outage"));
+            return Optional.of(context.leader.notLeaderMessage(
+                    "the cluster has no leader, so a pause would only prolong the outage"));
         }
-        return blocker(context, leadership.get(), context.now + request.nanos());
+        return blocker(leadership.get(), now + request.nanos());
     }
 
-    private static Optional<String> blocker(Context context, LeaderState leadership, long end) {
+    private Optional<String> blocker(LeaderState leadership, long end) {
         PauseState pauseState = leadership.pauseState();
         if (leadership.stage() instanceof Stage.Down(String reason)) {
             return Optional.of("the cluster is already paused, and mfsmaster is no longer running (" + reason
@@ -53,19 +56,17 @@ final class PauseRules {
         if (pauseState.isRequesting() || pauseState.shortening()) {
             return Optional.of("a pause is currently being started or ended: try again in a moment");
         }
-        if (leadership.suspended()
-                || !(leadership.stage() instanceof Stage.Serving)
-                || !leadership.holdsLease(context.now)) {
+        if (leadership.suspended() || !(leadership.stage() instanceof Stage.Serving) || !leadership.holdsLease(now)) {
             return Optional.of("this node is the leader but is not serving normally at the moment: try again shortly");
         }
-        if (pauseState.isInForce(context.now) && end <= pauseState.extendedLeaseUntil()) {
+        if (pauseState.isInForce(now) && end <= pauseState.extendedLeaseUntil()) {
             return Optional.of("the cluster is already paused for another "
-                    + Durations.format(pauseState.extendedLeaseUntil() - context.now)
+                    + Durations.format(pauseState.extendedLeaseUntil() - now)
                     + ": a pause can only be extended, or ended by resuming the cluster");
         }
-        boolean isEpochStable = context.state.campaign.isEmpty()
+        boolean isEpochStable = state.campaign.isEmpty()
                 && !leadership.needsEpochBump()
-                && context.state.voter.promised() == leadership.epoch();
+                && state.voter.promised() == leadership.epoch();
         if (!isEpochStable) {
             return Optional.of("the leader is about to move to a new epoch: try again in a moment");
         }
@@ -76,31 +77,30 @@ final class PauseRules {
      * Records that a voter has persisted the pause with the given serial, and activates the extended lease once a
      * quorum has.
      */
-    static void onConfirmed(Context context, NodeId voter, long serial) {
-        LeaderState leadership = context.state.leadership.orElseThrow();
+    void onConfirmed(NodeId voter, long serial) {
+        LeaderState leadership = state.leadership.orElseThrow();
         PauseState pauseState = leadership.pauseState();
-        if (!pauseState.isRequesting() || pauseState.serial() != serial || context.now >= pauseState.requestedUntil()) {
+        if (!pauseState.isRequesting() || pauseState.serial() != serial || now >= pauseState.requestedUntil()) {
             return;
         }
         PauseState updated = pauseState.confirmedBy(voter);
         boolean hasQuorum = updated.confirmed().size() >= context.members.quorum();
-        set(context, hasQuorum ? updated.granted() : updated);
+        set(hasQuorum ? updated.granted() : updated);
         if (hasQuorum) {
             context.emit(new Action.ExtendLease(updated.requestedUntil()));
-            context.log("cluster paused for " + Durations.format(updated.requestedUntil() - context.now) + " ("
+            context.log("cluster paused for " + Durations.format(updated.requestedUntil() - now) + " ("
                     + updated.note() + ")");
         }
     }
 
     // ---------------------------------------------------------------- ending a pause
 
-    static void tick(Context context, LeaderState leadership) {
+    void tick(LeaderState leadership) {
         PauseState pauseState = leadership.pauseState();
-        if (pauseState.isActive() && context.now >= endTime(pauseState)) {
-            end(context, "its duration has elapsed");
-        } else if (pauseState.isRequesting() && context.now >= pauseState.deadline()) {
+        if (pauseState.isActive() && now >= endTime(pauseState)) {
+            end("its duration has elapsed");
+        } else if (pauseState.isRequesting() && now >= pauseState.deadline()) {
             cancelRequest(
-                    context,
                     "only " + pauseState.confirmed().size() + " of "
                             + context.members.voters().size() + " nodes confirmed in time");
         }
@@ -121,51 +121,50 @@ final class PauseRules {
     }
 
     /** Cancels a pause request that a quorum has not confirmed yet, and releases the voters from it. */
-    static void cancelRequest(Context context, String reason) {
-        LeaderState leadership = context.state.leadership.orElseThrow();
+    void cancelRequest(String reason) {
+        LeaderState leadership = state.leadership.orElseThrow();
         if (leadership.pauseState().isRequesting()) {
-            set(context, leadership.pauseState().cancelled());
+            set(leadership.pauseState().cancelled());
             context.log("pause request cancelled: " + reason);
-            LeaseRules.renew(context);
+            context.leader.renew();
         }
     }
 
-    static void onResume(Context context) {
-        Optional<LeaderState> leadership = context.state.leadership;
+    void onResume() {
+        Optional<LeaderState> leadership = state.leadership;
         if (leadership.isPresent()) {
-            resume(context, leadership.get());
+            resume(leadership.get());
             return;
         }
-        Optional<Long> former = VoterPauseRules.formerEpoch(context);
+        Optional<Long> former = formerEpoch();
         if (former.isPresent()) {
-            endAsFormerLeader(context, former.get());
+            endAsFormerLeader(former.get());
             return;
         }
-        context.reply(false, notLeaderMessage(context));
+        context.reply(false, notLeaderMessage());
     }
 
-    private static void resume(Context context, LeaderState leadership) {
+    private void resume(LeaderState leadership) {
         PauseState pauseState = leadership.pauseState();
         if (pauseState.isRequesting()) {
             context.reply(true, "the pending pause request was cancelled");
-            cancelRequest(context, "the operator resumed the cluster");
+            cancelRequest("the operator resumed the cluster");
         } else if (pauseState.shortening()) {
             context.reply(true, "the pause is ending");
-        } else if (!pauseState.isInForce(context.now)) {
+        } else if (!pauseState.isInForce(now)) {
             context.reply(false, "the cluster is not paused");
         } else if (leadership.stage() instanceof Stage.Down) {
             context.reply(true, "the pause has ended; mfsmaster is no longer running, so a standby will take over");
-            end(context, "the operator resumed the cluster");
-        } else if (context.now >= leadership.lease().until()) {
+            end("the operator resumed the cluster");
+        } else if (now >= leadership.lease().until()) {
             context.reply(
                     false,
                     "the leader cannot reach a quorum and would have to stop serving without the pause."
                             + " Restore the quorum first, or wait until the pause ends in "
-                            + Durations.format(pauseState.extendedLeaseUntil() - context.now));
+                            + Durations.format(pauseState.extendedLeaseUntil() - now));
         } else {
-            set(context, pauseState.asShortening());
-            context.emit(new Action.ShortenLease(
-                    leadership.epoch(), pauseState.serial(), leadership.lease().until()));
+            set(pauseState.asShortening());
+            context.emit(new Action.ShortenLease(leadership.epoch(), pauseState.serial(), leadership.lease().until()));
             context.reply(true, "the pause is ending");
         }
     }
@@ -174,51 +173,62 @@ final class PauseRules {
      * Ends the pause after the guard has confirmed the shorter lease. From now on, neither this node nor its guard
      * relies on paused voters.
      */
-    static void onShortened(Context context, Event.LeaseShortened event) {
-        boolean awaited = context.state
-                .leadership
+    void onShortened(Event.LeaseShortened event) {
+        boolean awaited = state.leadership
                 .filter(leadership -> leadership.epoch() == event.epoch())
                 .map(LeaderState::pauseState)
                 .filter(pauseState -> pauseState.shortening() && pauseState.serial() == event.serial())
                 .isPresent();
         if (awaited) {
-            end(context, "the operator resumed the cluster");
+            end("the operator resumed the cluster");
         }
     }
 
-    private static void end(Context context, String reason) {
-        LeaderState leadership = context.state.leadership.orElseThrow();
+    private void end(String reason) {
+        LeaderState leadership = state.leadership.orElseThrow();
         Optional<String> ignoredHang = leadership.pauseState().ignoredHang();
-        set(context, leadership.pauseState().ended());
+        set(leadership.pauseState().ended());
         context.log("the pause has ended: " + reason);
-        LeaseRules.renew(context);
-        MasterRules.runDeferredActions(context, ignoredHang);
+        context.leader.renew();
+        context.leader.runDeferredActions(ignoredHang);
+    }
+
+    /**
+     * Returns the epoch in which this node was the leader before its agent restarted, if voters may still be paused for
+     * it. No mfsmaster serves in that epoch.
+     */
+    private Optional<Long> formerEpoch() {
+        return state.voter
+                .accepted()
+                .last()
+                .filter(_ -> state.leadership.isEmpty() && state.voter.pause().serial() > 0)
+                .filter(last -> last.leader().equals(context.members.self()))
+                .map(EpochRecord::epoch)
+                .filter(epoch -> epoch == state.voter.promised());
     }
 
     /**
      * Ends the pause of an epoch in which this node was the leader before its agent restarted. Its mfsmaster is no
      * longer running, so the voters can be released.
      */
-    private static void endAsFormerLeader(Context context, long epoch) {
-        NodeState state = context.state;
+    private void endAsFormerLeader(long epoch) {
         long serial = state.voter.pause().serial() + 1;
-        VoterPauseRules.release(context, new Pause(serial, 0, ""));
-        ResignationRules.announce(context, new PauseEnded(epoch, serial));
+        context.voter.release(new Pause(serial, 0, ""));
+        context.leader.announce(new PauseEnded(epoch, serial));
         context.reply(true, "the pause of epoch " + epoch + " has ended");
     }
 
-    private static String notLeaderMessage(Context context) {
-        NodeState state = context.state;
-        if (!VoterPauseRules.isPaused(context)) {
+    private String notLeaderMessage() {
+        if (!context.voter.isPaused()) {
             return "this node is not aware of any pause";
         }
         return "only "
                 + state.voter.accepted().last().orElseThrow().leader()
                 + ", which started the pause, can end it; this node remains paused for another "
-                + Durations.format(state.voter.pausedUntil() - context.now);
+                + Durations.format(state.voter.pausedUntil() - now);
     }
 
-    private static void set(Context context, PauseState pauseState) {
-        context.updateLeadership(context.state.leadership.orElseThrow().withPauseState(pauseState));
+    private void set(PauseState pauseState) {
+        context.updateLeadership(state.leadership.orElseThrow().withPauseState(pauseState));
     }
 }

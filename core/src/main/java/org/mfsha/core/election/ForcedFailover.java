@@ -9,34 +9,32 @@ import org.mfsha.core.protocol.Event;
  * leases and waiting times apply as in any campaign, and entries on reachable nodes are still fetched. A forced
  * failover therefore never produces a second leader or a leader without a quorum.
  */
-final class FailoverRules {
+final class ForcedFailover extends Role {
     private static final int LOSS_ACCEPTED_ELECTION_TIMEOUTS = 4;
 
-    private FailoverRules() {}
+    ForcedFailover(Context context) {
+        super(context);
+    }
 
-    static void onRequest(Context context, Event.FailoverRequested request) {
-        NodeState state = context.state;
-        Optional<String> blocker = blocker(context, request.loss());
+    void onRequest(Event.FailoverRequested request) {
+        Optional<String> blocker = blocker(request.loss());
         if (blocker.isPresent()) {
             context.reply(false, blocker.get());
             return;
         }
-        long until = context.now
-                + LOSS_ACCEPTED_ELECTION_TIMEOUTS * ElectionTimeout.nanos(context)
-                + context.timing.catchUpNanos();
-        state.backoff = state.backoff.acceptingLoss(until, context.now);
+        long until = now + LOSS_ACCEPTED_ELECTION_TIMEOUTS * electionTimeout() + timing.catchUpNanos();
+        state.backoff = state.backoff.acceptingLoss(until, now);
         state.campaign = Optional.empty();
         context.log("the operator accepted data loss for a forced failover: " + request.loss());
         context.reply(true, "this node is starting an election");
     }
 
-    private static Optional<String> blocker(Context context, String loss) {
-        NodeState state = context.state;
-        if (FollowerRules.hasLiveLeader(context) || state.leadership.isPresent()) {
+    private Optional<String> blocker(String loss) {
+        if (context.follower.hasLiveLeader() || state.leadership.isPresent()) {
             return Optional.of(state.follower.leader().orElse(context.members.self())
                     + " is the leader, so no failover is needed");
         }
-        if (VoterPauseRules.isPaused(context)) {
+        if (context.voter.isPaused()) {
             return Optional.of(
                     "the cluster is paused, and the unreachable leader may still be serving: resume the cluster first");
         }
@@ -54,13 +52,5 @@ final class FailoverRules {
         return ineligible.reason().equals(loss)
                 ? Optional.empty()
                 : Optional.of("the expected data loss has changed: " + ineligible.reason());
-    }
-
-    /**
-     * Returns whether the operator currently permits this node to become the leader without entries that no reachable
-     * node has.
-     */
-    static boolean isLossAccepted(Context context) {
-        return context.now < context.state.backoff.lossAcceptedUntil();
     }
 }

@@ -6,7 +6,6 @@ import java.util.Set;
 import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.LeaderState.Stage;
-import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Lineage.Relation;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Action;
@@ -24,8 +23,10 @@ import org.mfsha.core.protocol.ReplicaStatus;
  * steps is essential: a standby is added to the set only after the leader has started waiting for its acknowledgements,
  * and is removed before the leader stops waiting for them.
  */
-final class InSyncRules {
-    private InSyncRules() {}
+final class InSyncTracker extends Role {
+    InSyncTracker(Context context) {
+        super(context);
+    }
 
     /**
      * Two recent samples of the leader's log position, and the leader's synchronous standbys.
@@ -97,33 +98,30 @@ final class InSyncRules {
      * Announces a new set of synchronous standbys with an immediate lease request. Repeating the event while the update
      * is pending has no effect.
      */
-    static void onSyncStandbysChanged(Context context, Event.SyncStandbysChanged event) {
-        LeaderRules.leadershipIncluding(context, event.epoch()).ifPresent(leadership -> {
+    void onSyncStandbysChanged(Event.SyncStandbysChanged event) {
+        state.leadershipIncluding(event.epoch()).ifPresent(leadership -> {
             Progress progress = leadership.progress();
-            if (progress.syncStandbys().isAgreed()
-                    || !progress.syncStandbys().standbys().equals(event.standbys())) {
+            if (progress.syncStandbys().isAgreed() || !progress.syncStandbys().standbys().equals(event.standbys())) {
                 Progress next = progress.with(SyncStandbyUpdate.pending(event.standbys()));
-                boolean ends =
-                        context.state.inSync.synchronous() && event.standbys().isEmpty();
+                boolean ends = state.inSync.synchronous() && event.standbys().isEmpty();
                 context.updateLeadership(leadership.withProgress(
                         ends // An asynchronous standby may lack entries already acknowledged to clients.
                                 ? next.requiring(
-                                        new Position(leadership.epoch(), event.clientAckedBefore()), context.now)
+                                        new Position(leadership.epoch(), event.clientAckedBefore()), now)
                                 : next));
-                LeaseRules.renew(context);
+                context.leader.renew();
             }
-            replyIfAgreed(context);
+            replyIfAgreed();
         });
     }
 
     /** Records that a voter has received the lease request of the given round. */
-    static void onGrant(Context context, NodeId voter, long round) {
-        LeaderState leadership = context.state.leadership.orElseThrow();
+    void onGrant(NodeId voter, long round) {
+        LeaderState leadership = state.leadership.orElseThrow();
         Progress progress = leadership.progress();
         if (progress.syncStandbys().rounds().contains(round)) {
-            context.updateLeadership(leadership.withProgress(
-                    progress.with(progress.syncStandbys().receivedBy(voter))));
-            replyIfAgreed(context);
+            context.updateLeadership(leadership.withProgress(progress.with(progress.syncStandbys().receivedBy(voter))));
+            replyIfAgreed();
         }
     }
 
@@ -131,88 +129,67 @@ final class InSyncRules {
      * Notifies the runtime once a quorum, counting this node, has received the new set. During a pause no quorum is
      * needed, because no node can take over.
      */
-    private static void replyIfAgreed(Context context) {
-        LeaderState leadership = context.state.leadership.orElseThrow();
+    private void replyIfAgreed() {
+        LeaderState leadership = state.leadership.orElseThrow();
         SyncStandbyUpdate syncStandbys = leadership.progress().syncStandbys();
         Membership members = context.membersOf(leadership.memberSet());
         long received = members.voters().stream()
                 .filter(voter -> voter.equals(members.self())
                         || syncStandbys.receivedBy().contains(voter))
                 .count();
-        boolean isAgreed =
-                received >= members.quorum() || leadership.pauseState().isInForce(context.now);
+        boolean isAgreed = received >= members.quorum() || leadership.pauseState().isInForce(now);
         if (isAgreed && !syncStandbys.isAgreed()) {
-            context.updateLeadership(
-                    leadership.withProgress(leadership.progress().with(syncStandbys.agreed())));
+            context.updateLeadership(leadership.withProgress(leadership.progress().with(syncStandbys.agreed())));
             context.emit(new Action.AwaitAcks(leadership.epoch(), syncStandbys.standbys()));
         }
     }
 
-    /**
-     * Returns whether this node has every entry that the previous leader acknowledged to clients. The node must have
-     * been a synchronous standby and must have followed the leader ever since, because a standby that was down may have
-     * lost entries in a power failure.
-     *
-     * @param inSync the latest in-sync set
-     * @param lineage the lineage of this node's new epoch
-     */
-    static boolean hasAllAcked(Context context, InSyncSet inSync, Lineage lineage) {
-        return inSync.synchronous()
-                && inSync.nodes().contains(context.members.self())
-                && inSync.epoch() == lineage.beforeLatestLog().epoch()
-                && context.state.isFromThisIncarnation(inSync)
-                && context.state.localStatus.caughtUp()
-                && !FailoverRules.isLossAccepted(context);
-    }
-
     /** Updates the in-sync set and returns it for the leader's next lease request. */
-    static InSyncSet refresh(Context context) {
-        LeaderState leadership = context.state.leadership.orElseThrow();
+    InSyncSet refresh() {
+        LeaderState leadership = state.leadership.orElseThrow();
         if (!(leadership.stage() instanceof Stage.Elected)) {
-            Progress progress = progress(context, leadership);
+            Progress progress = progress(leadership);
             LeaderState updated = leadership.withProgress(progress.with(
                     progress.syncStandbys().sentIn(leadership.lease().round())));
             context.updateLeadership(updated);
-            updateInSyncSet(context, updated);
+            updateInSyncSet(updated);
         }
-        return context.state.inSync;
+        return state.inSync;
     }
 
-    private static Progress progress(Context context, LeaderState leadership) {
-        InSyncSet previous = context.state.inSync;
+    private Progress progress(LeaderState leadership) {
+        InSyncSet previous = state.inSync;
         Progress current = leadership.progress();
         if (previous.epoch() < leadership.firstEpoch()) { // First update: the previous leader's position still applies.
-            return new Progress(previous.position(), leadership.startPosition(), context.now, current.syncStandbys());
+            return new Progress(previous.position(), leadership.startPosition(), now, current.syncStandbys());
         }
-        return context.now - current.sampledAt() >= context.timing.lagNanos()
+        return now - current.sampledAt() >= timing.lagNanos()
                 ? new Progress(
-                        current.newer(), context.state.localStatus.position(), context.now, current.syncStandbys())
+                        current.newer(), state.localStatus.position(), now, current.syncStandbys())
                 : current;
     }
 
-    private static void updateInSyncSet(Context context, LeaderState leadership) {
-        InSyncSet previous = context.state.inSync;
+    private void updateInSyncSet(LeaderState leadership) {
+        InSyncSet previous = state.inSync;
         Position position = leadership.progress().older();
         Set<NodeId> syncStandbys = leadership.progress().syncStandbys().standbys();
         // During a pause the leader may continue without its standbys, and no voter would learn of it.
-        boolean synchronous =
-                !syncStandbys.isEmpty() && !leadership.pauseState().isActive();
+        boolean synchronous = !syncStandbys.isEmpty() && !leadership.pauseState().isActive();
         List<NodeId> nodes = context.members.candidates().stream()
                 .filter(node -> node.equals(context.members.self())
-                        || (synchronous ? syncStandbys.contains(node) : isInSync(context, leadership, node)))
+                        || (synchronous ? syncStandbys.contains(node) : isInSync(leadership, node)))
                 .toList();
         if (previous.epoch() != leadership.epoch()
                 || previous.synchronous() != synchronous
                 || !previous.nodes().equals(nodes)
                 || !previous.position().equals(position)) {
             long serial = previous.epoch() == leadership.epoch() ? previous.serial() + 1 : 1;
-            context.state.inSync = new InSyncSet(leadership.epoch(), serial, position, nodes, synchronous);
+            state.inSync = new InSyncSet(leadership.epoch(), serial, position, nodes, synchronous);
         }
     }
 
-    private static boolean isInSync(Context context, LeaderState leadership, NodeId node) {
-        NodeState state = context.state;
-        long cutoff = context.now - context.timing.detectionNanos();
+    private boolean isInSync(LeaderState leadership, NodeId node) {
+        long cutoff = now - timing.detectionNanos();
         boolean responsive =
                 leadership.lease().grants().isGrantedBy(node, cutoff) || state.follower.lastContactAt() > cutoff;
         boolean wasInSync = state.inSync.mayContain(node);

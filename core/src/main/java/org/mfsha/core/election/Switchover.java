@@ -9,9 +9,14 @@ import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.ReplicaStatus;
 
-/** Runs a switchover: the leader drains its clients, waits for the target to catch up, and resigns in its favour. */
-final class SwitchoverRules {
-    private SwitchoverRules() {}
+/**
+ * Runs a switchover for the {@link Leader}: drains the clients, waits for the target to catch up, and resigns in its
+ * favour.
+ */
+final class Switchover extends Role {
+    Switchover(Context context) {
+        super(context);
+    }
 
     /** The node that would become the leader, or the reason why a switchover is not possible. */
     private sealed interface Choice {
@@ -20,12 +25,12 @@ final class SwitchoverRules {
         record NoSuccessor(String reason) implements Choice {}
     }
 
-    static void onSwitchover(Context context, Event.SwitchoverRequested request) {
-        switch (choose(context, request.target())) {
+    void onRequest(Event.SwitchoverRequested request) {
+        switch (choose(request.target())) {
             case Choice.NoSuccessor(String reason) -> context.reply(false, reason);
             case Choice.Successor(NodeId target) -> {
-                LeaderState leadership = context.state.leadership.orElseThrow();
-                long deadline = context.now + context.timing.switchoverNanos();
+                LeaderState leadership = state.leadership.orElseThrow();
+                long deadline = now + timing.switchoverNanos();
                 context.updateLeadership(leadership.withStage(new Stage.Draining(target, deadline)));
                 context.emit(new Action.Drain(leadership.epoch()));
                 context.reply(true, "switching over to " + target);
@@ -33,30 +38,30 @@ final class SwitchoverRules {
         }
     }
 
-    static void onDryRun(Context context, Event.SwitchoverDryRun dryRun) {
-        switch (choose(context, dryRun.target())) {
+    void onDryRun(Event.SwitchoverDryRun dryRun) {
+        switch (choose(dryRun.target())) {
             case Choice.NoSuccessor(String reason) -> context.reply(false, reason);
             case Choice.Successor(NodeId target) -> context.reply(true, target.name());
         }
     }
 
-    private static Choice choose(Context context, Optional<NodeId> requestedTarget) {
-        Optional<String> blocker = switchoverBlocker(context);
+    private Choice choose(Optional<NodeId> requestedTarget) {
+        Optional<String> blocker = blocker();
         if (blocker.isPresent()) {
             return new Choice.NoSuccessor(blocker.get());
         }
-        LeaderState leadership = context.state.leadership.orElseThrow();
-        Optional<NodeId> target = requestedTarget.or(() -> preferredSuccessor(context, leadership));
-        Optional<String> problem = target.map(node -> targetProblem(context, leadership, node))
+        LeaderState leadership = state.leadership.orElseThrow();
+        Optional<NodeId> target = requestedTarget.or(() -> preferredSuccessor(leadership));
+        Optional<String> problem = target.map(node -> targetProblem(leadership, node))
                 .orElse(Optional.of("no hot standby is available"));
         return problem.map(reason -> (Choice) new Choice.NoSuccessor(reason))
                 .orElseGet(() -> new Choice.Successor(target.get()));
     }
 
-    private static Optional<String> switchoverBlocker(Context context) {
-        Optional<LeaderState> leadership = context.state.leadership;
+    private Optional<String> blocker() {
+        Optional<LeaderState> leadership = state.leadership;
         if (leadership.isEmpty()) {
-            return Optional.of(LeaderRules.notLeaderMessage(context, "the cluster has no leader"));
+            return Optional.of(context.leader.notLeaderMessage("the cluster has no leader"));
         }
         if (leadership.get().pauseState().isActive()) {
             return Optional.of("the cluster is paused: resume it first");
@@ -67,13 +72,13 @@ final class SwitchoverRules {
         return Optional.empty();
     }
 
-    private static Optional<NodeId> preferredSuccessor(Context context, LeaderState leadership) {
+    private Optional<NodeId> preferredSuccessor(LeaderState leadership) {
         return context.members.candidates().stream()
-                .filter(node -> targetProblem(context, leadership, node).isEmpty())
+                .filter(node -> targetProblem(leadership, node).isEmpty())
                 .max(Comparator.comparing(node -> leadership.peers().get(node).position()));
     }
 
-    private static Optional<String> targetProblem(Context context, LeaderState leadership, NodeId node) {
+    private Optional<String> targetProblem(LeaderState leadership, NodeId node) {
         if (node.equals(context.members.self())) {
             return Optional.of(node + " is already the leader");
         }
@@ -84,7 +89,7 @@ final class SwitchoverRules {
         if (status.isEmpty()) {
             return Optional.of(node + " has not replied since this node became the leader");
         }
-        if (!leadership.lease().grants().isGrantedBy(node, context.now - context.timing.leaseNanos())) {
+        if (!leadership.lease().grants().isGrantedBy(node, now - timing.leaseNanos())) {
             return Optional.of(node + " is not responding"); // Avoid blocking clients needlessly.
         }
         return isHotFollower(leadership, status.get()) ? Optional.empty() : Optional.of(node + " is not a hot standby");
@@ -94,36 +99,36 @@ final class SwitchoverRules {
         return status.hot() && leadership.lineage().normalise(status.position()).epoch() == leadership.epoch();
     }
 
-    static void onDrained(Context context, Event.Drained event) {
-        LeaderRules.leadershipIncluding(context, event.epoch()).ifPresent(leadership -> {
+    void onDrained(Event.Drained event) {
+        state.leadershipIncluding(event.epoch()).ifPresent(leadership -> {
             if (leadership.stage() instanceof Stage.Draining(NodeId target, long deadline)) {
                 context.updateLeadership(
                         leadership.withStage(new Stage.AwaitingSuccessor(target, event.end(), deadline)));
-                LeaseRules.renew(context);
-                continueSwitchover(context);
+                context.leader.renew();
+                tryComplete();
             }
         });
     }
 
-    static void onDrainFailed(Context context, Event.DrainFailed event) {
-        if (LeaderRules.leadershipIncluding(context, event.epoch()).isPresent()) {
-            cancelSwitchover(context, event.reason());
+    void onDrainFailed(Event.DrainFailed event) {
+        if (state.leadershipIncluding(event.epoch()).isPresent()) {
+            cancel(event.reason());
         }
     }
 
-    static void continueSwitchover(Context context) {
-        LeaderState leadership = context.state.leadership.orElseThrow();
+    void tryComplete() {
+        LeaderState leadership = state.leadership.orElseThrow();
         if (leadership.stage() instanceof Stage.AwaitingSuccessor(NodeId target, Position end, long _)
                 && Optional.ofNullable(leadership.peers().get(target))
                         .filter(status -> isHotFollower(leadership, status)
                                 && status.position().version() >= end.version())
                         .isPresent()) {
-            ResignationRules.resign(context, leadership, end, Optional.of(target), "switchover to " + target);
+            context.leader.resign(leadership, end, Optional.of(target), "switchover to " + target);
         }
     }
 
-    static void cancelSwitchover(Context context, String reason) {
-        LeaderState leadership = context.state.leadership.orElseThrow();
+    void cancel(String reason) {
+        LeaderState leadership = state.leadership.orElseThrow();
         if (leadership.stage().isSwitchingOver()) {
             context.updateLeadership(leadership.withStage(new Stage.Serving()));
             context.emit(new Action.Undrain(leadership.epoch()));
