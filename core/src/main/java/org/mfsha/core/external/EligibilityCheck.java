@@ -33,7 +33,7 @@ final class EligibilityCheck {
         this.localStatus = state.localStatus;
         state.poll.ifPresent(poll -> poll.responses().forEach((node, timed) -> responses.put(node, timed.response())));
         responses.entrySet().removeIf(entry -> hasServedSince(entry.getKey(), entry.getValue(), responses.values()));
-        responses.put(context.members.self(), PeerPollRules.localResponse(context, 0));
+        responses.put(context.members.self(), context.poller.localResponse(0));
         chooseHistory(responses.values()).ifPresent(history -> {
             responses
                     .entrySet()

@@ -10,8 +10,8 @@ import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.Actions;
 
 /**
- * The context for handling one event under external election: the node's state, the current time and the actions
- * produced so far.
+ * The context for handling one event under external election: the node's roles and state, the current time, and the
+ * actions produced so far. Not thread-safe.
  */
 final class ExternalContext extends Actions {
     final Membership members;
@@ -25,6 +25,11 @@ final class ExternalContext extends Actions {
 
     final ExternalState state;
     final long now;
+    final FailoverManagerCommands commands;
+    final PeerPoller poller;
+    final ExternalFollower follower;
+    final Promotion promotion;
+    final ExternalLeader leader;
 
     ExternalContext(Membership members, Timing timing, long settleNanos, ExternalState state, long now) {
         this.members = members;
@@ -32,6 +37,11 @@ final class ExternalContext extends Actions {
         this.settleNanos = settleNanos;
         this.state = state;
         this.now = now;
+        this.commands = new FailoverManagerCommands(this);
+        this.poller = new PeerPoller(this);
+        this.follower = new ExternalFollower(this);
+        this.promotion = new Promotion(this);
+        this.leader = new ExternalLeader(this);
     }
 
     void send(NodeId to, ExternalMessage message) {

@@ -68,13 +68,13 @@ public final class ExternalCoordinator implements ElectionStateMachine {
     }
 
     private static void tick(ExternalContext context) {
-        PeerRules.tick(context);
+        context.follower.tick();
         switch (context.state.stage) {
             case Idle _ -> {}
-            case Settling settling -> PromotionRules.tick(context, settling);
-            case Leading leading -> ServingRules.tick(context, leading);
+            case Settling settling -> context.promotion.tick(settling);
+            case Leading leading -> context.leader.tick(leading);
         }
-        PeerPollRules.tick(context);
+        context.poller.tick();
     }
 
     private static void dispatch(ExternalContext context, Event event) {
@@ -84,49 +84,49 @@ public final class ExternalCoordinator implements ElectionStateMachine {
                 ExternalMessage.of(message)
                         .filter(_ -> context.members.isPeer(from))
                         .ifPresent(external -> receive(context, from, external));
-            case Event.LocalStatusChanged(var status) -> ServingRules.onLocalStatus(context, status);
+            case Event.LocalStatusChanged(var status) -> context.leader.onLocalStatus(status);
             case Event.TailFetched(var status) -> {
-                ServingRules.onLocalStatus(context, status);
-                PromotionRules.onFetched(context);
+                context.leader.onLocalStatus(status);
+                context.promotion.onFetched();
             }
-            case Event.TailFailed(NodeId from, String reason) -> PromotionRules.onFetchFailed(context, from, reason);
+            case Event.TailFailed(NodeId from, String reason) -> context.promotion.onFetchFailed(from, reason);
             case Event.VirtualIpObserved(boolean present) -> {
                 if (context.state.hasVirtualIp && !present) {
                     context.state.virtualIpLostAt = context.now;
                 }
                 context.state.hasVirtualIp = present;
             }
-            case Event.PromoteRequested(boolean adopts) -> FailoverManagerRules.onPromote(context, adopts);
-            case Event.DemoteRequested(String reason) -> FailoverManagerRules.onDemote(context, reason);
-            case Event.CheckRequested _ -> FailoverManagerRules.onCheck(context);
+            case Event.PromoteRequested(boolean adopts) -> context.commands.onPromote(adopts);
+            case Event.DemoteRequested(String reason) -> context.commands.onDemote(reason);
+            case Event.CheckRequested _ -> context.commands.onCheck();
             case Event.Command _ ->
                 context.reply(
                         false,
                         "an external failover manager chooses the leader (ELECTION = external): use it to move the virtual IP or to keep it in place");
-            case Event.MasterListening listening -> ServingRules.onListening(context, listening);
-            case Event.MasterFailed failed -> DemotionRules.onFailed(context, failed);
-            case Event.MasterHangs hangs -> DemotionRules.onHangs(context, hangs);
-            case Event.MasterLost lost -> DemotionRules.onLost(context, lost);
-            case Event.Salvaged salvaged -> DemotionRules.onSalvaged(context, salvaged);
-            case Event.Drained drained -> DemotionRules.onDrained(context, drained);
-            case Event.DrainFailed failed -> DemotionRules.onDrainFailed(context, failed);
+            case Event.MasterListening listening -> context.leader.onListening(listening);
+            case Event.MasterFailed failed -> context.leader.onFailed(failed);
+            case Event.MasterHangs hangs -> context.leader.onHangs(hangs);
+            case Event.MasterLost lost -> context.leader.onLost(lost);
+            case Event.Salvaged salvaged -> context.leader.onSalvaged(salvaged);
+            case Event.Drained drained -> context.leader.onDrained(drained);
+            case Event.DrainFailed failed -> context.leader.onDrainFailed(failed);
         }
     }
 
     private static void receive(ExternalContext context, NodeId from, ExternalMessage message) {
         switch (message) {
-            case ExternalMessage.StatusRequest request -> PeerPollRules.onRequest(context, from, request);
-            case ExternalMessage.StatusResponse response -> PeerPollRules.onResponse(context, from, response);
+            case ExternalMessage.StatusRequest request -> context.poller.onRequest(from, request);
+            case ExternalMessage.StatusResponse response -> context.poller.onResponse(from, response);
             case ExternalMessage.AlreadyServing(long _, long epoch) -> {
                 context.observeEpoch(epoch);
-                PeerPollRules.markServing(context, from);
+                context.poller.markServing(from);
             }
-            case ExternalMessage.Announcement announcement -> PeerRules.onAnnouncement(context, from, announcement);
+            case ExternalMessage.Announcement announcement -> context.follower.onAnnouncement(from, announcement);
             case ExternalMessage.Outdated(long _, long latest) -> {
                 context.observeEpoch(latest);
-                ServingRules.onOutdated(context, latest);
+                context.leader.onOutdated(latest);
             }
-            case ExternalMessage.Resign(var resignation) -> PeerRules.onResignation(context, resignation);
+            case ExternalMessage.Resign(var resignation) -> context.follower.onResignation(resignation);
         }
     }
 
@@ -145,15 +145,15 @@ public final class ExternalCoordinator implements ElectionStateMachine {
                 if (leading.phase() != LeaderStage.SUSPENDED) {
                     times.add(leading.renewAt());
                 }
-                if (ServingRules.needsVirtualIp(leading) && !state.hasVirtualIp) {
+                if (ExternalLeader.needsVirtualIp(leading) && !state.hasVirtualIp) {
                     times.add(state.virtualIpLostAt + settleNanos);
                 }
             }
         }
-        if (PeerPollRules.isNeeded(context)) {
+        if (context.poller.isNeeded()) {
             times.add(state.nextPollAt);
         }
-        state.master.ifPresent(master -> times.add(PeerRules.detectionDeadline(context, master)));
+        state.master.ifPresent(master -> times.add(context.follower.detectionDeadline(master)));
         return times.build().map(time -> Math.max(time, now)).min();
     }
 

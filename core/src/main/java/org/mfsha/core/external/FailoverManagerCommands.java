@@ -7,12 +7,14 @@ import org.mfsha.core.external.Stage.Leading;
 import org.mfsha.core.external.Stage.Settling;
 
 /** Handles the promote, demote and check commands that the external failover manager sends through its hooks. */
-final class FailoverManagerRules {
-    private FailoverManagerRules() {}
+final class FailoverManagerCommands extends ExternalRole {
+    FailoverManagerCommands(ExternalContext context) {
+        super(context);
+    }
 
-    static void onPromote(ExternalContext context, boolean adopts) {
+    void onPromote(boolean adopts) {
         String self = context.members.self().name();
-        switch (context.state.stage) {
+        switch (state.stage) {
             case Leading leading
             when leading.phase() == LeaderStage.SWITCHING_OVER ->
                 context.reply(false, "this node is still being demoted: try again");
@@ -22,18 +24,18 @@ final class FailoverManagerRules {
             when !context.members.isCandidate() ->
                 context.reply(false, "a witness has no metadata and cannot be promoted");
             case Idle _ -> {
-                context.state.adopts = adopts;
-                PromotionRules.start(context);
+                state.adopts = adopts;
+                context.promotion.start();
                 context.reply(true, "promotion started; polling the other nodes");
             }
         }
     }
 
-    static void onDemote(ExternalContext context, String reason) {
-        switch (context.state.stage) {
+    void onDemote(String reason) {
+        switch (state.stage) {
             case Idle _ -> {}
-            case Settling _ -> PromotionRules.abort(context);
-            case Leading leading -> DemotionRules.stop(context, leading, reason);
+            case Settling _ -> context.promotion.abort();
+            case Leading leading -> context.leader.stop(leading, reason);
         }
         context.reply(true, "demoting");
     }
@@ -42,12 +44,12 @@ final class FailoverManagerRules {
      * Answers the health check. The failover manager moves the virtual IP away from a node that fails the check, and
      * does not move it to such a node.
      */
-    static void onCheck(ExternalContext context) {
-        switch (context.state.stage) {
+    void onCheck() {
+        switch (state.stage) {
             case Settling _ -> context.reply(true, "promotion is in progress");
             case Leading leading ->
                 context.reply(isHealthy(leading), "leader of epoch " + leading.epoch() + ": " + leading.phase());
-            case Idle _ -> checkStandby(context);
+            case Idle _ -> checkStandby();
         }
     }
 
@@ -62,9 +64,8 @@ final class FailoverManagerRules {
         };
     }
 
-    private static void checkStandby(ExternalContext context) {
-        ExternalState state = context.state;
-        if (context.now < state.vetoUntil) {
+    private void checkStandby() {
+        if (now < state.vetoUntil) {
             context.reply(false, state.vetoReason);
         } else if (state.hasVirtualIp) {
             // Any promote command was lost or has failed. Only a failed check makes the failover manager move the
@@ -81,8 +82,8 @@ final class FailoverManagerRules {
     }
 
     /** Makes the health check fail for long enough that any failover manager notices. */
-    static void veto(ExternalContext context, String reason) {
-        context.state.vetoReason = reason;
-        context.state.vetoUntil = context.now + context.timing.graceNanos();
+    void veto(String reason) {
+        state.vetoReason = reason;
+        state.vetoUntil = now + timing.graceNanos();
     }
 }

@@ -11,35 +11,36 @@ import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.Resignation;
 
 /**
- * Tracks the leader on another node under external election: handles its announcements, its resignation and its
- * silence.
+ * The follower role under external election: tracks the leader on another node, and handles its announcements, its
+ * resignation and its silence.
  */
-final class PeerRules {
-    private PeerRules() {}
+final class ExternalFollower extends ExternalRole {
+    ExternalFollower(ExternalContext context) {
+        super(context);
+    }
 
     /** Handles an announcement that a leader sent or another node forwarded. */
-    static void onAnnouncement(ExternalContext context, NodeId from, Announcement announcement) {
-        ExternalState state = context.state;
+    void onAnnouncement(NodeId from, Announcement announcement) {
         context.observeEpoch(announcement.epoch());
-        if (isObsolete(state, announcement) || announcement.leader().equals(context.members.self())) {
+        if (isObsolete(announcement) || announcement.leader().equals(context.members.self())) {
             return;
         }
         if (state.stage instanceof Leading leading) {
-            ServingRules.resolveConflict(context, leading, announcement);
+            context.leader.resolveConflict(leading, announcement);
         } else {
-            PeerPollRules.markServing(context, announcement.leader());
+            context.poller.markServing(announcement.leader());
         }
         if (!(state.stage instanceof Leading)) {
             if (announcement.epoch() < state.voterState.accepted().epoch()) {
-                notifyOutdated(context, from, announcement);
+                notifyOutdated(from, announcement);
             } else {
-                follow(context, announcement);
+                follow(announcement);
             }
         }
     }
 
     /** Returns whether the announcement was sent before its leader resigned. */
-    private static boolean isObsolete(ExternalState state, Announcement announcement) {
+    private boolean isObsolete(Announcement announcement) {
         return state.resignation
                 .filter(resignation -> resignation.epoch() >= announcement.epoch()
                         && resignation.holder().equals(announcement.leader()))
@@ -50,24 +51,22 @@ final class PeerRules {
      * Replies to an outdated leader with the announcement of the later leader. If there is no such leader, notifies it
      * that it needs a higher epoch.
      */
-    private static void notifyOutdated(ExternalContext context, NodeId from, Announcement announcement) {
-        long known = context.state.voterState.accepted().epoch();
+    private void notifyOutdated(NodeId from, Announcement announcement) {
+        long known = state.voterState.accepted().epoch();
         context.send(
                 from,
-                context.state
-                        .master
+                state.master
                         .filter(master -> master.announcement().epoch() > announcement.epoch())
                         .<ExternalMessage>map(Master::announcement)
                         .orElseGet(() -> new ExternalMessage.Outdated(announcement.epoch(), known)));
     }
 
-    private static void follow(ExternalContext context, Announcement announcement) {
-        ExternalState state = context.state;
+    private void follow(Announcement announcement) {
         boolean known = state.master
                 .filter(master -> master.followed() && master.announcement().epoch() == announcement.epoch())
                 .isPresent();
         boolean follows = known || !(state.stage instanceof Settling);
-        state.master = Optional.of(new Master(announcement, context.now, follows));
+        state.master = Optional.of(new Master(announcement, now, follows));
         context.persist(
                 new VoterState(Math.max(state.voterState.promised(), announcement.epoch()), announcement.lineage()));
         if (follows && !known) {
@@ -76,45 +75,40 @@ final class PeerRules {
     }
 
     /** Handles a leader's resignation. */
-    static void onResignation(ExternalContext context, Resignation resignation) {
+    void onResignation(Resignation resignation) {
         context.observeEpoch(resignation.epoch());
-        recordResignation(context, resignation);
-        if (context.state
-                .master
+        recordResignation(resignation);
+        if (state.master
                 .filter(master -> master.node().equals(resignation.holder())
                         && master.announcement().epoch() <= resignation.epoch())
                 .isPresent()) {
-            loseMaster(context);
+            loseMaster();
         }
-        if (PeerPollRules.isNeeded(context)) {
-            PeerPollRules.sendRequest(context); // Poll now, so that a waiting promotion can proceed.
+        if (context.poller.isNeeded()) {
+            context.poller.sendRequest(); // Poll now, so that a waiting promotion can proceed.
         }
     }
 
-    static void recordResignation(ExternalContext context, Resignation resignation) {
-        if (context.state
-                .resignation
+    void recordResignation(Resignation resignation) {
+        if (state.resignation
                 .filter(known -> known.epoch() >= resignation.epoch())
                 .isEmpty()) {
-            context.state.resignation = Optional.of(resignation);
+            state.resignation = Optional.of(resignation);
         }
     }
 
-    private static void loseMaster(ExternalContext context) {
-        context.state.master = Optional.empty();
+    private void loseMaster() {
+        state.master = Optional.empty();
         context.emit(new Action.LoseLeader());
     }
 
-    static void tick(ExternalContext context) {
-        if (context.state
-                .master
-                .filter(master -> context.now >= detectionDeadline(context, master))
-                .isPresent()) {
-            loseMaster(context);
+    void tick() {
+        if (state.master.filter(master -> now >= detectionDeadline(master)).isPresent()) {
+            loseMaster();
         }
     }
 
-    static long detectionDeadline(ExternalContext context, Master master) {
-        return master.lastContactAt() + context.timing.detectionNanos();
+    long detectionDeadline(Master master) {
+        return master.lastContactAt() + timing.detectionNanos();
     }
 }
