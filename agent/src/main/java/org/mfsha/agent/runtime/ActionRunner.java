@@ -58,7 +58,12 @@ final class ActionRunner {
             when message.announcesResignation() && replicaManager.isPresent() ->
                 replicaManager.get().runWhenStopped(() -> network.accept(to, message)); // Only after mfsmaster stops.
             case Action.Send(NodeId to, Message message) -> network.accept(to, message);
-            case Action.Persist(Action.VoterState voterState) -> voterStateStore.save(voterState);
+            case Action.Persist(Action.VoterState voterState, boolean fsyncLogFirst) -> {
+                if (fsyncLogFirst && replicaManager.isPresent()) {
+                    replicaManager.get().fsync();
+                }
+                voterStateStore.save(voterState);
+            }
             case Action.LogMessage(String text) -> logOnce(text);
             case Action.CommandResult result -> {
                 pendingResult.ifPresent(future -> future.complete(result));

@@ -204,11 +204,6 @@ public final class Agent implements AutoCloseable {
                 () -> replica.map(ReplicaController::status).orElse(ReplicaStatus.EMPTY),
                 new ActionRunner(
                         changed -> {
-                            if (replica.isPresent() && isLeaderIn(changed)) {
-                                // The epoch starts at this node's log position, so the log must survive a power
-                                // failure.
-                                replica.get().fsync();
-                            }
                             voterStateFile.save(changed);
                             members.onEpochAccepted(changed.memberSet());
                             settingsChange.onEpochAccepted(changed.accepted().epoch());
@@ -480,14 +475,6 @@ public final class Agent implements AutoCloseable {
 
     private NodeId self() {
         return new NodeId(config.cluster().self().name());
-    }
-
-    private boolean isLeaderIn(VoterState voterState) {
-        return voterState
-                .accepted()
-                .last()
-                .filter(last -> last.leader().equals(self()))
-                .isPresent();
     }
 
     private void run(ClusterKey key) throws IOException {

@@ -186,7 +186,7 @@ final class Voter extends Role {
         if (!next.voterState().equals(before)) {
             context.members = context.membersOf(next.memberSet());
             state.localStatus = state.withKnownEpoch(state.localStatus);
-            context.emit(new Action.Persist(next.voterState()));
+            context.emit(Action.Persist.of(context.members.self(), next.voterState()));
         }
     }
 

@@ -56,7 +56,7 @@ final class ExternalContext extends Actions {
     void persist(VoterState voterState) {
         if (!voterState.equals(state.voterState)) {
             state.voterState = voterState;
-            emit(new Action.Persist(voterState));
+            emit(Action.Persist.of(members.self(), voterState));
         }
     }
 

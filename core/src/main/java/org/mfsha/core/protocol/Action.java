@@ -11,8 +11,25 @@ public sealed interface Action {
     /** Sends a message. Delivery is not guaranteed. */
     record Send(NodeId to, Message message) implements Action {}
 
-    /** Writes the voter state to stable storage. The write must complete before any later action is executed. */
-    record Persist(VoterState voterState) implements Action {}
+    /**
+     * Writes the voter state to stable storage. The write must complete before any later action is executed.
+     *
+     * @param fsyncLogFirst whether the standby's changelog, if there is one, must be fsynced before the write
+     */
+    record Persist(VoterState voterState, boolean fsyncLogFirst) implements Action {
+        /**
+         * Returns the action with which the given node persists its voter state. If the latest accepted epoch is the
+         * node's own, that epoch starts at the node's log position, so the log must survive a power failure too.
+         */
+        public static Persist of(NodeId self, VoterState voterState) {
+            boolean isOwnEpoch = voterState
+                    .accepted()
+                    .last()
+                    .filter(last -> last.leader().equals(self))
+                    .isPresent();
+            return new Persist(voterState, isOwnEpoch);
+        }
+    }
 
     /** Starts replicating from a leader. Repeated only when the leader or the epoch changes. */
     record Follow(NodeId leader, Lineage lineage) implements Action {}

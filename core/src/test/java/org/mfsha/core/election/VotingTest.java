@@ -74,7 +74,7 @@ final class VotingTest {
     @Test
     void persistsPromiseBeforeSendingIt() {
         ScriptedNode w = new ScriptedNode(W, new VoterState(1, FIRST)).receive(B, new Propose(2, false, hot(1, 200)));
-        assertThat(w.actions()).element(0).isEqualTo(new Action.Persist(new VoterState(2, FIRST)));
+        assertThat(w.actions()).element(0).isEqualTo(new Action.Persist(new VoterState(2, FIRST), false));
         assertThat(w.actions()).element(1).isInstanceOf(Action.Send.class);
     }
 
@@ -82,11 +82,31 @@ final class VotingTest {
     void persistsOwnPromiseBeforeRequestingVotes() {
         ScriptedNode b =
                 ScriptedNode.followingB().runFor(600).promisedBy(W, 2, true, 1, 5_000, FIRST, ReplicaStatus.EMPTY);
-        assertThat(b.actions()).first().isEqualTo(new Action.Persist(new VoterState(2, FIRST)));
+        assertThat(b.actions()).first().isEqualTo(new Action.Persist(new VoterState(2, FIRST), false));
         assertThat(b.sent(Propose.class)).hasSize(2).noneMatch(Propose::preVote);
         b.promisedBy(W, 2, false, 1, 5_000, FIRST, ReplicaStatus.EMPTY).runFor(50);
         assertThat(b.sent(Accept.class)).hasSize(2);
         assertThat(b.actions()).last().isInstanceOf(Action.Persist.class);
+    }
+
+    @Test
+    void fsyncsLogBeforePersistingOwnEpoch() {
+        ScriptedNode b = ScriptedNode.followingB().runFor(600);
+        b.promisedBy(W, 2, true, 1, 5_000, FIRST, ReplicaStatus.EMPTY);
+        b.promisedBy(W, 2, false, 1, 5_000, FIRST, ReplicaStatus.EMPTY).runFor(50);
+
+        Action.Persist persist = b.actionsOf(Action.Persist.class).findFirst().orElseThrow();
+        assertThat(persist.voterState().accepted().epoch()).isEqualTo(2);
+        assertThat(persist.fsyncLogFirst()).isTrue();
+    }
+
+    @Test
+    void doesNotFsyncLogBeforePersistingEpochOfAnotherNode() {
+        var second = FIRST.followedBy(ScriptedNode.record(2, A, 200));
+        ScriptedNode b = ScriptedNode.followingB().receive(A, new Accept(2, 1, second, ReplicaStatus.EMPTY));
+
+        assertThat(b.actionsOf(Action.Persist.class))
+                .containsExactly(new Action.Persist(new VoterState(2, second), false));
     }
 
     @Test

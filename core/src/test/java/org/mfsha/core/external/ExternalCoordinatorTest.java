@@ -22,6 +22,17 @@ import org.mfsha.core.protocol.ReplicaStatus;
 /** Tests how an {@link ExternalCoordinator} handles the failover manager's promote and check commands. */
 final class ExternalCoordinatorTest extends ExternalClusterFixture {
     @Test
+    void onlyPromotedNodeFsyncsLogBeforePersistingEpoch() {
+        promote(A);
+        run(30);
+        handle(A, new Event.MasterListening(epoch(A)));
+        run(20);
+
+        assertThat(first(A, Action.Persist.class).orElseThrow().fsyncLogFirst()).isTrue();
+        assertThat(first(B, Action.Persist.class).orElseThrow().fsyncLogFirst()).isFalse();
+    }
+
+    @Test
     void promotedNodeServesAsSoonAsAllPeersHaveResponded() {
         promote(A);
         assertThat(first(A, Action.StartServing.class)).isEmpty();

@@ -117,7 +117,7 @@ final class HostModel {
     private void execute(World world, int node, Effect effect, List<Event> next) {
         switch (effect) {
             case Effect.Sent(int envelope) -> world.setInFlight(World.followedBy(world.inFlight(), envelope));
-            case Effect.Executed(Action.Persist(VoterState voterState)) -> write(world, node, voterState);
+            case Effect.Executed(Action.Persist(VoterState voterState, boolean _)) -> write(world, node, voterState);
             case Effect.Executed(Action action) -> execute(world, node, action, next);
         }
     }

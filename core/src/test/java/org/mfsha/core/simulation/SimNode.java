@@ -450,7 +450,7 @@ final class SimNode {
             when message.announcesResignation() && !world.mutation().resignsBeforeMasterStops() ->
                 runtime.leaderController().onceStopped(() -> world.send(id, to, message));
             case Action.Send(NodeId to, Message message) -> world.send(id, to, message);
-            case Action.Persist(VoterState written) -> writer.persist(written);
+            case Action.Persist(VoterState written, boolean fsyncLogFirst) -> writer.persist(written, fsyncLogFirst);
             case Action.CommandResult reply -> {
                 world.stats().count(reply.accepted() ? ClusterEvent.COMMAND_ACCEPTED : ClusterEvent.COMMAND_REJECTED);
                 replyHandler.accept(reply);

@@ -57,12 +57,8 @@ final class SimStateWriter {
     }
 
     /** Writes the voter state. The agent must not continue while {@link #isWriting} is true. */
-    void persist(VoterState voterState) {
-        if (voterState
-                .accepted()
-                .last()
-                .filter(last -> last.leader().equals(id))
-                .isPresent()) {
+    void persist(VoterState voterState, boolean fsyncLogFirst) {
+        if (fsyncLogFirst) {
             node.runtime().replica().ifPresent(SimReplica::fsync);
         }
         if (world.mutation().repliesBeforePersisting()) {
