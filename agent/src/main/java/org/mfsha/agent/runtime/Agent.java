@@ -94,6 +94,7 @@ import org.mfsha.core.NodeId;
 import org.mfsha.core.Timing;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.election.ElectionStateMachine;
+import org.mfsha.core.election.UnmanagedMasterVeto;
 import org.mfsha.core.external.ExternalCoordinator;
 import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.Event;

@@ -70,6 +70,9 @@
  * leader changes the membership with an epoch bump. A campaign counts votes by the membership of the latest epoch that
  * any promise reports.
  *
+ * <p><b>Unmanaged mfsmaster</b> ({@code UnmanagedMasterVeto}). While an mfsmaster that mfsha did not start is serving on a
+ * host, that node denies all votes, and so prevents the first election of any other node.
+ *
  * <p><b>Epoch bump.</b> A voter that has promised an epoch to a failed campaign can no longer grant leases to the
  * current leader. The leader then campaigns for a higher epoch itself and continues the same log.
  */

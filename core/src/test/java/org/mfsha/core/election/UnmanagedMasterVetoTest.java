@@ -1,4 +1,4 @@
-package org.mfsha.agent.runtime;
+package org.mfsha.core.election;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,7 +8,6 @@ import org.junit.jupiter.api.Test;
 import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.Timing;
-import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;

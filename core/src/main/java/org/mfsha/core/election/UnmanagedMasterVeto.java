@@ -1,31 +1,33 @@
-package org.mfsha.agent.runtime;
+package org.mfsha.core.election;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
-import org.mfsha.core.election.Coordinator;
-import org.mfsha.core.election.ElectionStateMachine;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.Message;
 
 /**
- * Wraps the core and denies all vote requests while an unmanaged mfsmaster is serving on this host. That mfsmaster is a
- * live leader that the other nodes do not know about. The first election needs the vote of every node, so no other node
- * can take the virtual IP or start with different metadata before it is adopted.
+ * Denies all vote requests while an unmanaged mfsmaster is serving on this host, in both election modes. That mfsmaster
+ * is a live leader that the other nodes do not know about. The first election needs the vote of every node, so no other
+ * node can take the virtual IP or start with different metadata before it is adopted.
  *
  * <p>Votes are also denied while this node is still loading the metadata that an mfsmaster left on this host. Otherwise
- * a node with an older, smaller copy would be ready first. All other events are passed to the core. Not thread-safe.
+ * a node with an older, smaller copy would be ready first. All other events are passed to the wrapped state machine.
+ * Not thread-safe.
  */
-final class UnmanagedMasterVeto implements ElectionStateMachine {
-    private static final long RETRY_NANOS = Duration.ofSeconds(1).toNanos();
+public final class UnmanagedMasterVeto implements ElectionStateMachine {
+    private static final long RETRY_NANOS = 1_000_000_000L;
 
     private final ElectionStateMachine delegate;
     private final BooleanSupplier unmanagedMasterServes;
     private final BooleanSupplier loadingExistingMetadata;
 
-    UnmanagedMasterVeto(
+    /**
+     * Wraps the state machine of a candidate. The two conditions are queried for each vote request instead of being
+     * reported as events, so that a vote never depends on an outdated report.
+     */
+    public UnmanagedMasterVeto(
             ElectionStateMachine delegate,
             BooleanSupplier unmanagedMasterServes,
             BooleanSupplier loadingExistingMetadata) {
