@@ -84,8 +84,8 @@ record CampaignState(
          * @param failures the number of failed fetches per peer
          * @param nextFetchAt the earliest time for the next fetch
          * @param startedAt the time at which a quorum had promised
-         * @param finalReportsRequestedAt the time at which the candidates that had promised were asked for a final report of their log
-         *     position
+         * @param finalReportsRequestedAt the time at which the candidates that had promised were asked for a final
+         *     report of their log position
          * @param finalReportsFrom the nodes that have sent their final report
          */
         record CatchUp(
@@ -162,7 +162,8 @@ record CampaignState(
     }
 
     CampaignState withStage(Stage next) {
-        return new CampaignState(epoch, next, deadline, resendAt, promises, deniedBy, deniedForLiveLeader, peerStatuses);
+        return new CampaignState(
+                epoch, next, deadline, resendAt, promises, deniedBy, deniedForLiveLeader, peerStatuses);
     }
 
     CampaignState withoutPromises() {

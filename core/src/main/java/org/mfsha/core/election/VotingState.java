@@ -16,10 +16,11 @@ import org.mfsha.core.protocol.Pause;
  * @param promisedTo the node to which the promise was given, if still known
  * @param grantedEpoch the epoch of the latest grant; unknown after a restart, when it may have been any epoch
  * @param grantedAt the time of the latest grant; after a restart, assumed to be the start time
- * @param pausedUntil the time until which this voter refuses to vote if the persistent state contains a pause; otherwise
- *     the time at which the last pause ended
+ * @param pausedUntil the time until which this voter refuses to vote if the persistent state contains a pause;
+ *     otherwise the time at which the last pause ended
  */
-record VotingState(VoterState voterState, Optional<NodeId> promisedTo, long grantedEpoch, long grantedAt, long pausedUntil) {
+record VotingState(
+        VoterState voterState, Optional<NodeId> promisedTo, long grantedEpoch, long grantedAt, long pausedUntil) {
     /** Returns the state of a voter that is starting or restarting. */
     static VotingState started(VoterState voterState, long now) {
         return new VotingState(

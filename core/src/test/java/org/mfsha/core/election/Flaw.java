@@ -249,7 +249,8 @@ public enum Flaw {
     void onStart(NodeState state) {}
 
     private static VotingState with(VotingState voter, VoterState voterState) {
-        return new VotingState(voterState, voter.promisedTo(), voter.grantedEpoch(), voter.grantedAt(), voter.pausedUntil());
+        return new VotingState(
+                voterState, voter.promisedTo(), voter.grantedEpoch(), voter.grantedAt(), voter.pausedUntil());
     }
 
     private static Promise withLastGrant(Promise promise, LastGrant grant) {
