@@ -85,22 +85,18 @@ public final class GuardedMaster implements AutoCloseable {
     }
 
     /**
-     * Starts a guard and its mfsmaster.
+     * Takes control of a guard that has just been started.
      *
-     * @param command the guard's command line
      * @param log the file that mfsmaster's output is appended to
      * @param virtualIpRemover removes the virtual IP if the guard itself is killed
      */
-    public static GuardedMaster start(List<String> command, Path log, VirtualIpRemover virtualIpRemover)
-            throws IOException {
-        return start(command, log, virtualIpRemover, SUSPEND_TIMEOUT);
+    static GuardedMaster attach(Process guard, Path log, VirtualIpRemover virtualIpRemover) {
+        return attach(guard, log, virtualIpRemover, SUSPEND_TIMEOUT);
     }
 
-    /** Starts a guard and its mfsmaster with a custom timeout for {@link #suspend}. */
-    static GuardedMaster start(
-            List<String> command, Path log, VirtualIpRemover virtualIpRemover, Duration suspendTimeout)
-            throws IOException {
-        var master = new GuardedMaster(MasterProgram.processBuilder(command).start(), virtualIpRemover, suspendTimeout);
+    /** Takes control of a guard, with a custom timeout for {@link #suspend}. */
+    static GuardedMaster attach(Process guard, Path log, VirtualIpRemover virtualIpRemover, Duration suspendTimeout) {
+        var master = new GuardedMaster(guard, virtualIpRemover, suspendTimeout);
         Thread.ofPlatform().daemon().name("guard-events").start(master::readEvents);
         Thread.ofPlatform()
                 .daemon()

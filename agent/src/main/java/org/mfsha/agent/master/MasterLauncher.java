@@ -21,6 +21,8 @@ import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.storage.Ownership;
+import org.mfsha.linux.gate.Gate;
+import org.mfsha.linux.gate.ReadGate;
 import org.mfsha.moosefs.config.ChangelogSaveMode;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterUser;
@@ -55,6 +57,7 @@ public final class MasterLauncher {
     private final Path runDirectory;
     private final RunFiles files;
     private final BooleanSupplier unmanagedMasterServing;
+    private final Kernel kernel;
     private final MasterProgram program;
     private final ConfigStore configStore;
     private final ConfigValidator validator;
@@ -69,13 +72,38 @@ public final class MasterLauncher {
     private volatile Optional<Path> replicationEnabledDir = Optional.empty();
     private volatile String version = "";
 
+    /** The privileged operations that a standby needs. Unit tests replace them. */
+    public interface Kernel {
+        /** Starts a guard with the given command line. */
+        Process startGuard(List<String> command) throws IOException;
+
+        /** Creates a gate for a changelog file; see {@link ReadGate#open}. */
+        Gate openGate(Path changelog) throws IOException;
+
+        /** Returns the production implementation. */
+        static Kernel ofThisHost() {
+            return new Kernel() {
+                @Override
+                public Process startGuard(List<String> command) throws IOException {
+                    return MasterProgram.processBuilder(command).start();
+                }
+
+                @Override
+                public Gate openGate(Path changelog) throws IOException {
+                    return ReadGate.open(changelog);
+                }
+            };
+        }
+    }
+
     /**
      * @param config the configuration of a candidate
      * @param runDirectory the directory for generated configuration files and logs
      * @param unmanagedMasterServing reports whether an unmanaged mfsmaster is serving at the virtual IP on this host. If so, the
      *     virtual IP is left in place until an mfsmaster started by this launcher serves.
      */
-    public MasterLauncher(Config config, Path runDirectory, BooleanSupplier unmanagedMasterServing) {
+    public MasterLauncher(Config config, Path runDirectory, BooleanSupplier unmanagedMasterServing, Kernel kernel) {
+        this.kernel = kernel;
         this.config = config;
         this.virtualIpConfig = config.virtualIp().orElseThrow();
         this.runDirectory = runDirectory;
@@ -144,6 +172,11 @@ public final class MasterLauncher {
         }
     }
 
+    /** Creates the gate for a replica's changelog. Must precede {@link #launchStandby}. */
+    public Gate openGate(Path changelog) throws IOException {
+        return kernel.openGate(changelog);
+    }
+
     /** Starts an mfsmaster that loads a replica and then blocks at the gate on the replica's changelog. */
     public GuardedMaster launchStandby(Path replicaDir) throws IOException {
         new EmergencySaves(Path.of("/"), user()).hide();
@@ -173,7 +206,7 @@ public final class MasterLauncher {
                 "-c",
                 cfg.toString(),
                 "start"));
-        return GuardedMaster.start(List.copyOf(command), files.log(replicaDir), this::removeStaleVirtualIp);
+        return GuardedMaster.attach(kernel.startGuard(command), files.log(replicaDir), this::removeStaleVirtualIp);
     }
 
     /**

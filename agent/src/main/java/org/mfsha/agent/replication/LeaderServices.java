@@ -159,7 +159,7 @@ final class LeaderServices {
         master.onGuardSuspended(events::guardSuspended);
         long epoch = start.lineage().epoch();
         boolean listening = false;
-        Recovery recovery = Recovery.prepare(virtualIp.clientEndpoint(), predecessor(start), settings);
+        Recovery recovery = Recovery.prepare(virtualIp, predecessor(start), settings);
         start.phases().endPhase("prepare-proxy");
         try {
             // An unmanaged predecessor may have reloaded files that were edited after this agent had read them.

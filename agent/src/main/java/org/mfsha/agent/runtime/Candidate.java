@@ -59,7 +59,8 @@ final class Candidate implements AutoCloseable {
         this.maintenance = Maintenance.open(
                 dataPath.resolve("maintenance"), config.cluster().self().name());
         this.unmanagedMaster = new UnmanagedMaster(config);
-        var launcher = new MasterLauncher(config, dataPath.resolve("run"), unmanagedMaster::isRunning);
+        var launcher = new MasterLauncher(
+                config, dataPath.resolve("run"), unmanagedMaster::isRunning, MasterLauncher.Kernel.ofThisHost());
         this.virtualIpMonitor = new VirtualIpMonitor(
                 virtualIpConfig,
                 virtualIp,

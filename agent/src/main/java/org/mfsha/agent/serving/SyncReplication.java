@@ -100,14 +100,8 @@ final class SyncReplication implements AutoCloseable {
         this.virtualIp = virtualIp;
         this.context = context;
         this.mode = mode;
-        this.replyQueue = ReplyQueue.open(directory.resolve("changelog.0.mfs"), nextVersion);
-        try {
-            virtualIp.setReplyQueue(Optional.of(replyQueue)); // No reply is released before the first decision below.
-        } catch (IOException e) {
-            replyQueue.stop();
-            replyQueue.close();
-            throw e;
-        }
+        // No reply is released before the first decision below.
+        this.replyQueue = virtualIp.queueReplies(directory.resolve("changelog.0.mfs"), nextVersion);
         try (ReplyQueue.Lock lock = replyQueue.lock()) {
             this.standbys = new SynchronousStandbys(
                     mode, ACK_TIMEOUT.toNanos(), firstUnackedVersion.orElse(lock.nextVersion()));
@@ -350,7 +344,7 @@ final class SyncReplication implements AutoCloseable {
         closed.countDown();
         replyQueue.stop();
         try {
-            virtualIp.setReplyQueue(Optional.empty());
+            virtualIp.stopQueuingReplies();
         } finally { // If the rule remains, it accepts all packets once the queue has no listener.
             replyQueue.close();
         }

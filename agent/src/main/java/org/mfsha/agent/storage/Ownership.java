@@ -20,8 +20,9 @@ import org.mfsha.moosefs.config.MasterUser;
  *
  * @param user the owner of mfsmaster's files
  * @param group the group of mfsmaster's files
+ * @param agentUser the owner of the agent's directories; root, except in unit tests
  */
-public record Ownership(UserPrincipal user, GroupPrincipal group) {
+public record Ownership(UserPrincipal user, GroupPrincipal group, UserPrincipal agentUser) {
     private static final int SET_GROUP_ID = 02000;
 
     /**
@@ -33,7 +34,8 @@ public record Ownership(UserPrincipal user, GroupPrincipal group) {
         UserPrincipalLookupService names = Path.of("/").getFileSystem().getUserPrincipalLookupService();
         return new Ownership(
                 lookup("user", user, names::lookupPrincipalByName),
-                lookup("group", group, names::lookupPrincipalByGroupName));
+                lookup("group", group, names::lookupPrincipalByGroupName),
+                root());
     }
 
     /** Resolves the user and group of mfsmaster's account. */
@@ -57,10 +59,10 @@ public record Ownership(UserPrincipal user, GroupPrincipal group) {
         }
     }
 
-    /** Changes the owner of a directory to root and grants read access only to mfsmaster's group. */
+    /** Changes the owner of a directory to the agent's user and grants read access only to mfsmaster's group. */
     public void restrictAccess(Path directory) throws IOException {
         PosixFileAttributeView view = Files.getFileAttributeView(directory, PosixFileAttributeView.class);
-        view.setOwner(root());
+        view.setOwner(agentUser);
         view.setGroup(group);
         view.setPermissions(PosixFilePermissions.fromString("rwxr-x---"));
     }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -73,9 +72,9 @@ class GuardedMasterTest {
     @Test
     void doesNotKillGuardThatAcknowledgesSuspend() throws Exception {
         String script = "read suspend; echo suspended command; read more; echo exited code 3";
-        List<String> command = List.of("sh", "-c", script);
-        try (GuardedMaster master = GuardedMaster.start(
-                command, directory.resolve("log"), removals::incrementAndGet, Duration.ofSeconds(30))) {
+        Process guard = new ProcessBuilder("sh", "-c", script).start();
+        try (GuardedMaster master = GuardedMaster.attach(
+                guard, directory.resolve("log"), removals::incrementAndGet, Duration.ofSeconds(30))) {
             master.suspend().get(30, TimeUnit.SECONDS);
             master.reload();
 
@@ -103,6 +102,6 @@ class GuardedMasterTest {
     }
 
     private GuardedMaster start(String script, Path log) throws Exception {
-        return GuardedMaster.start(List.of("sh", "-c", script), log, removals::incrementAndGet);
+        return GuardedMaster.attach(new ProcessBuilder("sh", "-c", script).start(), log, removals::incrementAndGet);
     }
 }

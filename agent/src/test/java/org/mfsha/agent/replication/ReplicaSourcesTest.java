@@ -29,6 +29,7 @@ import org.mfsha.agent.config.NodeKind;
 import org.mfsha.agent.config.TimingConfig;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.master.MasterLauncher;
+import org.mfsha.agent.master.MasterLauncher.Kernel;
 import org.mfsha.agent.storage.Ownership;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.core.NodeId;
@@ -100,7 +101,7 @@ final class ReplicaSourcesTest {
                 List.of());
         var builder = new ReplicaBuilder(
                 new ReplicaDirStore(directory.resolve("data"), Ownership.of("daemon", "daemon")),
-                new MasterLauncher(config, directory, () -> false),
+                new MasterLauncher(config, directory, () -> false, Kernel.ofThisHost()),
                 new LogFetchClient((_, _, _) -> {
                     throw new IOException("request to the leader");
                 }));

@@ -16,7 +16,7 @@ import org.mfsha.linux.EventDescriptor;
  * the named process blocks, and only at the end of the file. Reads by the current process are always allowed. If the
  * current process dies, the kernel allows all reads.
  */
-public final class ReadGate implements AutoCloseable {
+public final class ReadGate implements Gate {
     private final FileChannel file;
     private final EventDescriptor wakeup;
     private final GateState state;
@@ -45,34 +45,23 @@ public final class ReadGate implements AutoCloseable {
         return new ReadGate(file, wakeup, state, thread);
     }
 
-    /**
-     * Sets the process to hold, by its PID in this process's PID namespace. Reads by all other processes are allowed
-     * from now on.
-     */
+    @Override
     public void hold(long pid) throws IOException {
         state.watch(pid);
         wakeup.signal();
     }
 
-    /**
-     * Waits until the process is blocked at the current end of the file.
-     *
-     * @return false if the timeout expired or the gate was released
-     * @throws IOException if the gate has failed and therefore no longer holds the process
-     */
+    @Override
     public boolean awaitHeld(Duration timeout) throws IOException, InterruptedException {
         return state.awaitHeldAt(file::size, timeout);
     }
 
-    /**
-     * Notifies the gate that complete lines were appended. A blocked read proceeds if its position is now before the
-     * end of the file.
-     */
+    @Override
     public void notifyAppended() throws IOException {
         wakeup.signal();
     }
 
-    /** Permanently allows all reads. The blocked read then reaches the end of the file. */
+    @Override
     public void release() throws IOException {
         state.release();
         wakeup.signal();

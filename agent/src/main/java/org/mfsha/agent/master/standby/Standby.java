@@ -17,7 +17,7 @@ import org.mfsha.agent.storage.RejectedEntries;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
-import org.mfsha.linux.gate.ReadGate;
+import org.mfsha.linux.gate.Gate;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.MetadataFile;
@@ -48,7 +48,7 @@ public final class Standby implements ChangelogSink, AutoCloseable {
     private final ChangelogFile changelog;
     private final ReplayFilter filter;
     private final TakeoverEntries takeoverEntries;
-    private final ReadGate gate;
+    private final Gate gate;
     private final GuardedMaster master;
     private final long pid;
     private final Instant loadedAt = Instant.now();
@@ -65,7 +65,7 @@ public final class Standby implements ChangelogSink, AutoCloseable {
             ChangelogFile changelog,
             ReplayFilter filter,
             TakeoverEntries takeoverEntries,
-            ReadGate gate,
+            Gate gate,
             GuardedMaster master,
             long pid) {
         this.replica = replica;
@@ -94,11 +94,11 @@ public final class Standby implements ChangelogSink, AutoCloseable {
         filter.applyTo(replica.changelog(), lines::accept);
         store.chownToMaster(replica.directory());
         ChangelogFile changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion());
-        ReadGate gate = null;
+        Gate gate = null;
         GuardedMaster master = null;
         boolean loaded = false;
         try {
-            gate = ReadGate.open(replica.changelog());
+            gate = launcher.openGate(replica.changelog());
             master = launcher.launchStandby(replica.directory());
             long pid = master.awaitPid(START_TIMEOUT);
             gate.hold(pid);
@@ -118,7 +118,7 @@ public final class Standby implements ChangelogSink, AutoCloseable {
         }
     }
 
-    private static void awaitHeld(ReadGate gate, GuardedMaster master, ReplicaDir replica, RejectedEntries failures)
+    private static void awaitHeld(Gate gate, GuardedMaster master, ReplicaDir replica, RejectedEntries failures)
             throws IOException, InterruptedException {
         while (!gate.awaitHeld(CHECK_INTERVAL)) {
             if (master.exited().isDone()) {

@@ -18,6 +18,7 @@ import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.cluster.status.RecoveryStatus.Phase;
 import org.mfsha.agent.config.MasterConfig;
+import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.linux.net.TransparentProxy;
@@ -87,8 +88,8 @@ public final class Recovery implements AutoCloseable {
     private volatile Optional<String> proxyFailure = Optional.empty();
     private volatile Optional<Duration> duration = Optional.empty();
 
-    private Recovery(InetSocketAddress master, Predecessor predecessor, MasterConfig config) {
-        this.master = master;
+    private Recovery(VirtualIp virtualIp, Predecessor predecessor, MasterConfig config) {
+        this.master = virtualIp.clientEndpoint();
         this.formerClients = predecessor.clients();
         this.awaitedChunkservers = predecessor.chunkservers().stream()
                 .filter(connection -> !predecessor
@@ -107,7 +108,7 @@ public final class Recovery implements AutoCloseable {
                                 names("client", formerClients, predecessor.lostHost()))
                         .toList(),
                 () -> connectedPeers(config.ports().chunkservers()));
-        this.interceptor = intercept();
+        this.interceptor = intercept(virtualIp);
     }
 
     private static Stream<String> names(String kind, List<ClientConnection> connections, Set<String> excluded) {
@@ -134,8 +135,8 @@ public final class Recovery implements AutoCloseable {
     }
 
     /** Starts intercepting connections to mfsmaster's client port. The connections are held until {@link #start}. */
-    public static Recovery prepare(InetSocketAddress master, Predecessor predecessor, MasterConfig config) {
-        return new Recovery(master, predecessor, config);
+    public static Recovery prepare(VirtualIp virtualIp, Predecessor predecessor, MasterConfig config) {
+        return new Recovery(virtualIp, predecessor, config);
     }
 
     /** Loads and links the code that {@link #prepare} needs, so that this does not delay a takeover. */
@@ -148,9 +149,9 @@ public final class Recovery implements AutoCloseable {
         }
     }
 
-    private Optional<Interceptor> intercept() {
+    private Optional<Interceptor> intercept(VirtualIp virtualIp) {
         try {
-            return Optional.of(new Interceptor.Transparent(TransparentProxy.open(master)));
+            return Optional.of(new Interceptor.Transparent(virtualIp.interceptClients()));
         } catch (IOException e) {
             proxyFailed(e);
             return Optional.empty();

@@ -31,6 +31,7 @@ import org.mfsha.agent.config.NodeKind;
 import org.mfsha.agent.config.TimingConfig;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.master.MasterLauncher;
+import org.mfsha.agent.master.MasterLauncher.Kernel;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.FileDescriptor;
@@ -84,7 +85,7 @@ public final class PrivateHost implements AutoCloseable {
                     root.resolve("mfsmaster.cfg"),
                     "WORKING_USER = mfs\nWORKING_GROUP = mfs\nEXPORTS_FILENAME = " + root + "/exports\n");
             config = config(Path.of(System.getenv().getOrDefault("MFSHA_MOOSEFS", "/"), "usr/sbin/mfsmaster"));
-            launcher = new MasterLauncher(config, root.resolve("data/run"), () -> false);
+            launcher = new MasterLauncher(config, root.resolve("data/run"), () -> false, Kernel.ofThisHost());
             store = new ReplicaDirStore(root.resolve("data"), launcher.ownership());
         } catch (IOException | RuntimeException e) {
             close();
@@ -128,7 +129,7 @@ public final class PrivateHost implements AutoCloseable {
         Path program = root.resolve("silent-mfsmaster");
         Files.writeString(program, "#!/bin/sh\nexec " + config.master().program() + " \"$@\" 2>/dev/null\n");
         execute("chmod", "755", program.toString());
-        return new MasterLauncher(config(program), root.resolve("data/run"), () -> false);
+        return new MasterLauncher(config(program), root.resolve("data/run"), () -> false, Kernel.ofThisHost());
     }
 
     /**
@@ -136,7 +137,7 @@ public final class PrivateHost implements AutoCloseable {
      * serving.
      */
     public MasterLauncher launcherForAdoption() {
-        return new MasterLauncher(config, root.resolve("data/run"), () -> true);
+        return new MasterLauncher(config, root.resolve("data/run"), () -> true, Kernel.ofThisHost());
     }
 
     /** Runs test code on a thread inside the namespace. */

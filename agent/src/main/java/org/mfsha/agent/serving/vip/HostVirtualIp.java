@@ -1,0 +1,478 @@
+package org.mfsha.agent.serving.vip;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.mfsha.agent.cluster.KnownConnections;
+import org.mfsha.agent.cluster.codec.ClientConnection;
+import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.linux.BootClock;
+import org.mfsha.linux.net.ArpSocket;
+import org.mfsha.linux.net.Firewall;
+import org.mfsha.linux.net.HostedNetworks;
+import org.mfsha.linux.net.InterfaceAddresses;
+import org.mfsha.linux.net.Listeners;
+import org.mfsha.linux.net.ReplyQueue;
+import org.mfsha.linux.net.TcpConnections;
+import org.mfsha.linux.net.TcpTickle;
+import org.mfsha.linux.net.TransparentProxy;
+import org.mfsha.moosefs.config.MasterPorts;
+
+/** Implements {@link VirtualIp} with the sockets and the firewall of this host. Thread-safe. */
+final class HostVirtualIp implements VirtualIp {
+    private static final Logger LOG = System.getLogger(HostVirtualIp.class.getName());
+    /**
+     * The delays between repetitions of an announcement. A switch may be slow to learn the new location, and packets
+     * can be lost.
+     */
+    private static final long[] REPEAT_MILLIS = {30, 70, 150, 250, 500, 1_000, 2_000};
+
+    private static final long RELEASE_POLL_MILLIS = 10;
+
+    /** After this time mfsmount has closed a silent connection itself (mastercomm.c, 4.57.5). */
+    private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(10);
+
+    /** The discard port (RFC 863). Normally nothing listens on it, and a stray ACK would be harmless anyway. */
+    private static final int DISCARD_PORT = 9;
+
+    private final VirtualIpConfig config;
+    private final MasterPorts ports;
+    private final Firewall firewall;
+    private final KnownConnections knownConnections;
+    private Set<Firewall.Rule> rules = EnumSet.noneOf(Firewall.Rule.class);
+    private final AtomicReference<CountDownLatch> currentTask = new AtomicReference<>(new CountDownLatch(0));
+
+    /** The connections that this node has tickled since it started to serve. */
+    private volatile List<ClientConnection> tickled = List.of();
+
+    /** The connections from hosted networks that the firewall resets once the virtual IP has left this host. */
+    private volatile List<ClientConnection> hosted = List.of();
+
+    private volatile ConnectionCache cachedConnections = new ConnectionCache("", List.of());
+
+    /**
+     * The cached result of a connection scan.
+     *
+     * @param changeToken the value of {@link TcpConnections#changeToken} just before the scan
+     */
+    private record ConnectionCache(String changeToken, List<ClientConnection> connections) {}
+
+    private HostVirtualIp(
+            VirtualIpConfig config, MasterPorts ports, Firewall firewall, KnownConnections knownConnections) {
+        this.config = config;
+        this.ports = ports;
+        this.firewall = firewall;
+        this.knownConnections = knownConnections;
+    }
+
+    static VirtualIp open(VirtualIpConfig config, MasterPorts ports, KnownConnections knownConnections)
+            throws IOException {
+        var filtered = new Firewall.Ports(ports.metaloggers(), ports.chunkservers(), ports.clients());
+        Firewall firewall = Firewall.open(config.address(), filtered);
+        var virtualIp = new HostVirtualIp(config, ports, firewall, knownConnections);
+        try {
+            TransparentProxy.removeRules(virtualIp.clientEndpoint());
+        } catch (IOException e) {
+            LOG.log(
+                    Level.WARNING,
+                    "could not remove the recovery proxy rules left by an earlier agent: {0}",
+                    e.getMessage());
+        }
+        return virtualIp;
+    }
+
+    @Override
+    public boolean hasLink() throws IOException {
+        return InterfaceAddresses.hasLink(config.interfaceName());
+    }
+
+    @Override
+    public String linkDownMessage() {
+        return "interface " + config.interfaceName() + " for the virtual IP has no link, so clients cannot reach it";
+    }
+
+    @Override
+    public MasterPorts ports() {
+        return ports;
+    }
+
+    @Override
+    public InetSocketAddress clientEndpoint() {
+        return endpoint(ports.clients());
+    }
+
+    private InetSocketAddress endpoint(int port) {
+        return new InetSocketAddress(config.address(), port);
+    }
+
+    @Override
+    public Optional<String> portsInUse() throws IOException {
+        // The metalogger port may be bound to any address of this host.
+        Set<Integer> used = TcpConnections.listening(Set.of(ports.metaloggers()));
+        used.addAll(TcpConnections.listening(ports.all(), config.address()));
+        return used.isEmpty()
+                ? Optional.empty()
+                : Optional.of("another program, probably an unmanaged mfsmaster, is listening on ports " + used
+                        + " of this host: stop it (systemctl mask --now moosefs-master)");
+    }
+
+    @Override
+    public boolean isListening(long pid) throws IOException {
+        return !TcpConnections.listening(Set.of(ports.clients()), config.address())
+                        .isEmpty()
+                && Listeners.mayListen(pid, ports.clients());
+    }
+
+    @Override
+    public void announce() {
+        var cancelled = new CountDownLatch(1);
+        currentTask.getAndSet(cancelled).countDown();
+        try {
+            if (!isAssignedLocally()) {
+                return; // Announcing it would divert the clients from the host that has it.
+            }
+        } catch (IOException e) {
+            LOG.log(
+                    Level.WARNING,
+                    "could not read the addresses of the network interface; the virtual IP is not announced",
+                    e);
+            return;
+        }
+        // Include the connections tickled earlier: their clients may have missed the tickle and not reconnected yet.
+        List<ClientConnection> connections = Stream.concat(knownConnections.all().stream(), tickled.stream())
+                .distinct()
+                .toList();
+        tickled = connections;
+        announceOnce(connections);
+        LOG.log(
+                Level.INFO,
+                "announced virtual IP {0} and sent tickle ACKs to {1} connections",
+                config.cidr(),
+                connections.size());
+        Thread.ofVirtual().name("announce").start(() -> repeatAnnouncement(connections, cancelled));
+    }
+
+    @Override
+    public void stopAnnouncing() {
+        tickled = List.of();
+        var cancelled = new CountDownLatch(1);
+        currentTask.getAndSet(cancelled).countDown();
+        List<ClientConnection> connections = hosted;
+        if (!connections.isEmpty()) {
+            Thread.ofVirtual().name("reset-hosted").start(() -> resetHosted(connections, cancelled));
+        }
+    }
+
+    /**
+     * Tickles the hosted connections after the guard has removed the virtual IP. A client responds to at most one
+     * tickle per 500 ms (net.ipv4.tcp_invalid_ratelimit), so an earlier tickle would delay its reset.
+     */
+    private void resetHosted(List<ClientConnection> connections, CountDownLatch cancelled) {
+        try {
+            long deadline = BootClock.nanos() + RELEASE_TIMEOUT.toNanos();
+            while (isAssignedLocally() && BootClock.nanos() < deadline) {
+                if (cancelled.await(RELEASE_POLL_MILLIS, TimeUnit.MILLISECONDS)) {
+                    return;
+                }
+            }
+            tickle(connections);
+            for (long delay : REPEAT_MILLIS) {
+                if (cancelled.await(delay, TimeUnit.MILLISECONDS)) {
+                    return;
+                }
+                tickle(connections);
+            }
+            removeHostedRules(cancelled);
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not reset the connections of containers on this host", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private synchronized void removeHostedRules(CountDownLatch cancelled) throws IOException {
+        if (cancelled.getCount() > 0) {
+            setHosted(List.of());
+            firewall.apply(rules);
+        }
+    }
+
+    private void setHosted(List<ClientConnection> connections) {
+        hosted = connections;
+        firewall.resetAfterRelease(peers(connections));
+    }
+
+    private static Set<InetSocketAddress> peers(List<ClientConnection> connections) {
+        return connections.stream().map(ClientConnection::client).collect(Collectors.toSet());
+    }
+
+    private boolean isAssignedLocally() throws IOException {
+        return InterfaceAddresses.has(config.interfaceName(), config.address());
+    }
+
+    private void repeatAnnouncement(List<ClientConnection> connections, CountDownLatch cancelled) {
+        try {
+            for (long delay : REPEAT_MILLIS) {
+                if (cancelled.await(delay, TimeUnit.MILLISECONDS) || !isAssignedLocally()) {
+                    return;
+                }
+                announceOnce(connections);
+            }
+        } catch (IOException e) {
+            LOG.log(
+                    Level.WARNING,
+                    "could not read the addresses of the network interface; stopped announcing the virtual IP",
+                    e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void announceOnce(List<ClientConnection> connections) {
+        if (!config.isRouted()) {
+            announceToNeighbours(connections);
+        }
+        tickle(connections);
+    }
+
+    private void tickle(List<ClientConnection> connections) {
+        for (ClientConnection connection : connections) {
+            try {
+                TcpTickle.send(endpoint(connection.port()), connection.client());
+            } catch (IOException e) {
+                // A client that is unreachable now detects the broken connection later by itself.
+                LOG.log(Level.DEBUG, () -> "could not send a tickle ACK to " + connection + ": " + e.getMessage());
+            }
+        }
+    }
+
+    private void announceToNeighbours(List<ClientConnection> connections) {
+        try (ArpSocket arp = ArpSocket.open(config.interfaceName())) {
+            arp.announce(config.address());
+            arp.announceTo(hosts(connections), config.address());
+        } catch (IOException e) {
+            LOG.log(Level.ERROR, "could not send the gratuitous ARP for the virtual IP", e);
+        }
+    }
+
+    private static Set<Inet4Address> hosts(List<ClientConnection> connections) {
+        return connections.stream()
+                .map(connection -> connection.client().getAddress())
+                .filter(Inet4Address.class::isInstance)
+                .map(Inet4Address.class::cast)
+                .collect(Collectors.toSet());
+    }
+
+    @Override
+    public List<ClientConnection> established() throws IOException {
+        String changeToken = TcpConnections.changeToken();
+        ConnectionCache cached = cachedConnections;
+        if (!cached.changeToken().equals(changeToken)) {
+            cached = new ConnectionCache(changeToken, scanConnections());
+            cachedConnections = cached;
+        }
+        return cached.connections();
+    }
+
+    private List<ClientConnection> scanConnections() throws IOException {
+        return TcpConnections.established(config.address(), ports.all()).stream()
+                .filter(pair -> !pair.remote().getAddress().isLoopbackAddress()) // The agent's own probes.
+                .filter(pair -> !TransparentProxy.isUpstreamPort(pair.remote().getPort()))
+                .map(pair -> new ClientConnection(pair.remote(), pair.local().getPort()))
+                .filter(connection -> !connection.client().getAddress().equals(config.address()))
+                .toList();
+    }
+
+    @Override
+    public void warmUp() throws IOException {
+        InetSocketAddress discard = new InetSocketAddress(InetAddress.getLoopbackAddress(), DISCARD_PORT);
+        TcpTickle.send(discard, discard);
+    }
+
+    @Override
+    public synchronized void applyNonBlockingRules() throws IOException {
+        rules = EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE);
+        firewall.dropUnqueuedReplies(false);
+        firewall.apply(rules);
+    }
+
+    @Override
+    public synchronized void prepareTakeover() throws IOException {
+        firewall.suppressResetsTo(Set.of());
+        rules = EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE);
+        firewall.apply(rules);
+    }
+
+    @Override
+    public synchronized void suppressResetsTo(List<ClientConnection> connections) throws IOException {
+        firewall.suppressResetsTo(peers(connections));
+        HostedNetworks networks = HostedNetworks.read(config.interfaceName());
+        setHosted(connections.stream()
+                .filter(connection ->
+                        networks.of(connection.client().getAddress()).isPresent())
+                .toList());
+        try {
+            firewall.apply(rules);
+        } catch (IOException e) {
+            if (!hosted.isEmpty()) { // A kernel without reject or fib must still get all other rules.
+                setHosted(List.of());
+                applyAgain(e);
+            }
+            throw e;
+        }
+    }
+
+    @Override
+    public synchronized void restoreRules() throws IOException {
+        if (!firewall.isInstalled()) {
+            firewall.apply(rules);
+            LOG.log(
+                    Level.WARNING,
+                    "the nftables table of mfsha was missing, probably because the ruleset was flushed; restored it");
+        }
+    }
+
+    @Override
+    public TransparentProxy interceptClients() throws IOException {
+        return TransparentProxy.open(clientEndpoint());
+    }
+
+    @Override
+    public ReplyQueue queueReplies(Path changelog, long nextVersion) throws IOException {
+        ReplyQueue queue = ReplyQueue.open(changelog, nextVersion);
+        try {
+            setReplyQueue(Optional.of(queue));
+        } catch (IOException e) {
+            queue.stop();
+            queue.close();
+            throw e;
+        }
+        return queue;
+    }
+
+    @Override
+    public void stopQueuingReplies() throws IOException {
+        setReplyQueue(Optional.empty());
+    }
+
+    private synchronized void setReplyQueue(Optional<ReplyQueue> queue) throws IOException {
+        firewall.queueReplies(queue);
+        try {
+            firewall.apply(rules);
+        } catch (IOException e) {
+            // The rule may have been applied despite the error, and it would let replies pass once the queue is closed.
+            firewall.queueReplies(Optional.empty());
+            applyAgain(e);
+            throw e;
+        }
+    }
+
+    private void applyAgain(IOException original) {
+        try {
+            firewall.apply(rules);
+        } catch (IOException e) {
+            original.addSuppressed(e);
+        }
+    }
+
+    @Override
+    public synchronized void dropUnqueuedReplies(boolean drop) throws IOException {
+        if (firewall.dropUnqueuedReplies(drop)) {
+            firewall.apply(rules);
+        }
+    }
+
+    @Override
+    public synchronized void blockClients() throws IOException {
+        rules.add(Firewall.Rule.BLOCK_INCOMING);
+        firewall.apply(rules);
+    }
+
+    @Override
+    public synchronized void blockClientsUntilTakeover() throws IOException {
+        rules = EnumSet.allOf(Firewall.Rule.class);
+        firewall.apply(rules);
+    }
+
+    @Override
+    public synchronized void unblockClients() throws IOException {
+        if (rules.contains(Firewall.Rule.BLOCK_INCOMING)) {
+            Set<Firewall.Rule> remaining = EnumSet.copyOf(rules);
+            remaining.remove(Firewall.Rule.BLOCK_INCOMING);
+            firewall.apply(remaining); // Update the field only on success, so that a retry applies the change again.
+            rules = remaining;
+        }
+    }
+
+    @Override
+    public boolean freePorts() throws IOException {
+        for (int port : ports.all()) {
+            TcpConnections.stopListening(endpoint(port));
+        }
+        return portsInUse().isEmpty();
+    }
+
+    @Override
+    public List<ClientConnection> destroyConnections() throws IOException {
+        List<ClientConnection> connections = established().stream()
+                .sorted(Comparator.comparingInt(ClientConnection::port))
+                .toList();
+        for (ClientConnection connection : connections) {
+            TcpConnections.destroy(endpoint(connection.port()), connection.client());
+        }
+        return connections;
+    }
+
+    @Override
+    public Optional<String> probeOwner(Duration timeout) throws IOException {
+        if (config.isRouted()) {
+            return Optional.empty();
+        }
+        try (ArpSocket arp = ArpSocket.open(config.interfaceName())) {
+            return arp.probe(config.address(), timeout).map(Object::toString);
+        }
+    }
+
+    @Override
+    public Optional<String> nextClaim(Duration timeout) throws IOException {
+        try (ArpSocket arp = ArpSocket.open(config.interfaceName())) {
+            return arp.nextClaim(config.address(), timeout)
+                    .map(claim -> claim.owner().toString());
+        }
+    }
+
+    @Override
+    public boolean defend() throws IOException {
+        if (!isAssignedLocally()) {
+            return false;
+        }
+        try (ArpSocket arp = ArpSocket.open(config.interfaceName())) {
+            arp.announce(config.address());
+        }
+        return true;
+    }
+
+    @Override
+    public synchronized void close() throws IOException {
+        currentTask.get().countDown();
+        if (!hosted.isEmpty()) {
+            tickle(hosted); // Last chance: the rule that resets these connections is about to be deleted.
+        }
+        firewall.close();
+    }
+}

@@ -1,0 +1,391 @@
+package org.mfsha.agent.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.DatagramSocket;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import org.mfsha.agent.backup.archive.ArchiveFixtures;
+import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.CurrentView;
+import org.mfsha.agent.cluster.EventQueue;
+import org.mfsha.agent.cluster.KnownConnections;
+import org.mfsha.agent.cluster.Members;
+import org.mfsha.agent.cluster.MessageDispatcher;
+import org.mfsha.agent.cluster.Network;
+import org.mfsha.agent.cluster.PauseTracker;
+import org.mfsha.agent.cluster.PeerFilter;
+import org.mfsha.agent.cluster.PeerTable;
+import org.mfsha.agent.cluster.RecoveryTracker;
+import org.mfsha.agent.cluster.TakeoverHistory;
+import org.mfsha.agent.cluster.Views;
+import org.mfsha.agent.cluster.crypto.ClusterKey;
+import org.mfsha.agent.cluster.transport.Await;
+import org.mfsha.agent.config.Addresses;
+import org.mfsha.agent.config.ArchiveConfig;
+import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.ElectionMode;
+import org.mfsha.agent.config.HooksConfig;
+import org.mfsha.agent.config.HttpConfig;
+import org.mfsha.agent.config.LocalConfig;
+import org.mfsha.agent.config.MasterConfig;
+import org.mfsha.agent.config.Node;
+import org.mfsha.agent.config.NodeKind;
+import org.mfsha.agent.config.SettingsFile;
+import org.mfsha.agent.config.TimingConfig;
+import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.agent.master.MasterLauncher;
+import org.mfsha.agent.replication.ReplicaController;
+import org.mfsha.agent.replication.ReplicaModule;
+import org.mfsha.agent.replication.UnmanagedMaster;
+import org.mfsha.agent.storage.ElectionSettings;
+import org.mfsha.agent.storage.Ownership;
+import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.core.MemberSet;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.history.EpochRecord;
+import org.mfsha.core.history.Lineage;
+import org.mfsha.core.history.Position;
+import org.mfsha.core.protocol.Action;
+import org.mfsha.core.protocol.Event;
+import org.mfsha.core.protocol.Message;
+import org.mfsha.core.protocol.ReplicaStatus;
+import org.mfsha.core.replica.SynchronousStandbys;
+import org.mfsha.linux.BootClock;
+import org.mfsha.linux.gate.Gate;
+import org.mfsha.moosefs.config.MasterPorts;
+import org.mfsha.moosefs.wire.Packet;
+
+/**
+ * A candidate with a hot standby, whose guard, gate, mfsmaster and virtual IP are fakes. Needs no privileges. The test
+ * takes the place of the core: it executes actions on its own thread and reads the resulting events.
+ */
+final class CandidateFixture implements AutoCloseable {
+    static final NodeId SELF = new NodeId("m2");
+    static final NodeId PREVIOUS_LEADER = new NodeId("m1");
+
+    /** The lineage of the standby: epoch 1. */
+    static final Lineage BEFORE = ArchiveFixtures.lineage(1);
+
+    /** The version that follows the standby's last entry. */
+    static final long END = 11;
+
+    /** Makes the takeover append an entry that disconnects this session. */
+    private static final String SESSION = "SESADD(#1,1,0,0000,0,0,999,999,1,9,0,1,0x0,167772161,%2Fmnt):1";
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    final CallLog calls = new CallLog();
+    final KnownConnections knownConnections = new KnownConnections();
+    final List<Message> sent = new CopyOnWriteArrayList<>();
+    final FakeVirtualIp virtualIp;
+    final ReplicaDirStore store;
+    final MasterLauncher launcher;
+    final Cluster cluster;
+    final ReplicaController replica;
+
+    /** The guard that was started last. */
+    volatile FakeGuard guard;
+
+    /** Whether mfsmaster reports that it is listening as soon as the gate opens. */
+    volatile boolean masterStarts = true;
+
+    private final Path root;
+    private final ServerSocket metaloggerPort = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
+    private final int agentPort = freeUdpPort();
+    private final Settings settings;
+    private final ActionRunner runner;
+
+    /** The settings that tests vary. */
+    record Settings(ElectionMode election, SynchronousStandbys.Mode sync, long hangMillis, long startTimeoutMillis) {
+        static final Settings DEFAULT =
+                new Settings(ElectionMode.MAJORITY, SynchronousStandbys.Mode.OFF, 600_000, 60_000);
+
+        Settings withElection(ElectionMode mode) {
+            return new Settings(mode, sync, hangMillis, startTimeoutMillis);
+        }
+
+        Settings withSync(SynchronousStandbys.Mode mode) {
+            return new Settings(election, mode, hangMillis, startTimeoutMillis);
+        }
+
+        Settings withHangMillis(long millis) {
+            return new Settings(election, sync, millis, startTimeoutMillis);
+        }
+
+        Settings withStartTimeoutMillis(long millis) {
+            return new Settings(election, sync, hangMillis, millis);
+        }
+    }
+
+    /** Creates the candidate in an empty directory, and returns when its standby is hot. */
+    CandidateFixture(Path root, Settings settings) throws Exception {
+        this.root = root;
+        this.settings = settings;
+        PosixFileAttributes owner = Files.readAttributes(root, PosixFileAttributes.class);
+        var cfg = new StringBuilder();
+        cfg.append("WORKING_USER = " + owner.owner().getName() + "\n");
+        cfg.append("WORKING_GROUP = " + owner.group().getName() + "\n");
+        for (SettingsFile file : EnumSet.complementOf(EnumSet.of(SettingsFile.MASTER))) {
+            cfg.append(file.key() + " = " + root.resolve(file.defaultName()) + "\n");
+        }
+        Files.writeString(root.resolve("mfsmaster.cfg"), cfg);
+        Config config = config(settings);
+        this.store =
+                new ReplicaDirStore(root.resolve("data"), new Ownership(owner.owner(), owner.group(), owner.owner()));
+        append(ArchiveFixtures.writeReplica(store.nextReplicaDir(), BEFORE, 1, END - 1), END - 1, SESSION);
+        this.virtualIp = new FakeVirtualIp(calls, config.master().ports());
+        this.launcher = new MasterLauncher(config, store.runDirectory(), () -> false, new FakeKernel());
+        this.cluster = cluster(config);
+        this.replica = new ReplicaModule(
+                        config,
+                        store,
+                        launcher,
+                        virtualIp,
+                        knownConnections,
+                        new UnmanagedMaster(config),
+                        cluster,
+                        Optional::empty)
+                .replicaController();
+        this.runner =
+                new ActionRunner(_ -> {}, (_, message) -> sent.add(message), Optional.of(replica), new TakeoverTimer());
+        Thread.ofPlatform().daemon().name("fake-metalogger-port").start(this::replyToBarriers);
+        replica.start();
+        awaitStandby();
+    }
+
+    /** Returns the lineage of a takeover by this node that continues the standby's log. */
+    static Lineage elected(long epoch) {
+        return BEFORE.followedBy(new EpochRecord(epoch, SELF, END, EpochRecord.Reason.LEASE_LOST));
+    }
+
+    /** Returns a lease expiry that lies the given number of hours in the future. */
+    static long inHours(long hours) {
+        return BootClock.nanos() + TimeUnit.HOURS.toNanos(hours);
+    }
+
+    void execute(Action action) throws IOException {
+        runner.execute(action);
+    }
+
+    /** Takes over in epoch 2, waits until mfsmaster is listening, and clears the call log. */
+    void takeOver() throws Exception {
+        execute(new Action.StartServing(elected(2), inHours(1), false));
+        assertThat(nextEvent()).isEqualTo(new Event.MasterListening(2));
+        // The leader unblocks the clients once more in the background.
+        Await.until("the second unblocking", () -> Collections.frequency(calls.all(), "unblock clients") == 2);
+        awaitIdle();
+        calls.clear();
+    }
+
+    void reconfigure(UnaryOperator<Settings> change) throws Exception {
+        replica.reconfigure(config(change.apply(settings)));
+        awaitIdle();
+    }
+
+    /** Waits until the replica thread has run all tasks that are queued now. */
+    void awaitIdle() throws Exception {
+        reloadMaster();
+    }
+
+    void reloadMaster() throws Exception {
+        replica.reloadMaster().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    }
+
+    /** Waits until a standby has loaded a replica. */
+    void awaitStandby() throws Exception {
+        Await.until("a standby", () -> replica.activeFiles().isPresent() && !isServing());
+        awaitIdle();
+    }
+
+    void awaitProblem(String text) {
+        Await.until(text, () -> replica.problems().stream().anyMatch(problem -> problem.contains(text)));
+    }
+
+    boolean isServing() {
+        return replica.recovery().isPresent();
+    }
+
+    Position position() {
+        return replica.status().position();
+    }
+
+    /** Returns the data directory of the running mfsmaster. */
+    Path directory() {
+        return replica.activeFiles().orElseThrow().replicaDir();
+    }
+
+    /** Returns the version that follows the last entry of the changelog in a data directory. */
+    static long endOfChangelog(Path directory) throws IOException {
+        return Files.readAllLines(directory.resolve("changelog.0.mfs")).size() + 1L;
+    }
+
+    /** Appends an entry to the changelog in a data directory, as mfsmaster does. */
+    static void append(Path directory, long version, String operation) throws IOException {
+        Files.writeString(
+                directory.resolve("changelog.0.mfs"),
+                version + ": " + (ArchiveFixtures.START_SECONDS + version) + "|" + operation + "\n",
+                StandardOpenOption.APPEND);
+    }
+
+    /** Waits for the next input of the core that is not a change of this node's status. */
+    EventQueue.Entry nextEntry() throws InterruptedException {
+        return poll(TIMEOUT).orElseThrow(() -> new AssertionError("no event after the calls " + calls.all()));
+    }
+
+    Event nextEvent() throws InterruptedException {
+        return ((EventQueue.Entry.PostedEvent) nextEntry()).event();
+    }
+
+    void assertNoEvent() throws Exception {
+        awaitIdle();
+        assertThat(poll(Duration.ZERO)).isEmpty();
+    }
+
+    Optional<EventQueue.Entry> poll(Duration timeout) throws InterruptedException {
+        Optional<EventQueue.Entry> entry;
+        do {
+            entry = cluster.events().next(timeout.toNanos());
+        } while (entry.filter(EventQueue.Entry.SelfChanged.class::isInstance).isPresent());
+        return entry;
+    }
+
+    private final class FakeKernel implements MasterLauncher.Kernel {
+        @Override
+        public Process startGuard(List<String> command) throws IOException {
+            var started = new FakeGuard(calls);
+            guard = started;
+            return started;
+        }
+
+        @Override
+        public Gate openGate(Path changelog) throws IOException {
+            calls.run("create gate");
+            return new Gate() {
+                @Override
+                public void hold(long pid) {}
+
+                @Override
+                public boolean awaitHeld(Duration timeout) {
+                    return true;
+                }
+
+                @Override
+                public void notifyAppended() {}
+
+                @Override
+                public void release() throws IOException {
+                    calls.run("open gate");
+                    if (masterStarts) {
+                        guard.log("daemon initialized properly");
+                    }
+                }
+
+                @Override
+                public void close() {}
+            };
+        }
+    }
+
+    /** Serves the metalogger port like an idle mfsmaster: replies to version requests and sends no entries. */
+    private void replyToBarriers() {
+        while (!metaloggerPort.isClosed()) {
+            try (Socket metalogger = metaloggerPort.accept()) {
+                metalogger.setTcpNoDelay(true);
+                var in = new DataInputStream(metalogger.getInputStream());
+                while (!metaloggerPort.isClosed()) {
+                    int type = in.readInt();
+                    byte[] payload = in.readNBytes(in.readInt());
+                    if (type == Packet.GET_VERSION) {
+                        ByteBuffer reply = ByteBuffer.allocate(2 * Integer.BYTES + payload.length);
+                        reply.putInt(Packet.VERSION).putInt(payload.length).put(payload);
+                        metalogger.getOutputStream().write(reply.array());
+                    }
+                }
+            } catch (IOException _) {
+                // The metalogger has disconnected, or the test is over.
+            }
+        }
+    }
+
+    private Config config(Settings values) {
+        var self = new Node(SELF.name(), Addresses.parse("127.0.0.1"), NodeKind.CANDIDATE);
+        var other = new Node(PREVIOUS_LEADER.name(), Addresses.parse("127.0.0.2"), NodeKind.CANDIDATE);
+        Path noProgram = Path.of("/bin/true");
+        return new Config(
+                new ClusterConfig(self, List.of(other, self), agentPort, values.election(), 1_200),
+                Optional.of(new VirtualIpConfig(Inet4Address.ofLiteral("192.0.2.100"), 24, "fake0")),
+                new TimingConfig(500, 100, 500, 50),
+                new MasterConfig(
+                        noProgram,
+                        root.resolve("mfsmaster.cfg"),
+                        new MasterPorts(metaloggerPort.getLocalPort(), 2, 3), // No program listens on ports 2 and 3.
+                        root.resolve("installation"),
+                        values.hangMillis(),
+                        values.startTimeoutMillis(),
+                        1_000,
+                        24,
+                        24,
+                        60,
+                        30,
+                        values.sync()),
+                new LocalConfig(root, root.resolve("data"), root, noProgram, System.Logger.Level.INFO),
+                new HttpConfig(self.masterAddress(), 0),
+                new ArchiveConfig(30, 1L << 30, 24, 60),
+                new HooksConfig(root, 1),
+                List.of());
+    }
+
+    private Cluster cluster(Config config) throws IOException {
+        var members = new Members(config, MemberSet.CONFIGURED);
+        var filter = new PeerFilter(config, new ElectionSettings(List.of("m1", "m2"), 500), members);
+        var peers = new PeerTable();
+        var dispatcher = new MessageDispatcher(
+                peers, new PauseTracker(Optional::empty), knownConnections, new RecoveryTracker(), filter);
+        return new Cluster(
+                members,
+                new Network(members, filter, new ClusterKey(new byte[ClusterKey.BYTES]), 1, dispatcher),
+                peers,
+                dispatcher.health(),
+                new EventQueue(),
+                new CurrentView(Views.idle(ReplicaStatus.EMPTY)),
+                TakeoverHistory.open(root),
+                new CountDownLatch(1));
+    }
+
+    private static int freeUdpPort() throws IOException {
+        try (var socket = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
+            return socket.getLocalPort();
+        }
+    }
+
+    /** Stops the candidate. A replica build cannot be cancelled and writes files, so it must finish first. */
+    @Override
+    public void close() throws IOException {
+        try (metaloggerPort;
+                replica) {
+            Await.until("the end of the replica build", () -> replica.activeFiles().isPresent());
+        } finally {
+            cluster.network().close();
+        }
+    }
+}

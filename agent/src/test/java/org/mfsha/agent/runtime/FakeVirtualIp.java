@@ -1,0 +1,169 @@
+package org.mfsha.agent.runtime;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.mfsha.agent.cluster.codec.ClientConnection;
+import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.linux.net.ReplyQueue;
+import org.mfsha.linux.net.TransparentProxy;
+import org.mfsha.moosefs.config.MasterPorts;
+
+/** A virtual IP that only records the calls. It provides neither the recovery proxy nor a reply queue. Thread-safe. */
+final class FakeVirtualIp implements VirtualIp {
+    volatile Optional<String> portsInUse = Optional.empty();
+    volatile boolean listening;
+    volatile boolean hasLink = true;
+    volatile List<ClientConnection> established = List.of();
+
+    private final CallLog calls;
+    private final MasterPorts ports;
+
+    FakeVirtualIp(CallLog calls, MasterPorts ports) {
+        this.calls = calls;
+        this.ports = ports;
+    }
+
+    @Override
+    public boolean hasLink() {
+        return hasLink;
+    }
+
+    @Override
+    public String linkDownMessage() {
+        return "the link is down";
+    }
+
+    @Override
+    public MasterPorts ports() {
+        return ports;
+    }
+
+    @Override
+    public InetSocketAddress clientEndpoint() {
+        return new InetSocketAddress(InetAddress.getLoopbackAddress(), ports.clients());
+    }
+
+    @Override
+    public Optional<String> portsInUse() throws IOException {
+        calls.run("check ports");
+        return portsInUse;
+    }
+
+    @Override
+    public boolean isListening(long pid) throws IOException {
+        calls.run("check listener");
+        return listening;
+    }
+
+    @Override
+    public void announce() {
+        calls.add("announce");
+    }
+
+    @Override
+    public void stopAnnouncing() {
+        calls.add("stop announcing");
+    }
+
+    @Override
+    public List<ClientConnection> established() {
+        return established;
+    }
+
+    @Override
+    public void warmUp() {
+        calls.add("warm up");
+    }
+
+    @Override
+    public void applyNonBlockingRules() throws IOException {
+        calls.run("apply non-blocking rules");
+    }
+
+    @Override
+    public void prepareTakeover() throws IOException {
+        calls.run("install rules");
+    }
+
+    @Override
+    public void suppressResetsTo(List<ClientConnection> connections) throws IOException {
+        calls.run("suppress resets");
+    }
+
+    @Override
+    public void restoreRules() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public TransparentProxy interceptClients() throws IOException {
+        calls.run("intercept clients");
+        throw new IOException("no transparent sockets");
+    }
+
+    @Override
+    public ReplyQueue queueReplies(Path changelog, long nextVersion) throws IOException {
+        calls.run("queue replies");
+        throw new IOException("no packet queues");
+    }
+
+    @Override
+    public void stopQueuingReplies() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void dropUnqueuedReplies(boolean drop) throws IOException {
+        calls.run(drop ? "drop replies" : "pass replies");
+    }
+
+    @Override
+    public void blockClients() throws IOException {
+        calls.run("block clients");
+    }
+
+    @Override
+    public void blockClientsUntilTakeover() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void unblockClients() throws IOException {
+        calls.run("unblock clients");
+    }
+
+    @Override
+    public boolean freePorts() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public List<ClientConnection> destroyConnections() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public Optional<String> probeOwner(Duration timeout) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public Optional<String> nextClaim(Duration timeout) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public boolean defend() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void close() {
+        throw new UnsupportedOperationException();
+    }
+}

@@ -1,0 +1,330 @@
+package org.mfsha.agent.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.mfsha.agent.runtime.CandidateFixture.END;
+import static org.mfsha.agent.runtime.CandidateFixture.elected;
+import static org.mfsha.agent.runtime.CandidateFixture.inHours;
+
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.EventQueue;
+import org.mfsha.agent.cluster.codec.ClientConnection;
+import org.mfsha.agent.cluster.transport.Await;
+import org.mfsha.agent.runtime.CandidateFixture.Settings;
+import org.mfsha.core.history.EpochRecord;
+import org.mfsha.core.history.Lineage;
+import org.mfsha.core.history.Position;
+import org.mfsha.core.protocol.Action;
+import org.mfsha.core.protocol.Event;
+import org.mfsha.core.protocol.Message;
+import org.mfsha.core.replica.SynchronousStandbys;
+
+/** Tests the actions of the core from a successful takeover until the node has stopped serving. */
+final class LeadershipTest {
+    private static final Lineage BUMPED = elected(2)
+            .followedBy(new EpochRecord(3, CandidateFixture.SELF, EpochRecord.SAME_LOG, EpochRecord.Reason.EPOCH_BUMP));
+
+    private final long later = inHours(2);
+
+    @TempDir
+    private Path root;
+
+    private CandidateFixture node;
+
+    /** The version of the first entry that mfsmaster writes, after the takeover entries. */
+    private long first;
+
+    private void lead(Settings settings) throws Exception {
+        node = new CandidateFixture(root, settings);
+        node.takeOver();
+        first = CandidateFixture.endOfChangelog(node.directory());
+    }
+
+    private void lead() throws Exception {
+        lead(Settings.DEFAULT);
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        node.close();
+    }
+
+    @Test
+    void passesRenewalToGuard() throws Exception {
+        lead();
+
+        node.execute(new Action.ExtendLease(later));
+
+        assertThat(node.calls.guardCommands()).containsExactly("lease " + later);
+    }
+
+    @Test
+    void reportsShortenedLeaseOnlyAfterGuardConfirms() throws Exception {
+        lead();
+        node.guard.onNext("shorten", () -> {});
+
+        node.execute(new Action.ShortenLease(2, 7, 1_000));
+        node.assertNoEvent();
+        node.guard.report("shortened 1000");
+
+        assertThat(node.nextEvent()).isEqualTo(new Event.LeaseShortened(2, 7));
+    }
+
+    @Test
+    void suspensionUpdatesLogPositionAndResumptionAnnouncesAgain() throws Exception {
+        lead();
+        writeEntry(first);
+
+        node.execute(new Action.Suspend());
+        assertThat(node.calls.all()).containsSubsequence("stop announcing", "guard suspend");
+        node.awaitIdle();
+        assertThat(node.position()).isEqualTo(new Position(2, first + 1));
+
+        node.execute(new Action.Resume(later));
+        node.awaitIdle();
+        assertThat(node.calls.all()).containsSubsequence("guard resume " + later, "announce");
+    }
+
+    @Test
+    void notifiesCoreIfGuardSuspendsMasterOnItsOwn() throws Exception {
+        lead();
+
+        node.guard.report("suspended lease");
+
+        assertThat(node.nextEntry()).isEqualTo(new EventQueue.Entry.GuardSuspended());
+    }
+
+    @Test
+    void epochBumpIsPersistedAndKeepsLease() throws Exception {
+        lead();
+
+        node.execute(new Action.BumpEpoch(BUMPED));
+        node.awaitIdle();
+        node.execute(new Action.ExtendLease(later));
+
+        assertThat(node.store.lineage(node.directory())).isEqualTo(BUMPED);
+        assertThat(node.position()).isEqualTo(new Position(3, first));
+        assertThat(node.replica.recovery().orElseThrow().epoch()).isEqualTo(2);
+        assertThat(node.calls.guardCommands()).containsExactly("lease " + later);
+    }
+
+    @Test
+    void drainBlocksClientsAndReportsFinalPositionAndUndrainUnblocksThem() throws Exception {
+        lead();
+        writeEntry(first);
+        Await.until("the entry", () -> node.position().version() == first + 1);
+
+        node.execute(new Action.Drain(2));
+
+        assertThat(node.nextEvent()).isEqualTo(new Event.Drained(2, new Position(2, first + 1)));
+        assertThat(node.calls.all()).contains("block clients").doesNotContain("unblock clients");
+
+        node.execute(new Action.Undrain(2));
+        node.calls.await("unblock clients");
+    }
+
+    @Test
+    void drainFailsIfClientsCannotBeBlocked() throws Exception {
+        lead();
+        node.calls.failNext("block clients");
+
+        node.execute(new Action.Drain(2));
+
+        assertThat(node.nextEvent()).isEqualTo(new Event.DrainFailed(2, "could not block clients"));
+    }
+
+    @Test
+    void reportsExitOfMasterAndSalvagesItsLastEntries() throws Exception {
+        lead();
+        writeEntry(first);
+        writeEntry(first + 1);
+
+        node.guard.exit("signal 11");
+        assertMasterLost();
+        node.execute(new Action.Salvage(2));
+
+        assertThat(node.nextEvent()).isEqualTo(new Event.Salvaged(2, new Position(2, first + 2)));
+        assertThat(node.replica.recentTermination()).isEmpty();
+    }
+
+    @Test
+    void requestsSwitchoverAndSalvagesUpToGapIfChangelogIsIncomplete() throws Exception {
+        lead();
+        writeEntry(first);
+        Await.until("the entry", () -> node.position().version() == first + 1);
+
+        writeEntry(first + 2);
+
+        var request = (EventQueue.Entry.SubmittedCommand) node.nextEntry();
+        assertThat(request.command()).isEqualTo(new Event.SwitchoverRequested(Optional.empty()));
+        request.result().complete(new Action.CommandResult(true, ""));
+        node.execute(new Action.Salvage(2));
+        assertThat(node.nextEvent()).isEqualTo(new Event.Salvaged(2, new Position(2, first + 1)));
+    }
+
+    @Test
+    void recordsTerminationAfterInternalErrorOfMaster() throws Exception {
+        lead();
+
+        node.guard.log("internal terminate request");
+
+        assertMasterLost();
+        assertThat(node.replica.recentTermination().orElseThrow()).contains("terminated in epoch 2");
+    }
+
+    @Test
+    void reportsHangUntilSuspension() throws Exception {
+        lead(Settings.DEFAULT.withHangMillis(1_000));
+
+        assertThat(node.nextEvent()).isInstanceOf(Event.MasterHangs.class);
+        node.execute(new Action.Suspend());
+
+        Event event = node.nextEvent();
+        while (event instanceof Event.MasterHangs) {
+            event = node.nextEvent();
+        }
+        assertThat(event).isEqualTo(new Event.MasterResponsive(2));
+    }
+
+    @Test
+    void reportsKilledMasterAsLostWithoutWaitingForItsExit() throws Exception {
+        lead();
+        node.guard.onNext("kill", () -> node.guard.report("killed"));
+
+        node.execute(new Action.KillMaster(2, "no reply"));
+
+        assertThat(node.nextEvent()).isEqualTo(new Event.MasterLost(2, "mfsmaster was killed"));
+    }
+
+    @Test
+    void stopKillsMasterAndRebuildsStandbyWithAllEntries() throws Exception {
+        lead();
+        writeEntry(first);
+
+        node.execute(new Action.StopServing(2, "another leader exists"));
+        assertThat(node.calls.all()).containsSubsequence("stop announcing", "guard kill");
+        node.awaitIdle();
+        node.awaitStandby();
+
+        assertThat(node.position()).isEqualTo(new Position(2, first + 1));
+        node.execute(new Action.ExtendLease(later));
+        node.execute(new Action.Resume(later));
+        node.assertNoEvent();
+        assertThat(node.calls.guardCommands()).containsExactly("kill");
+    }
+
+    @Test
+    void delaysResignationAndShortenedLeaseUntilGuardConfirmsKill() throws Exception {
+        lead();
+        FakeGuard stalled = node.guard;
+        stalled.onNext("kill", () -> {});
+        Runnable proceed = node.calls.blockNext("block clients"); // The replica thread would repeat the kill.
+        node.execute(new Action.Drain(2));
+        node.calls.await("block clients");
+        var resignation = new Message.PauseEnded(2, 7);
+        var other = new Message.LeaseDenied(2, 3);
+
+        node.execute(new Action.StopServing(2, "switchover"));
+        node.execute(new Action.Send(CandidateFixture.PREVIOUS_LEADER, resignation));
+        node.execute(new Action.Send(CandidateFixture.PREVIOUS_LEADER, other));
+        node.execute(new Action.ShortenLease(2, 7, 1_000));
+
+        assertThat(node.sent).containsExactly(other);
+        assertThat(node.poll(Duration.ZERO)).isEmpty();
+        stalled.report("killed");
+        assertThat(node.nextEvent()).isEqualTo(new Event.LeaseShortened(2, 7));
+        Await.until("the resignation", () -> node.sent.contains(resignation));
+        proceed.run();
+        node.awaitIdle();
+    }
+
+    @Test
+    void leaderActionsDoNotAffectStandby() throws Exception {
+        node = new CandidateFixture(root, Settings.DEFAULT);
+
+        node.execute(new Action.Suspend());
+        node.execute(new Action.Resume(later));
+        node.execute(new Action.BumpEpoch(BUMPED));
+        node.execute(new Action.Undrain(2));
+        node.execute(new Action.AwaitAcks(2, Set.of()));
+        node.execute(new Action.KillMaster(2, "no reply"));
+        node.execute(new Action.StopServing(2, "another leader exists"));
+        node.execute(new Action.ShortenLease(2, 7, 1_000));
+        node.execute(new Action.Drain(2));
+        node.execute(new Action.Salvage(2));
+
+        assertThat(node.nextEvent()).isEqualTo(new Event.LeaseShortened(2, 7));
+        assertThat(node.nextEvent()).isEqualTo(new Event.DrainFailed(2, "this node is not serving"));
+        assertThat(node.nextEvent()).isEqualTo(new Event.Salvaged(2, new Position(1, END)));
+        assertThat(node.calls.guardCommands()).isEmpty();
+        assertThat(node.replica.status().hot()).isTrue();
+    }
+
+    @Test
+    void reloadsMasterOnlyIfConfigurationHasChanged() throws Exception {
+        lead();
+        node.reloadMaster();
+        assertThat(node.calls.guardCommands()).isEmpty();
+
+        node.launcher.configChanged();
+        node.reloadMaster();
+
+        assertThat(node.calls.guardCommands()).containsExactly("reload");
+    }
+
+    @Test
+    void appliesReloadedSyncMode() throws Exception {
+        lead();
+
+        node.reconfigure(settings -> settings.withSync(SynchronousStandbys.Mode.STRICT));
+        assertThat(node.calls.all()).containsSubsequence("drop replies", "queue replies");
+        node.awaitProblem("clients are blocked because SYNCHRONOUS is strict");
+        node.calls.clear();
+
+        node.reconfigure(settings -> settings.withSync(SynchronousStandbys.Mode.ON));
+        node.calls.await("pass replies");
+        node.awaitProblem("synchronous replication is not active");
+        node.execute(new Action.AwaitAcks(2, Set.of()));
+        assertThat(node.replica.meanReplyWaitMicros()).isEmpty();
+    }
+
+    @Test
+    void publishesClientConnectionsForNextLeader() throws Exception {
+        lead();
+        var client = new ClientConnection(new InetSocketAddress(Inet4Address.ofLiteral("192.0.2.7"), 1_000), 3);
+
+        node.virtualIp.established = List.of(client);
+
+        node.calls.await("suppress resets");
+        assertThat(node.knownConnections.all()).containsExactly(client);
+    }
+
+    @Test
+    void reportsLostLinkIfNoStandbyCanTakeOver() throws Exception {
+        lead();
+
+        node.virtualIp.hasLink = false;
+
+        node.awaitProblem("the link is down; no other node can take over: no hot standby is available");
+        node.assertNoEvent();
+    }
+
+    private void writeEntry(long version) throws IOException {
+        CandidateFixture.append(node.directory(), version, "ACCESS(1)");
+    }
+
+    private void assertMasterLost() throws InterruptedException {
+        assertThat(node.nextEvent())
+                .isInstanceOfSatisfying(
+                        Event.MasterLost.class, lost -> assertThat(lost.epoch()).isEqualTo(2));
+    }
+}
