@@ -1,6 +1,5 @@
 package org.mfsha.agent.replication;
 
-import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -8,13 +7,13 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.net.Inet4Address;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.transport.Link;
+import org.mfsha.agent.serving.AckSubscription;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.replica.Leader;
 import org.mfsha.linux.net.AckKey;
@@ -25,9 +24,6 @@ import org.mfsha.linux.net.AckSender;
  * this host. Thread-safe.
  */
 final class AckService {
-    /** The name of the subscription request on the wire. The reply stream stays open until either side closes it. */
-    static final String REQUEST = "confirmations";
-
     private static final Logger LOG = System.getLogger(AckService.class.getName());
     private static final long KEEPALIVE_MILLIS = 1_000;
 
@@ -38,26 +34,6 @@ final class AckService {
 
     AckService(Network network) {
         this.network = network;
-    }
-
-    /**
-     * Encodes the request with which a leader subscribes to a standby's acknowledgements.
-     *
-     * @param link the network link over which the leader wants to receive the acknowledgements
-     * @throws IOException if the link uses IPv6, over which a standby cannot receive entries directly from mfsmaster
-     */
-    static byte[] encodeRequest(NodeId leader, long epoch, AckKey key, Link link) throws IOException {
-        if (!(link.local().getAddress() instanceof Inet4Address localAddress)) {
-            throw new IOException("the standby is reachable only over IPv6");
-        }
-        var bytes = new ByteArrayOutputStream();
-        var out = new DataOutputStream(bytes);
-        out.writeUTF(leader.name());
-        out.writeLong(epoch);
-        out.writeLong(key.first());
-        out.writeLong(key.second());
-        out.write(localAddress.getAddress());
-        return bytes.toByteArray();
     }
 
     /** Returns the sender of acknowledgements, which tracks entries on arrival, before the agent reads them. */
@@ -88,7 +64,7 @@ final class AckService {
     }
 
     /**
-     * Serves a leader's subscription until either side ends it. The reply consists of the source port of the
+     * Serves an {@link AckSubscription} until either side ends it. The reply consists of the source port of the
      * acknowledgements, followed by one keepalive byte per second. The reply is empty if this node does not follow that
      * leader, for example just after startup.
      */

@@ -6,6 +6,7 @@ import java.lang.System.Logger.Level;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.serving.ReplicaThread;
 
 /**
  * Runs replica builds in the background, one at a time. Used only on the {@link ReplicaThread}, to which the listener

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Queue;
+import org.mfsha.agent.serving.ReplicaThread;
 import org.mfsha.agent.storage.QuarantineMarker;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.core.history.Lineage;

@@ -13,6 +13,7 @@ import java.util.OptionalLong;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.MasterVersions;
 import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.serving.ReplicaThread;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.storage.progress.FileReadTracker;
 import org.mfsha.agent.storage.progress.Progress;

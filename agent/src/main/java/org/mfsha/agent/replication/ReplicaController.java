@@ -1,6 +1,8 @@
 package org.mfsha.agent.replication;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
@@ -8,7 +10,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -18,26 +19,32 @@ import org.mfsha.agent.backup.archive.ArchiveService;
 import org.mfsha.agent.backup.verify.VerifyService;
 import org.mfsha.agent.backup.verify.VerifyTarget;
 import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.MasterVersions;
 import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.serving.AckSubscription;
 import org.mfsha.agent.serving.ActiveMaster;
+import org.mfsha.agent.serving.LeaderController;
+import org.mfsha.agent.serving.ReplicaThread;
+import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.storage.RejectedEntries;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Action;
-import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.ReplicaStatus;
 import org.mfsha.moosefs.files.ChangelogEntry;
 
 /**
- * Owns a candidate's metadata: executes the core's actions on it and reports its state. {@link StandbyController} implements
- * the standby role and {@link LeaderController} the leader role. Both run on the {@link ReplicaThread} and keep the current
- * state in {@link SharedState}, so actions do not block the caller. Thread-safe.
+ * Owns a candidate's metadata: creates the components that manage it, reports its state, and handles the replication
+ * requests of other agents. {@link StandbyController} implements the standby role and {@link LeaderController} the
+ * leader role. Both run on the {@link ReplicaThread} and keep the current state in {@link SharedState}, so actions do
+ * not block the caller. Thread-safe.
  */
 public final class ReplicaController
         implements VerifyService.VerifySource, ArchiveService.ArchiveSource, AutoCloseable {
@@ -48,7 +55,7 @@ public final class ReplicaController
     private volatile Config config;
     private final ReplicaDirStore store;
     private final ReplicaBuilder builder;
-    private final LeaderServices leaderServices;
+    private final MasterLauncher launcher;
     private final UnmanagedMaster unmanagedMaster;
     private final Cluster cluster;
     private final SharedState shared;
@@ -57,28 +64,32 @@ public final class ReplicaController
     private final StandbyController standbyController;
     private final LeaderController leaderController;
 
-    ReplicaController(
+    /**
+     * @param blocker supplies the reason why this node must not become leader even though its data is ready, or empty
+     *     if there is none
+     */
+    public ReplicaController(
             Config config,
             ReplicaDirStore store,
-            ReplicaBuilder builder,
-            LogFetchClient logFetchClient,
-            LeaderServices leaderServices,
+            MasterLauncher launcher,
+            VirtualIp virtualIp,
+            KnownConnections knownConnections,
             UnmanagedMaster unmanagedMaster,
             Cluster cluster,
             Supplier<Optional<String>> blocker) {
+        var logFetchClient = new LogFetchClient(cluster.network()::request);
+        var rollback = new EpochRollback(store);
         this.config = config;
         this.store = store;
-        this.builder = builder;
-        this.leaderServices = leaderServices;
+        this.builder = new ReplicaBuilder(store, launcher, logFetchClient);
+        this.launcher = launcher;
         this.unmanagedMaster = unmanagedMaster;
         this.cluster = cluster;
         this.shared = new SharedState(cluster.peers());
         this.thread = new ReplicaThread(cluster.failed()::countDown);
-        var rollback = new EpochRollback(store);
-        var backoff = new TakeoverBackoff();
         this.readiness = new StandbyReadiness(
                 cluster.peers()::leaderPosition,
-                () -> backoff.blocker()
+                () -> leader().blocker()
                         .or(blocker)
                         .or(this::outdatedMasterReason)
                         .or(unmanagedMaster::blocker));
@@ -89,21 +100,34 @@ public final class ReplicaController
                 store,
                 builder,
                 logFetchClient,
-                leaderServices,
+                launcher,
+                this::prepareTakeover,
                 unmanagedMaster,
                 rollback,
                 readiness,
                 cluster);
+        var roleChange = new RoleChange(
+                shared, thread, standbyController, unmanagedMaster, rollback, virtualIp, knownConnections);
         this.leaderController = new LeaderController(
-                () -> this.config,
-                shared,
-                thread,
-                standbyController,
-                leaderServices,
-                unmanagedMaster,
-                rollback,
-                backoff,
-                cluster.events());
+                () -> this.config, roleChange, thread, store, launcher, virtualIp, knownConnections, cluster);
+    }
+
+    /** Returns the owner of the leader role. */
+    public LeaderController leader() {
+        return leaderController;
+    }
+
+    /**
+     * Prepares a takeover in advance if there is a hot standby. Does nothing while the standby waits to adopt an
+     * unmanaged mfsmaster, which must not be disturbed.
+     */
+    private void prepareTakeover() throws IOException {
+        if (shared.state
+                .ifHot()
+                .filter(standby -> unmanagedMaster.sourceOf(standby).isEmpty())
+                .isPresent()) {
+            leaderController.prepareForTakeover();
+        }
     }
 
     /**
@@ -145,52 +169,24 @@ public final class ReplicaController
         thread.repeat(CHECK_INTERVAL, "run the periodic replica check", standbyController::check);
     }
 
-    /**
-     * Executes an action of the core that concerns this node's data. If the {@link Action} specifies a result event,
-     * that event is posted later.
-     */
-    public void execute(Action action) {
-        switch (action) {
-            case Action.Follow(NodeId leader, Lineage lineage) -> standbyController.follow(leader, lineage);
-            case Action.LoseLeader _ -> standbyController.onLeaderLost();
-            case Action.FetchTail(NodeId from, Position upTo) -> standbyController.fetchTail(from, upTo);
-            case Action.ExtendLease(long until) -> leaderServices.extendLease(until);
-            case Action.ShortenLease(long epoch, long serial, long until) ->
-                leaderServices.shortenLease(
-                        until, () -> cluster.events().post(new Event.LeaseShortened(epoch, serial)));
-            case Action.Suspend _ -> leaderController.suspend();
-            case Action.Resume(long until) -> leaderController.resume(until);
-            case Action.BumpEpoch(Lineage lineage) -> leaderController.bumpEpoch(lineage);
-            case Action.Drain(long epoch) -> leaderController.drain(epoch);
-            case Action.Undrain _ -> leaderController.undrain();
-            case Action.Salvage(long epoch) -> leaderController.salvage(epoch);
-            case Action.AwaitAcks(long _, Set<NodeId> standbys) ->
-                shared.state.ifServing().ifPresent(activeMaster -> activeMaster.onInSyncSetAgreed(standbys));
-            case Action.KillMaster(long _, String reason) -> {
-                LOG.log(Level.ERROR, "killing mfsmaster because it is hung: {0}", reason);
-                leaderServices.killHungMaster();
-            }
-            case Action.StopServing(long _, String reason) -> {
-                LOG.log(Level.WARNING, "this node stops serving as the leader: {0}", reason);
-                leaderController.stopServing(reason);
-            }
-            default -> throw new IllegalArgumentException("action is not handled by the replica controller: " + action);
-        }
+    /** Starts following a leader and replicating its data. */
+    public void follow(NodeId leader, Lineage lineage) {
+        standbyController.follow(leader, lineage);
     }
 
-    /** Starts the takeover that makes this node's standby the serving master. */
-    public void startServing(TakeoverRequest start) {
-        leaderController.startServing(start);
+    /** Handles the loss of contact with the leader. */
+    public void onLeaderLost() {
+        standbyController.onLeaderLost();
+    }
+
+    /** Starts fetching entries from another node, and posts the result to the core; see {@link Action.FetchTail}. */
+    public void fetchTail(NodeId from, Position upTo) {
+        standbyController.fetchTail(from, upTo);
     }
 
     /** Fsyncs the standby's changelog, on the calling thread. */
     public void fsync() throws IOException {
         StandbySwap.fsync(() -> shared.state.ifHot());
-    }
-
-    /** Runs a task as soon as the most recently killed mfsmaster can no longer reply to clients. */
-    public void runWhenStopped(Runnable task) {
-        leaderServices.runWhenStopped(task);
     }
 
     /** Returns the replica status that this node reports to the core and to other nodes. */
@@ -223,9 +219,8 @@ public final class ReplicaController
     /** Applies a reloaded configuration. Some settings take effect immediately, others at the next takeover. */
     public void reconfigure(Config newConfig) {
         config = newConfig;
-        leaderServices.reconfigure(newConfig);
         thread.run("apply the reloaded replication settings", () -> {
-            standbyController.prepareTakeover();
+            prepareTakeover();
             shared.state
                     .ifServing()
                     .ifPresent(activeMaster ->
@@ -260,7 +255,8 @@ public final class ReplicaController
             try {
                 Optional<ActiveMaster> activeMaster = shared.state.ifServing();
                 if (activeMaster.isPresent()) {
-                    leaderServices.reloadIfChanged(activeMaster.get());
+                    launcher.reloadIfChanged(
+                            activeMaster.get().directory(), activeMaster.get().master());
                 }
                 done.complete(null);
             } catch (IOException e) {
@@ -320,17 +316,21 @@ public final class ReplicaController
 
     /** Returns why this node's serving mfsmaster terminated, if it did so within the last day and was not killed. */
     public Optional<String> recentTermination() {
-        return leaderServices.recentTermination();
+        return leaderController.recentTermination();
     }
 
-    /** Returns the service that acknowledges changelog entries to the leader. */
-    AckService ackService() {
-        return standbyController.ackService();
+    /** Returns whether {@link #handle} handles requests with this name. */
+    public boolean canHandle(String request) {
+        return request.equals(LogFetchHandler.REQUEST) || request.equals(AckSubscription.REQUEST);
     }
 
-    /** Returns the changelog entries that other nodes can fetch from this node. */
-    AvailableLog availableLog() {
-        return shared.state.availableLog();
+    /** Handles another agent's request to fetch changelog entries or to subscribe to acknowledgements. */
+    public void handle(String request, InputStream body, OutputStream response) throws IOException {
+        if (request.equals(AckSubscription.REQUEST)) {
+            standbyController.ackService().handle(body, response);
+        } else {
+            new LogFetchHandler(() -> shared.state.availableLog()).handle(body, response);
+        }
     }
 
     /** Returns the files to archive, or empty if this node is neither a hot standby nor the leader. */
@@ -389,7 +389,7 @@ public final class ReplicaController
     /** Stops all mfsmaster processes. The files remain on disk. */
     @Override
     public void close() throws IOException {
-        leaderServices.killNow();
+        leaderController.killNow();
         thread.close(() -> {
             standbyController.close();
             switch (shared.state) {

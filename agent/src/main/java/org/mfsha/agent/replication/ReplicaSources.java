@@ -11,6 +11,7 @@ import java.util.OptionalLong;
 import org.mfsha.agent.master.InstallationFiles;
 import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.serving.ReplicaThread;
 import org.mfsha.core.replica.Step;
 import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.takeover.LostChange;

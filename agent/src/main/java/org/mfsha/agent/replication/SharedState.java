@@ -2,6 +2,7 @@ package org.mfsha.agent.replication;
 
 import java.util.Optional;
 import org.mfsha.agent.cluster.PeerTable;
+import org.mfsha.agent.serving.ReplicaThread;
 
 /**
  * The state that the standby and leader roles share: this node's metadata and the leader that it follows. Written only

@@ -19,9 +19,11 @@ import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.transport.Link;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.ActiveMaster;
+import org.mfsha.agent.serving.ReplicaThread;
 import org.mfsha.agent.storage.QuarantineMarker;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.core.NodeId;
@@ -51,7 +53,8 @@ final class StandbyController {
     private final ReplicaDirStore store;
     private final ReplicaBuilder builder;
     private final LogFetchClient logFetchClient;
-    private final LeaderServices leaderServices;
+    private final MasterLauncher launcher;
+    private final ReplicaThread.Work prepareTakeover;
     private final UnmanagedMaster unmanagedMaster;
     private final EpochRollback rollback;
     private final StandbyReadiness readiness;
@@ -76,6 +79,7 @@ final class StandbyController {
     private Optional<Step.Lost> reportedLoss = Optional.empty();
     private boolean closed;
 
+    /** @param prepareTakeover runs whenever a new standby has become hot */
     StandbyController(
             Supplier<Config> config,
             SharedState shared,
@@ -83,7 +87,8 @@ final class StandbyController {
             ReplicaDirStore store,
             ReplicaBuilder builder,
             LogFetchClient logFetchClient,
-            LeaderServices leaderServices,
+            MasterLauncher launcher,
+            ReplicaThread.Work prepareTakeover,
             UnmanagedMaster unmanagedMaster,
             EpochRollback rollback,
             StandbyReadiness readiness,
@@ -94,7 +99,8 @@ final class StandbyController {
         this.store = store;
         this.builder = builder;
         this.logFetchClient = logFetchClient;
-        this.leaderServices = leaderServices;
+        this.launcher = launcher;
+        this.prepareTakeover = prepareTakeover;
         this.unmanagedMaster = unmanagedMaster;
         this.rollback = rollback;
         this.readiness = readiness;
@@ -124,7 +130,12 @@ final class StandbyController {
             shared.followedLeader = Optional.of(locate(new Leader(leader, lineage)));
             Optional<MasterProcess> unmanaged = unmanagedMaster.disableAdoption();
             if (unmanaged.isPresent()) {
-                leaderServices.removeVirtualIpFrom(unmanaged.get());
+                LOG.log(
+                        Level.ERROR,
+                        "an unmanaged mfsmaster (pid {0}) is running in {1} although another node is the leader; stop it",
+                        unmanaged.get().pid(),
+                        unmanaged.get().directory());
+                launcher.removeStaleVirtualIp();
             }
             readiness.onNewLeader();
             store.rejectedEntries().clear();
@@ -443,7 +454,7 @@ final class StandbyController {
         };
     }
 
-    private void onBuildSucceeded(long buildId, Standby standby) throws IOException {
+    private void onBuildSucceeded(long buildId, Standby standby) throws IOException, InterruptedException {
         if (!buildExecutor.finish(buildId, true) || !isStillNeeded(standby)) {
             discard(standby, "it is no longer needed");
             return;
@@ -480,20 +491,7 @@ final class StandbyController {
             thread.run("quarantine the replaced replicas", () -> quarantineOtherReplicas(standby));
         });
         reconcile();
-        prepareTakeover();
-    }
-
-    /**
-     * Prepares a takeover in advance if there is a hot standby. Does nothing while the standby waits to adopt an
-     * unmanaged mfsmaster, which must not be disturbed.
-     */
-    void prepareTakeover() throws IOException {
-        if (shared.state
-                .ifHot()
-                .filter(standby -> unmanagedMaster.sourceOf(standby).isEmpty())
-                .isPresent()) {
-            leaderServices.prepareForTakeover();
-        }
+        prepareTakeover.run();
     }
 
     private void discard(Standby standby, String reason) throws IOException {

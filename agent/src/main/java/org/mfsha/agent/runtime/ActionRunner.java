@@ -4,11 +4,16 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.mfsha.agent.replication.ReplicaController;
-import org.mfsha.agent.replication.TakeoverRequest;
+import org.mfsha.agent.serving.LeaderController;
+import org.mfsha.agent.serving.TakeoverRequest;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.history.Lineage;
+import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Message;
 
@@ -56,7 +61,7 @@ final class ActionRunner {
         switch (action) {
             case Action.Send(NodeId to, Message message)
             when message.announcesResignation() && replicaManager.isPresent() ->
-                replicaManager.get().runWhenStopped(() -> network.accept(to, message)); // Only after mfsmaster stops.
+                replicaManager.get().leader().runWhenStopped(() -> network.accept(to, message));
             case Action.Send(NodeId to, Message message) -> network.accept(to, message);
             case Action.Persist(Action.VoterState voterState, boolean fsyncLogFirst) -> {
                 if (fsyncLogFirst && replicaManager.isPresent()) {
@@ -69,16 +74,35 @@ final class ActionRunner {
                 pendingResult.ifPresent(future -> future.complete(result));
                 pendingResult = Optional.empty();
             }
-            case Action.StartServing(var lineage, long until, boolean complete) -> {
-                lastLogged = "";
-                replicaManager.ifPresent(manager -> manager.startServing(new TakeoverRequest(
+            case Action.Follow(NodeId leader, Lineage lineage) -> onReplica(replica -> replica.follow(leader, lineage));
+            case Action.LoseLeader _ -> onReplica(ReplicaController::onLeaderLost);
+            case Action.FetchTail(NodeId from, Position upTo) -> onReplica(replica -> replica.fetchTail(from, upTo));
+            case Action.StartServing(Lineage lineage, long until, boolean complete) ->
+                onLeader(leader -> leader.startServing(new TakeoverRequest(
                         lineage, until, complete, takeoverTimer.startedAtMillis(), takeoverTimer.phases())));
-            }
-            default -> {
-                lastLogged = "";
-                replicaManager.ifPresent(manager -> manager.execute(action));
-            }
+            case Action.ExtendLease(long until) -> onLeader(leader -> leader.extendLease(until));
+            case Action.ShortenLease(long epoch, long serial, long until) ->
+                onLeader(leader -> leader.shortenLease(epoch, serial, until));
+            case Action.Suspend _ -> onLeader(LeaderController::suspend);
+            case Action.Resume(long until) -> onLeader(leader -> leader.resume(until));
+            case Action.BumpEpoch(Lineage lineage) -> onLeader(leader -> leader.bumpEpoch(lineage));
+            case Action.Drain(long epoch) -> onLeader(leader -> leader.drain(epoch));
+            case Action.Undrain _ -> onLeader(LeaderController::undrain);
+            case Action.AwaitAcks(long _, Set<NodeId> standbys) -> onLeader(leader -> leader.awaitAcks(standbys));
+            case Action.Salvage(long epoch) -> onLeader(leader -> leader.salvage(epoch));
+            case Action.KillMaster(long _, String reason) -> onLeader(leader -> leader.killHungMaster(reason));
+            case Action.StopServing(long _, String reason) -> onLeader(leader -> leader.stopServing(reason));
         }
+    }
+
+    /** Executes an action on this node's replica. A witness ignores it. */
+    private void onReplica(Consumer<ReplicaController> action) {
+        lastLogged = "";
+        replicaManager.ifPresent(action);
+    }
+
+    private void onLeader(Consumer<LeaderController> action) {
+        onReplica(replica -> action.accept(replica.leader()));
     }
 
     /** Logs a message unless it repeats the previous one: a campaign can fail for the same reason every second. */

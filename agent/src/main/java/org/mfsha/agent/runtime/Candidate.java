@@ -24,7 +24,6 @@ import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.replication.ReplicaController;
-import org.mfsha.agent.replication.ReplicaModule;
 import org.mfsha.agent.replication.UnmanagedMaster;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.storage.ReplicaDirStore;
@@ -38,7 +37,7 @@ final class Candidate implements AutoCloseable {
     private final UnmanagedMaster unmanagedMaster;
     private final VirtualIpMonitor virtualIpMonitor;
     private final Maintenance maintenance;
-    private final ReplicaModule replica;
+    private final ReplicaController replica;
     private final ConfigSync configSync;
     private final VerificationLog verifications;
     private final VerifyService verifyService;
@@ -73,7 +72,7 @@ final class Candidate implements AutoCloseable {
         var store = new ReplicaDirStore(dataPath, launcher.ownership());
         unmanagedMaster.detect(store, newMember);
         cleanUpPreviousRun(launcher);
-        this.replica = new ReplicaModule(
+        this.replica = new ReplicaController(
                 config,
                 store,
                 launcher,
@@ -180,7 +179,7 @@ final class Candidate implements AutoCloseable {
     }
 
     ReplicaController replicaManager() {
-        return replica.replicaController();
+        return replica;
     }
 
     VerifyService verifyService() {

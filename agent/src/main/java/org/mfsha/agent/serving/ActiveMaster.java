@@ -1,33 +1,33 @@
 package org.mfsha.agent.serving;
 
 import java.io.IOException;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
+import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.EventQueue;
 import org.mfsha.agent.cluster.KnownConnections;
-import org.mfsha.agent.cluster.codec.ClientConnection;
+import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.master.GuardedMaster;
-import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.proxy.Recovery;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
+import org.mfsha.core.protocol.Event;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.BootClock;
-import org.mfsha.linux.net.AckKey;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.SegmentedChangelog;
 
@@ -37,21 +37,6 @@ import org.mfsha.moosefs.files.SegmentedChangelog;
  * the other nodes. Thread-safe.
  */
 public final class ActiveMaster implements AutoCloseable {
-    private static final Logger LOG = System.getLogger(ActiveMaster.class.getName());
-    private static final long BROADCAST_INTERVAL_MILLIS = 1_000;
-
-    /**
-     * Shorter during a recovery: every client reconnects at its start and at its end, and the next leader must know the
-     * new connections.
-     */
-    private static final long RECOVERY_BROADCAST_INTERVAL_MILLIS = 100;
-
-    /**
-     * The number of consecutive failed link checks that triggers a switchover. A restarting switch also takes the
-     * standby's link down, and the standby needs time to report that.
-     */
-    private static final int MAX_FAILED_LINK_CHECKS = 3;
-
     /**
      * Large enough to keep the number of segments low, and small enough that old segments can be deleted in useful
      * steps.
@@ -66,15 +51,9 @@ public final class ActiveMaster implements AutoCloseable {
 
     private static final long REPLY_QUEUE_POLL_MILLIS = 2;
 
-    /**
-     * The delay before setting up synchronous replication is retried. The cause may be temporary, such as a full disk
-     * or another program that occupies the packet queue.
-     */
-    private static final Duration SYNC_RETRY_INTERVAL = Duration.ofSeconds(30);
-
     private final Standby promoted;
     private final long takeoverEpoch;
-    private final VirtualIp virtualIp;
+    private final Cluster cluster;
     private final SegmentedChangelog logSegments;
     private final LeaderLog leaderLog;
     private final ChangelogTailer tailer;
@@ -83,143 +62,105 @@ public final class ActiveMaster implements AutoCloseable {
     private final CountDownLatch closed = new CountDownLatch(1);
     private final RetryUntilDone retries = new RetryUntilDone(closed);
     private final ClientBlocker clientBlocker;
-    private volatile Lineage lineage;
-    private List<ClientConnection> resetsSuppressedTo = List.of(); // Used only by the broadcast thread.
-    private int failedLinkChecks; // Used only by the broadcast thread.
-    private boolean sawHotStandby; // Used only by the broadcast thread.
-    private volatile Optional<String> switchoverProblem = Optional.empty();
     private final Recovery recovery;
-    private final LeaderContext context;
-    private volatile Optional<SyncReplication> syncReplication = Optional.empty();
-    private volatile Optional<String> syncProblem = Optional.empty();
-    private volatile SynchronousStandbys.Mode syncMode;
+    private final SyncController sync;
+    private final ConnectionMonitor connections;
+    private volatile Lineage lineage;
 
     /**
-     * The version of the first entry that cannot have been acknowledged to clients, because the firewall has been
-     * dropping all replies that bypass the reply queue. Guarded by {@code this}.
+     * Starts the leader log, the preallocation and the health check. Called as soon as mfsmaster is listening, and
+     * followed by {@link #start}.
+     *
+     * @param firstSegment the first segment of the leader log, still empty
+     * @param recovery the recovery, already started; it is closed when this object is closed
+     * @param nodeAddress the address at which this agent reaches mfsmaster's metalogger port
+     * @param leaseUntilNanos supplies the lease expiry on {@code CLOCK_BOOTTIME}
      */
-    private OptionalLong repliesBlockedFrom;
-
-    /** The callbacks and queries that the serving master needs from the rest of the agent. */
-    public interface LeaderContext {
-        /** Called when the leader's log position has advanced. */
-        void onAdvanced();
-
-        /** Called repeatedly while mfsmaster is hung. */
-        void onMasterHung(String reason);
-
-        /** Called when mfsmaster is no longer hung. */
-        void onMasterResponsive();
-
-        /**
-         * Requests a switchover to any other node.
-         *
-         * @throws IOException with the reason, if a switchover is currently not possible
-         */
-        void requestSwitchover() throws IOException;
-
-        /**
-         * Returns why clients cannot reach this node although other nodes can, or empty if there is no sign of that.
-         */
-        Optional<String> isolationReason();
-
-        /** Returns whether a reachable node is ready to take over. */
-        boolean hasHotStandby();
-
-        /** Returns the IDs of all candidates except this node. */
-        Set<NodeId> otherCandidates();
-
-        /**
-         * Subscribes to a standby's acknowledgements of this epoch's entries.
-         *
-         * @throws IOException if the standby does not follow this leader
-         */
-        AckSubscription subscribeToAcks(NodeId standby, long epoch, AckKey key) throws IOException;
-
-        /** Proposes a new in-sync set to the core, which responds through {@link ActiveMaster#onInSyncSetAgreed}. */
-        void proposeInSyncSet(long epoch, SynchronousStandbys.Awaited awaited);
-
-        /** Returns the lease expiry on {@code CLOCK_BOOTTIME}. */
-        long leaseUntilNanos();
-
-        /** Sends the leader's connections to the other nodes, with the time for which its clients may have been retrying. */
-        void broadcastConnections(long epoch, List<ClientConnection> connections, Duration stall);
-    }
-
-    private ActiveMaster(
+    ActiveMaster(
             Standby promoted,
-            VirtualIp virtualIp,
             ChangelogFile firstSegment,
-            InetSocketAddress localMaster,
-            Duration hangTimeout,
-            SynchronousStandbys.Mode syncMode,
             Recovery recovery,
-            LeaderContext context) {
+            MasterConfig settings,
+            InetAddress nodeAddress,
+            LongSupplier leaseUntilNanos,
+            VirtualIp virtualIp,
+            KnownConnections knownConnections,
+            Cluster cluster) {
+        EventQueue events = cluster.events();
+        long firstVersion = firstSegment.nextVersion(); // Must be read before the tailer appends entries.
         this.recovery = recovery;
         this.promoted = promoted;
-        this.syncMode = syncMode;
-        this.repliesBlockedFrom = syncMode == SynchronousStandbys.Mode.STRICT
-                ? OptionalLong.of(firstSegment.nextVersion())
-                : OptionalLong.empty();
-        this.virtualIp = virtualIp;
-        this.context = context;
+        this.cluster = cluster;
         this.clientBlocker = new ClientBlocker(virtualIp::blockClients, virtualIp::unblockClients, retries);
         this.logSegments = new SegmentedChangelog(firstSegment, LOG_SEGMENT_BYTES);
         this.lineage = promoted.lineage();
         this.takeoverEpoch = lineage.epoch();
-        this.leaderLog = new LeaderLog(this.logSegments);
-        this.tailer = ChangelogTailer.start(directory(), localMaster, leaderLog, context::onAdvanced);
+        this.leaderLog = new LeaderLog(logSegments);
+        var localMaster = new InetSocketAddress(nodeAddress, virtualIp.ports().metaloggers());
+        this.tailer = ChangelogTailer.start(directory(), localMaster, leaderLog, events::selfChanged);
+        this.sync = new SyncController(
+                settings.synchronous(),
+                firstVersion,
+                () -> {
+                    var _ = tailer.poll();
+                    return logSegments.nextVersion();
+                },
+                (mode, firstUnackedVersion) -> new SyncReplication(
+                        mode,
+                        directory(),
+                        logSegments.nextVersion(),
+                        firstUnackedVersion,
+                        virtualIp,
+                        cluster,
+                        this::epoch,
+                        leaseUntilNanos,
+                        tailer::isFileIncomplete),
+                virtualIp,
+                retries,
+                closed);
         this.reserve = new DiskReserve(
-                List.of(
-                        promoted.replica()::changelog,
-                        () -> this.logSegments.last().file()),
+                List.of(promoted.replica()::changelog, () -> logSegments.last().file()),
                 tailer::isFileIncomplete,
-                context::requestSwitchover);
+                this::requestSwitchover);
         Thread.ofPlatform().daemon().name("disk-reserve").start(() -> reserve.runUntil(closed));
         this.health = new HealthCheck(
                 virtualIp.clientEndpoint(),
                 master()::cpuTime,
-                hangTimeout,
+                Duration.ofMillis(settings.hangMillis()),
                 HangDetector.countConsecutiveFailures(lineage),
-                context::onMasterHung,
-                context::onMasterResponsive,
+                reason -> events.post(new Event.MasterHangs(takeoverEpoch, reason)),
+                () -> events.post(new Event.MasterResponsive(takeoverEpoch)),
                 // An mfsmaster that the guard has suspended sends nothing at all, while a second network can keep its
                 // lease alive. Held replies must not mask that.
-                () -> isHoldingReplies() && master().problem().isEmpty(),
+                () -> sync.isHoldingReplies() && master().problem().isEmpty(),
                 tailer::recordMasterVersion);
+        this.connections = new ConnectionMonitor(
+                cluster, virtualIp, knownConnections, recovery, health, retries, this::epoch, this::requestSwitchover);
+    }
+
+    /** Starts the broadcast of client connections and synchronous replication. */
+    void start(SynchronousStandbys.Mode syncMode) {
+        undrain(); // The takeover tried to unblock clients only once; this retries.
+        Thread.ofPlatform().daemon().name("broadcast-connections").start(() -> connections.runUntil(closed));
+        sync.setMode(syncMode);
+    }
+
+    private long epoch() {
+        return lineage.epoch();
     }
 
     /**
-     * Starts the leader's tasks. Called as soon as mfsmaster is listening.
+     * Requests an immediate switchover to any other node because of a local problem, without asking for confirmation or
+     * waiting for a favourable moment.
      *
-     * @param result the result of the takeover
-     * @param recovery the recovery, already started; it is closed when the returned object is closed
+     * @throws IOException with the reason, if a switchover is currently not possible
      */
-    public static ActiveMaster start(
-            Standby promoted,
-            VirtualIp virtualIp,
-            KnownConnections knownConnections,
-            MasterConfig config,
-            MasterLauncher launcher,
-            Takeover.TakeoverResult result,
-            Recovery recovery,
-            LeaderContext context) {
-        var activeMaster = new ActiveMaster(
-                promoted,
-                virtualIp,
-                result.leaderLog(),
-                new InetSocketAddress(launcher.nodeAddress(), virtualIp.ports().metaloggers()),
-                Duration.ofMillis(config.hangMillis()),
-                config.synchronous(),
-                recovery,
-                context);
-        activeMaster.undrain(); // The takeover tried to unblock clients only once; this retries.
-        Thread.ofPlatform()
-                .daemon()
-                .name("broadcast-connections")
-                .start(() -> activeMaster.runBroadcastLoop(knownConnections, context));
-        activeMaster.setSyncMode(config.synchronous());
-        return activeMaster;
+    private void requestSwitchover() throws IOException {
+        try {
+            cluster.core().submitOrThrow(new Event.SwitchoverRequested(Optional.empty()), "");
+        } catch (OperationException e) {
+            throw new IOException(e.getMessage(), e);
+        }
     }
 
     /** Returns the mfsmaster process, which runs under the guard. */
@@ -275,7 +216,7 @@ public final class ActiveMaster implements AutoCloseable {
     }
 
     /** Applies an epoch bump: the same log continues under a higher epoch. */
-    public void enterEpoch(Lineage newLineage) throws IOException {
+    void enterEpoch(Lineage newLineage) throws IOException {
         promoted.enterEpoch(newLineage);
         lineage = newLineage;
     }
@@ -284,14 +225,14 @@ public final class ActiveMaster implements AutoCloseable {
      * Handles the suspension of mfsmaster after the loss of the lease. Brings the leader log up to date, because the
      * next leader will query this node's log position.
      */
-    public void onSuspended() {
+    void onSuspended() {
         health.setSuspended(true);
         recovery.paused(Recovery.Pause.LEASE_LOST, true);
         var _ = tailer.poll();
     }
 
     /** Handles the resumption of mfsmaster after a suspension. */
-    public void onResumed() {
+    void onResumed() {
         health.setSuspended(false);
         recovery.paused(Recovery.Pause.LEASE_LOST, false);
     }
@@ -302,7 +243,7 @@ public final class ActiveMaster implements AutoCloseable {
      * @param requestedNanos the time at which the drain was requested, on {@code CLOCK_BOOTTIME}
      * @return the final log position
      */
-    public Position drain(long requestedNanos) throws IOException, InterruptedException {
+    Position drain(long requestedNanos) throws IOException, InterruptedException {
         long deadline = requestedNanos + DRAIN_TIMEOUT.toNanos();
         recovery.paused(Recovery.Pause.DRAINING, true);
         clientBlocker.block();
@@ -318,7 +259,7 @@ public final class ActiveMaster implements AutoCloseable {
 
     private void awaitReleasedReplies(long deadline) throws InterruptedException {
         boolean stopped = false;
-        while (!stopped && isHoldingReplies() && BootClock.nanos() < deadline) {
+        while (!stopped && sync.isHoldingReplies() && BootClock.nanos() < deadline) {
             stopped = closed.await(
                     REPLY_QUEUE_POLL_MILLIS, TimeUnit.MILLISECONDS); // The queue does not signal that it is empty.
         }
@@ -335,140 +276,22 @@ public final class ActiveMaster implements AutoCloseable {
     }
 
     /** Applies a synchronous replication mode. The operator can change the mode while this node is serving. */
-    public synchronized void setSyncMode(SynchronousStandbys.Mode mode) {
-        syncMode = mode;
-        syncProblem = Optional.empty();
-        syncReplication.ifPresent(sync -> {
-            sync.setMode(mode);
-            stopSyncIfFinished(sync);
-        });
-        try {
-            if (mode == SynchronousStandbys.Mode.STRICT) {
-                blockReplies();
-            } else {
-                repliesBlockedFrom = OptionalLong.empty();
-                retries.runAfter(
-                        Duration.ZERO,
-                        "could not remove the firewall rule that drops replies to clients",
-                        this::unblockReplies);
-            }
-            if (syncReplication.isEmpty() && mode != SynchronousStandbys.Mode.OFF && closed.getCount() > 0) {
-                syncReplication = Optional.of(new SyncReplication(
-                        mode,
-                        directory(),
-                        logSegments.nextVersion(),
-                        repliesBlockedFrom,
-                        virtualIp,
-                        new SyncContextAdapter()));
-            }
-        } catch (IOException e) {
-            LOG.log(Level.ERROR, "could not set up the reply queue for synchronous replication", e);
-            scheduleSyncRetry(String.valueOf(e.getMessage()));
-        }
-    }
-
-    /** Makes the firewall drop all replies that bypass the reply queue, since they cannot wait for a standby. */
-    private void blockReplies() throws IOException {
-        virtualIp.dropUnqueuedReplies(true);
-        if (repliesBlockedFrom.isEmpty()) {
-            var _ = tailer.poll();
-            repliesBlockedFrom = OptionalLong.of(logSegments.nextVersion());
-        }
-    }
-
-    /** Stops dropping replies, unless the mode has been set back to strict in the meantime. */
-    private synchronized void unblockReplies() throws IOException {
-        if (syncMode != SynchronousStandbys.Mode.STRICT) {
-            virtualIp.dropUnqueuedReplies(false);
-        }
-    }
-
-    /** Returns whether mfsmaster's replies are currently being queued or dropped instead of delivered. */
-    private boolean isHoldingReplies() {
-        return syncReplication
-                .map(SyncReplication::isHoldingReplies)
-                .orElse(syncMode == SynchronousStandbys.Mode.STRICT);
+    public void setSyncMode(SynchronousStandbys.Mode mode) {
+        sync.setMode(mode);
     }
 
     /** Returns the recent mean time that a reply waited for synchronous standbys, or empty if it was not measured. */
     public Optional<Long> meanReplyWaitMicros() {
-        return syncReplication.flatMap(SyncReplication::meanReplyWaitMicros);
+        return sync.meanReplyWaitMicros();
     }
 
-    private void scheduleSyncRetry(String reason) {
-        syncProblem = Optional.of((syncMode == SynchronousStandbys.Mode.STRICT
-                        ? "clients are blocked because SYNCHRONOUS is strict and synchronous replication does not work on this host: "
-                        : "synchronous replication is not active: ")
-                + reason);
-        retries.runAfter(SYNC_RETRY_INTERVAL, "synchronous replication is not active", () -> setSyncMode(syncMode));
-    }
-
-    /** Called by the core when a quorum has recorded the in-sync set. */
-    public void onInSyncSetAgreed(Set<NodeId> standbys) {
-        syncReplication.ifPresent(sync -> {
-            sync.onInSyncSetAgreed(standbys);
-            stopSyncIfFinished(sync);
-        });
-    }
-
-    /**
-     * Removes the reply queue in the background once synchronous replication has been turned off and the in-sync set is
-     * empty.
-     */
-    private void stopSyncIfFinished(SyncReplication sync) {
-        if (sync.isFinished()) {
-            Thread.ofVirtual().name("reply-queue-close").start(() -> {
-                try {
-                    stopSync(sync);
-                } catch (IOException e) {
-                    LOG.log(
-                            Level.ERROR,
-                            "could not remove the reply queue after synchronous replication was turned off",
-                            e);
-                }
-            });
-        }
-    }
-
-    private synchronized void stopSync(SyncReplication sync) throws IOException {
-        boolean stillNeeded =
-                !sync.isFinished() && closed.getCount() > 0; // It may have been turned on again in the meantime.
-        if (!stillNeeded && syncReplication.equals(Optional.of(sync))) {
-            syncReplication = Optional.empty();
-            sync.failure().ifPresent(this::scheduleSyncRetry);
-            sync.close();
-        }
-    }
-
-    private final class SyncContextAdapter implements SyncReplication.SyncContext {
-        @Override
-        public Set<NodeId> otherCandidates() {
-            return context.otherCandidates();
-        }
-
-        @Override
-        public AckSubscription subscribeToAcks(NodeId standby, AckKey key) throws IOException {
-            return context.subscribeToAcks(standby, lineage.epoch(), key);
-        }
-
-        @Override
-        public void proposeInSyncSet(SynchronousStandbys.Awaited awaited) {
-            context.proposeInSyncSet(lineage.epoch(), awaited);
-        }
-
-        @Override
-        public boolean isChangelogIncomplete() {
-            return tailer.isFileIncomplete();
-        }
-
-        @Override
-        public long leaseUntilNanos() {
-            return context.leaseUntilNanos();
-        }
+    /** Called on the core thread when a quorum has recorded the in-sync set. */
+    void onInSyncSetAgreed(Set<NodeId> standbys) {
+        sync.onInSyncSetAgreed(standbys);
     }
 
     /** Unblocks the clients after a drain. */
-    public void undrain() {
+    void undrain() {
         clientBlocker.unblock();
         recovery.paused(Recovery.Pause.DRAINING, false);
     }
@@ -477,74 +300,9 @@ public final class ActiveMaster implements AutoCloseable {
      * Copies the remaining entries of the failed mfsmaster from its changelog file to the leader log. If the file has a
      * gap, only the entries before the gap are copied.
      */
-    public void salvage() throws IOException {
+    void salvage() throws IOException {
         tailer.close();
         Salvage.appendTail(directory(), logSegments.last());
-    }
-
-    private void runBroadcastLoop(KnownConnections knownConnections, LeaderContext context) {
-        try {
-            long linkCheckDue = BootClock.nanos();
-            long intervalMillis;
-            do {
-                intervalMillis =
-                        recovery.status().active() ? RECOVERY_BROADCAST_INTERVAL_MILLIS : BROADCAST_INTERVAL_MILLIS;
-                retries.run(
-                        "could not update the list of client connections, so clients would be slow to notice a takeover",
-                        () -> broadcastNow(knownConnections, context));
-                if (BootClock.nanos() >= linkCheckDue) {
-                    linkCheckDue = BootClock.nanos() + TimeUnit.MILLISECONDS.toNanos(BROADCAST_INTERVAL_MILLIS);
-                    retries.run("could not check whether clients can reach this node", this::switchOverIfIsolated);
-                }
-            } while (!closed.await(intervalMillis, TimeUnit.MILLISECONDS));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
-    /**
-     * Requests a switchover if clients cannot reach this node. If the nodes have a separate network, the others still
-     * reach this node over it, so none of them would take over.
-     */
-    private void switchOverIfIsolated() throws IOException {
-        Optional<String> reason =
-                virtualIp.hasLink() ? context.isolationReason() : Optional.of(virtualIp.linkDownMessage());
-        failedLinkChecks = reason.isEmpty() ? 0 : failedLinkChecks + 1;
-        boolean hadHotStandby = sawHotStandby;
-        sawHotStandby = context.hasHotStandby();
-        try {
-            if (failedLinkChecks >= MAX_FAILED_LINK_CHECKS) {
-                if (!hadHotStandby) { // When a network comes back, a standby may notice it just before this node does.
-                    throw new IOException("no hot standby is available");
-                }
-                context.requestSwitchover();
-                LOG.log(Level.WARNING, "requested a switchover to another node: {0}", reason.orElseThrow());
-            }
-            switchoverProblem = Optional.empty();
-        } catch (IOException e) {
-            Optional<String> problem = reason.map(cause -> cause + "; no other node can take over: " + e.getMessage());
-            if (switchoverProblem.isEmpty()) {
-                LOG.log(Level.ERROR, problem.orElseThrow());
-            }
-            switchoverProblem = problem;
-        }
-    }
-
-    private void broadcastNow(KnownConnections knownConnections, LeaderContext context) throws IOException {
-        List<ClientConnection> connections = virtualIp.established();
-        if (connections.isEmpty()) {
-            return; // mfsmaster may have just died. Keep the last list, which the next leader needs.
-        }
-        long epoch = lineage.epoch();
-        List<ClientConnection> expected = recovery.withAwaitedPeers(connections);
-        // The kernel keeps connections established for a master that does not respond.
-        Duration stall = health.unresponsiveFor().plus(recovery.unresolvedOutage());
-        knownConnections.replace(epoch, expected, stall);
-        context.broadcastConnections(epoch, expected, stall);
-        if (!connections.equals(resetsSuppressedTo)) {
-            virtualIp.suppressResetsTo(connections);
-            resetsSuppressedTo = connections;
-        }
     }
 
     /** Returns the current problems that need an operator's attention. */
@@ -556,10 +314,8 @@ public final class ActiveMaster implements AutoCloseable {
                         reserve.problem().stream().toList(),
                         master().problem().stream().toList(),
                         health.problem().stream().toList(),
-                        switchoverProblem.stream().toList(),
-                        syncProblem.stream().toList(),
-                        syncReplication.flatMap(SyncReplication::problem).stream()
-                                .toList())
+                        connections.problem().stream().toList(),
+                        sync.problems())
                 .flatMap(List::stream)
                 .toList();
     }
@@ -571,19 +327,9 @@ public final class ActiveMaster implements AutoCloseable {
         health.close();
         try (tailer;
                 recovery) {
-            stopSyncReplication();
+            sync.stop();
         } finally {
             promoted.stop();
-        }
-    }
-
-    /**
-     * Stops synchronous replication. Synchronized, so that it also stops an instance that is being started
-     * concurrently.
-     */
-    private synchronized void stopSyncReplication() throws IOException {
-        if (syncReplication.isPresent()) {
-            stopSync(syncReplication.get());
         }
     }
 }

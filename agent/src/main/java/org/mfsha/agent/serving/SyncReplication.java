@@ -14,9 +14,15 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.protocol.Event;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.AckKey;
@@ -42,7 +48,10 @@ final class SyncReplication implements AutoCloseable {
     private static final long STATS_WINDOW_NANOS = Duration.ofSeconds(5).toNanos();
 
     private final VirtualIp virtualIp;
-    private final SyncContext context;
+    private final Cluster cluster;
+    private final LongSupplier epoch;
+    private final LongSupplier leaseUntilNanos;
+    private final BooleanSupplier changelogIncomplete;
     private final ReplyQueue replyQueue;
     private final SynchronousStandbys standbys;
     private final CountDownLatch closed = new CountDownLatch(1);
@@ -58,35 +67,16 @@ final class SyncReplication implements AutoCloseable {
     private Optional<Long> meanWaitMicros = Optional.empty();
     private long windowStartNanos = BootClock.nanos();
 
-    /** The callbacks and queries that synchronous replication needs from the rest of the agent. */
-    interface SyncContext {
-        /** Returns the IDs of all candidates except this node. */
-        Set<NodeId> otherCandidates();
-
-        /**
-         * Subscribes to a standby's acknowledgements.
-         *
-         * @throws IOException if the standby does not follow this leader
-         */
-        AckSubscription subscribeToAcks(NodeId standby, AckKey key) throws IOException;
-
-        /** Proposes a new in-sync set to the core, which responds through {@link #onInSyncSetAgreed}. */
-        void proposeInSyncSet(SynchronousStandbys.Awaited awaited);
-
-        /** Returns whether mfsmaster has produced entries that are missing from its changelog file. */
-        boolean isChangelogIncomplete();
-
-        /** Returns the lease expiry on {@code CLOCK_BOOTTIME}. */
-        long leaseUntilNanos();
-    }
-
     /**
      * Starts queuing mfsmaster's replies.
      *
      * @param directory the directory of mfsmaster's changelog
      * @param nextVersion the version of the first entry that may be new in that changelog
-     * @param firstUnackedVersion the version of the first entry that was not acknowledged to clients; empty if no replies have been
-     *     blocked so far
+     * @param firstUnackedVersion the version of the first entry that was not acknowledged to clients; empty if no
+     *     replies have been blocked so far
+     * @param epoch supplies the current epoch
+     * @param leaseUntilNanos supplies the lease expiry on {@code CLOCK_BOOTTIME}
+     * @param changelogIncomplete returns whether mfsmaster has produced entries that are missing from its changelog file
      * @throws IOException if the kernel does not support the reply queue
      */
     SyncReplication(
@@ -95,10 +85,16 @@ final class SyncReplication implements AutoCloseable {
             long nextVersion,
             OptionalLong firstUnackedVersion,
             VirtualIp virtualIp,
-            SyncContext context)
+            Cluster cluster,
+            LongSupplier epoch,
+            LongSupplier leaseUntilNanos,
+            BooleanSupplier changelogIncomplete)
             throws IOException {
         this.virtualIp = virtualIp;
-        this.context = context;
+        this.cluster = cluster;
+        this.epoch = epoch;
+        this.leaseUntilNanos = leaseUntilNanos;
+        this.changelogIncomplete = changelogIncomplete;
         this.mode = mode;
         // No reply is released before the first decision below.
         this.replyQueue = virtualIp.queueReplies(directory.resolve("changelog.0.mfs"), nextVersion);
@@ -144,7 +140,7 @@ final class SyncReplication implements AutoCloseable {
             if (isBlockedByError()) {
                 lock.setReleaseCondition(new BitSet(), 0, 0);
             } else {
-                lock.setReleaseCondition(awaited, standbys.releaseLimit(), context.leaseUntilNanos());
+                lock.setReleaseCondition(awaited, standbys.releaseLimit(), leaseUntilNanos.getAsLong());
             }
             return result;
         }
@@ -229,9 +225,23 @@ final class SyncReplication implements AutoCloseable {
     }
 
     private void checkStandbys() {
-        Set<NodeId> candidates = context.otherCandidates();
-        withQueueLocked(lock -> checkStandbys(lock, candidates)).ifPresent(context::proposeInSyncSet);
+        Set<NodeId> candidates = otherCandidates();
+        withQueueLocked(lock -> checkStandbys(lock, candidates)).ifPresent(this::proposeInSyncSet);
         startSubscriptions(candidates);
+    }
+
+    private Set<NodeId> otherCandidates() {
+        ClusterConfig nodes = cluster.members().cluster();
+        return nodes.candidates().stream()
+                .filter(node -> !node.equals(nodes.self()))
+                .map(node -> new NodeId(node.name()))
+                .collect(Collectors.toSet());
+    }
+
+    /** Proposes a new in-sync set to the core, which responds through {@link #onInSyncSetAgreed}. */
+    private void proposeInSyncSet(SynchronousStandbys.Awaited awaited) {
+        var event = new Event.SyncStandbysChanged(epoch.getAsLong(), awaited.standbys(), awaited.clientAckedBefore());
+        cluster.events().post(event);
     }
 
     private Optional<SynchronousStandbys.Awaited> checkStandbys(ReplyQueue.Lock lock, Set<NodeId> candidates) {
@@ -240,7 +250,7 @@ final class SyncReplication implements AutoCloseable {
             windowStartNanos = now;
             meanWaitMicros = lock.meanWaitMicros();
         }
-        Optional<String> reason = context.isChangelogIncomplete()
+        Optional<String> reason = changelogIncomplete.getAsBoolean()
                 ? Optional.of("mfsmaster could not write all entries to its changelog")
                 : lock.problem();
         boolean strict = mode == SynchronousStandbys.Mode.STRICT;
@@ -281,7 +291,7 @@ final class SyncReplication implements AutoCloseable {
 
     private void runSubscriptionLoop(NodeId standby) {
         try {
-            while (closed.getCount() > 0 && context.otherCandidates().contains(standby)) {
+            while (closed.getCount() > 0 && otherCandidates().contains(standby)) {
                 if (!runSubscription(standby)) {
                     onStandbyDisconnected(standby);
                     boolean _ = closed.await(RETRY_MILLIS, TimeUnit.MILLISECONDS);
@@ -302,7 +312,8 @@ final class SyncReplication implements AutoCloseable {
     private boolean runSubscription(NodeId standby) {
         boolean receivedKeepalive = false;
         var key = AckKey.random();
-        try (AckSubscription subscription = context.subscribeToAcks(standby, key)) {
+        var self = new NodeId(cluster.members().cluster().self().name());
+        try (var subscription = AckSubscription.open(cluster.network(), self, standby, epoch.getAsLong(), key)) {
             registerStandby(standby, subscription, key);
             while (closed.getCount() > 0 && subscription.keepalives().read() >= 0) {
                 receivedKeepalive = true;

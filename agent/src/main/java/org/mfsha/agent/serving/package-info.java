@@ -1,14 +1,20 @@
 /**
  * Promotes a hot standby to the serving master, and runs the leader's tasks while it serves.
  *
+ * <p>{@link org.mfsha.agent.serving.LeaderController} owns the leader role: it executes the core's actions, holds the
+ * lease, and controls the mfsmaster process. It reaches the replica only through
+ * {@link org.mfsha.agent.serving.LocalReplica}, which the {@code replication} package implements. Its blocking work runs
+ * on the {@link org.mfsha.agent.serving.ReplicaThread}, which it shares with the standby role.
+ *
  * <p>{@link org.mfsha.agent.serving.Takeover} implements the final steps of the protocol, in this order: persist the
  * epoch, add the virtual IP, append the takeover entries, open the gate, wait until mfsmaster is listening, and
  * announce the virtual IP.
  *
  * <p>{@link org.mfsha.agent.serving.ActiveMaster} then maintains the leader log, preallocates disk space for it, checks
- * that mfsmaster responds, broadcasts the list of connections that the next leader will need, and runs
- * synchronous replication. {@link org.mfsha.agent.serving.RetryUntilDone} repeats operations that must
- * eventually succeed.
+ * that mfsmaster responds, broadcasts the list of connections that the next leader will need
+ * ({@link org.mfsha.agent.serving.ConnectionMonitor}), and runs synchronous replication
+ * ({@link org.mfsha.agent.serving.SyncController}). These tasks post their events directly to the core's queue.
+ * {@link org.mfsha.agent.serving.RetryUntilDone} repeats operations that must eventually succeed.
  *
  * <p>{@link org.mfsha.agent.serving.Adoption} runs at most once per cluster, before the first takeover. It stops the
  * mfsmaster that was serving before mfsha was set up, transparently for clients.

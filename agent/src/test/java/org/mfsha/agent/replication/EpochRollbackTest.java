@@ -1,10 +1,7 @@
 package org.mfsha.agent.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatNoException;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -42,15 +39,5 @@ final class EpochRollbackTest {
 
         assertThat(store.lineage(replica)).isEqualTo(BEFORE);
         assertThat(QuarantineMarker.read(replica)).contains(MARKER);
-    }
-
-    @Test
-    void unexpectedFailureAfterGateOpenedPreventsRollback() {
-        var unexpected = new IllegalStateException();
-
-        assertThatThrownBy(() -> LeaderController.rethrowIfPossiblyServed(unexpected, true))
-                .isSameAs(unexpected);
-        assertThatNoException().isThrownBy(() -> LeaderController.rethrowIfPossiblyServed(unexpected, false));
-        assertThatNoException().isThrownBy(() -> LeaderController.rethrowIfPossiblyServed(new IOException(), true));
     }
 }

@@ -55,7 +55,6 @@ import org.mfsha.agent.config.TimingConfig;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.replication.ReplicaController;
-import org.mfsha.agent.replication.ReplicaModule;
 import org.mfsha.agent.replication.UnmanagedMaster;
 import org.mfsha.agent.storage.ElectionSettings;
 import org.mfsha.agent.storage.Ownership;
@@ -156,16 +155,9 @@ final class CandidateFixture implements AutoCloseable {
         this.virtualIp = new FakeVirtualIp(calls, config.master().ports());
         this.launcher = new MasterLauncher(config, store.runDirectory(), () -> false, new FakeKernel());
         this.cluster = cluster(config);
-        this.replica = new ReplicaModule(
-                        config,
-                        store,
-                        launcher,
-                        virtualIp,
-                        knownConnections,
-                        new UnmanagedMaster(config),
-                        cluster,
-                        Optional::empty)
-                .replicaController();
+        var unmanaged = new UnmanagedMaster(config);
+        this.replica = new ReplicaController(
+                config, store, launcher, virtualIp, knownConnections, unmanaged, cluster, Optional::empty);
         this.runner =
                 new ActionRunner(_ -> {}, (_, message) -> sent.add(message), Optional.of(replica), new TakeoverTimer());
         Thread.ofPlatform().daemon().name("fake-metalogger-port").start(this::replyToBarriers);

@@ -1,4 +1,4 @@
-package org.mfsha.agent.replication;
+package org.mfsha.agent.serving;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

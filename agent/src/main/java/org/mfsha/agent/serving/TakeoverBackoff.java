@@ -1,4 +1,4 @@
-package org.mfsha.agent.replication;
+package org.mfsha.agent.serving;
 
 import java.time.Duration;
 import java.util.Optional;

@@ -1,0 +1,141 @@
+package org.mfsha.agent.replication;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+import org.mfsha.agent.cluster.KnownConnections;
+import org.mfsha.agent.master.MasterProcess;
+import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.serving.ActiveMaster;
+import org.mfsha.agent.serving.Adoption;
+import org.mfsha.agent.serving.LocalReplica;
+import org.mfsha.agent.serving.ReplicaThread;
+import org.mfsha.agent.serving.TakeoverRequest;
+import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.storage.QuarantineMarker;
+import org.mfsha.core.history.Lineage;
+import org.mfsha.core.history.Position;
+import org.mfsha.moosefs.files.MetadataException;
+
+/** Moves this node's replica from the standby role to the leader role and back, as the leader role requests. */
+final class RoleChange implements LocalReplica {
+    private static final Logger LOG = System.getLogger(RoleChange.class.getName());
+
+    private final SharedState shared;
+    private final ReplicaThread thread;
+    private final StandbyController standbyController;
+    private final UnmanagedMaster unmanagedMaster;
+    private final EpochRollback rollback;
+    private final VirtualIp virtualIp;
+    private final KnownConnections knownConnections;
+
+    RoleChange(
+            SharedState shared,
+            ReplicaThread thread,
+            StandbyController standbyController,
+            UnmanagedMaster unmanagedMaster,
+            EpochRollback rollback,
+            VirtualIp virtualIp,
+            KnownConnections knownConnections) {
+        this.shared = shared;
+        this.thread = thread;
+        this.standbyController = standbyController;
+        this.unmanagedMaster = unmanagedMaster;
+        this.rollback = rollback;
+        this.virtualIp = virtualIp;
+        this.knownConnections = knownConnections;
+    }
+
+    @Override
+    public void abandonFetch() {
+        standbyController.abandonFetch();
+    }
+
+    @Override
+    public Optional<ActiveMaster> activeMaster() {
+        return shared.state.ifServing();
+    }
+
+    @Override
+    public Position position() {
+        return shared.state.position();
+    }
+
+    @Override
+    public Detached detachStandby(TakeoverRequest request, LongSupplier leaseUntilNanos)
+            throws IOException, InterruptedException {
+        standbyController.leaveStandbyRole();
+        Optional<Standby> standby = shared.state.ifHot();
+        Optional<MasterProcess> unmanaged = standby.flatMap(unmanagedMaster::sourceOf);
+        if (unmanaged.isPresent()) {
+            adopt(unmanaged.get(), standby.orElseThrow(), request, leaseUntilNanos);
+        }
+        standbyController.stopReplicating();
+        return new Detached(
+                standby.orElseThrow(() -> new IOException("this node no longer has a hot standby")),
+                unmanaged.isPresent());
+    }
+
+    /**
+     * Stops the unmanaged mfsmaster so that the standby can replace it transparently for its clients.
+     *
+     * @throws IOException if the adoption fails or is no longer approved; the unmanaged mfsmaster keeps serving if it
+     *     is still alive
+     */
+    private void adopt(MasterProcess unmanaged, Standby standby, TakeoverRequest request, LongSupplier leaseUntilNanos)
+            throws IOException, InterruptedException {
+        try {
+            var adoption = new Adoption(unmanaged, standbyController.session(), virtualIp, knownConnections);
+            Optional<String> blocker = unmanagedMaster.blocker();
+            if (blocker.isPresent()) {
+                throw new IOException("the adoption is no longer approved for this node: " + blocker.get());
+            }
+            adoption.run(standby, request.epoch(), leaseUntilNanos, request.phases());
+        } catch (IOException | RuntimeException e) {
+            LOG.log(Level.ERROR, "could not adopt the unmanaged mfsmaster", e);
+            String reason = String.valueOf(e.getMessage());
+            unmanagedMaster.adoptionFailed(reason);
+            if (e instanceof MetadataException) {
+                thread.run(
+                        "replace a standby that is missing changelog entries",
+                        () -> standbyController.onStandbyFailed(standby, reason));
+            }
+            throw new IOException(reason, e);
+        }
+    }
+
+    @Override
+    public void onServing(ActiveMaster activeMaster) {
+        shared.state = new ReplicaState.Serving(activeMaster);
+        unmanagedMaster.disableAdoption();
+    }
+
+    @Override
+    public void rollBack(Standby standby, Lineage lineage, String reason) {
+        standbyController.recordRejectedEntry(standby);
+        Lineage previousLineage = lineage.beforeLatestLog();
+        long end = lineage.firstVersionOf(lineage.epoch());
+        shared.notReadyReason = "rebuilding the replica after a failed takeover: " + reason;
+        shared.state = new ReplicaState.OnDisk(DiskData.of(standby).truncatedAt(end, previousLineage));
+        try {
+            standby.close();
+        } catch (IOException | RuntimeException e) {
+            LOG.log(Level.ERROR, "could not close the standby after the failed takeover", e);
+        }
+        var marker = new QuarantineMarker(end, "the takeover for epoch " + lineage.epoch() + " failed: " + reason);
+        rollback.add(standby.replica().directory(), marker, previousLineage);
+    }
+
+    @Override
+    public void onStoppedServing(ActiveMaster activeMaster, String reason) {
+        shared.state = new ReplicaState.OnDisk(DiskData.of(activeMaster));
+        shared.notReadyReason = "stopped serving: " + reason;
+    }
+
+    @Override
+    public void reconcile() throws IOException {
+        standbyController.reconcile();
+    }
+}

@@ -1,0 +1,148 @@
+package org.mfsha.agent.serving;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.KnownConnections;
+import org.mfsha.agent.cluster.codec.ClientConnection;
+import org.mfsha.agent.cluster.codec.PeerMessage;
+import org.mfsha.agent.serving.proxy.Recovery;
+import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.linux.BootClock;
+
+/**
+ * Monitors the leader's connectivity to its clients: broadcasts their connections, which the next leader must reset,
+ * and requests a switchover if clients cannot reach this node. {@link #runUntil} needs a dedicated thread;
+ * {@link #problem} may be called by any thread.
+ */
+final class ConnectionMonitor {
+    private static final Logger LOG = System.getLogger(ConnectionMonitor.class.getName());
+    private static final long BROADCAST_INTERVAL_MILLIS = 1_000;
+
+    /**
+     * Shorter during a recovery: every client reconnects at its start and at its end, and the next leader must know the
+     * new connections.
+     */
+    private static final long RECOVERY_BROADCAST_INTERVAL_MILLIS = 100;
+
+    /**
+     * The number of consecutive failed link checks that triggers a switchover. A restarting switch also takes the
+     * standby's link down, and the standby needs time to report that.
+     */
+    private static final int MAX_FAILED_LINK_CHECKS = 3;
+
+    private final Cluster cluster;
+    private final VirtualIp virtualIp;
+    private final KnownConnections knownConnections;
+    private final Recovery recovery;
+    private final HealthCheck health;
+    private final RetryUntilDone retries;
+    private final LongSupplier currentEpoch;
+    private final RetryUntilDone.Attempt requestSwitchover;
+    private long broadcasts;
+    private List<ClientConnection> resetsSuppressedTo = List.of();
+    private int failedLinkChecks;
+    private boolean sawHotStandby;
+    private volatile Optional<String> switchoverProblem = Optional.empty();
+
+    /** @param requestSwitchover fails with the reason if a switchover is currently not possible */
+    ConnectionMonitor(
+            Cluster cluster,
+            VirtualIp virtualIp,
+            KnownConnections knownConnections,
+            Recovery recovery,
+            HealthCheck health,
+            RetryUntilDone retries,
+            LongSupplier currentEpoch,
+            RetryUntilDone.Attempt requestSwitchover) {
+        this.cluster = cluster;
+        this.virtualIp = virtualIp;
+        this.knownConnections = knownConnections;
+        this.recovery = recovery;
+        this.health = health;
+        this.retries = retries;
+        this.currentEpoch = currentEpoch;
+        this.requestSwitchover = requestSwitchover;
+    }
+
+    /** Returns a message for the operator if clients cannot reach this node and no other node can take over. */
+    Optional<String> problem() {
+        return switchoverProblem;
+    }
+
+    /** Runs until the latch is released. */
+    void runUntil(CountDownLatch closed) {
+        try {
+            long linkCheckDue = BootClock.nanos();
+            long intervalMillis;
+            do {
+                intervalMillis =
+                        recovery.status().active() ? RECOVERY_BROADCAST_INTERVAL_MILLIS : BROADCAST_INTERVAL_MILLIS;
+                retries.run(
+                        "could not update the list of client connections, so clients would be slow to notice a takeover",
+                        this::broadcastNow);
+                if (BootClock.nanos() >= linkCheckDue) {
+                    linkCheckDue = BootClock.nanos() + TimeUnit.MILLISECONDS.toNanos(BROADCAST_INTERVAL_MILLIS);
+                    retries.run("could not check whether clients can reach this node", this::switchOverIfIsolated);
+                }
+            } while (!closed.await(intervalMillis, TimeUnit.MILLISECONDS));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /**
+     * Requests a switchover if clients cannot reach this node. If the nodes have a separate network, the others still
+     * reach this node over it, so none of them would take over.
+     */
+    private void switchOverIfIsolated() throws IOException {
+        Optional<String> reason =
+                virtualIp.hasLink() ? cluster.network().isolationReason() : Optional.of(virtualIp.linkDownMessage());
+        failedLinkChecks = reason.isEmpty() ? 0 : failedLinkChecks + 1;
+        boolean hadHotStandby = sawHotStandby;
+        sawHotStandby = cluster.peers().hasHotStandby();
+        try {
+            if (failedLinkChecks >= MAX_FAILED_LINK_CHECKS) {
+                if (!hadHotStandby) { // When a network comes back, a standby may notice it just before this node does.
+                    throw new IOException("no hot standby is available");
+                }
+                requestSwitchover.run();
+                LOG.log(Level.WARNING, "requested a switchover to another node: {0}", reason.orElseThrow());
+            }
+            switchoverProblem = Optional.empty();
+        } catch (IOException e) {
+            Optional<String> problem = reason.map(cause -> cause + "; no other node can take over: " + e.getMessage());
+            if (switchoverProblem.isEmpty()) {
+                LOG.log(Level.ERROR, problem.orElseThrow());
+            }
+            switchoverProblem = problem;
+        }
+    }
+
+    private void broadcastNow() throws IOException {
+        List<ClientConnection> connections = virtualIp.established();
+        if (connections.isEmpty()) {
+            return; // mfsmaster may have just died. Keep the last list, which the next leader needs.
+        }
+        long epoch = currentEpoch.getAsLong();
+        List<ClientConnection> expected = recovery.withAwaitedPeers(connections);
+        // The kernel keeps connections established for a master that does not respond.
+        Duration stall = health.unresponsiveFor().plus(recovery.unresolvedOutage());
+        knownConnections.replace(epoch, expected, stall);
+        broadcasts++;
+        for (PeerMessage part : KnownConnections.toMessages(epoch, broadcasts, expected, stall)) {
+            cluster.network().broadcast(_ -> part);
+        }
+        if (!connections.equals(resetsSuppressedTo)) {
+            virtualIp.suppressResetsTo(connections);
+            resetsSuppressedTo = connections;
+        }
+    }
+}
