@@ -152,7 +152,7 @@ public final class ReplicaController
         var scanned = new CountDownLatch(1);
         thread.run("scan the replicas on disk", () -> {
             try {
-                store.newestReplicaDir().ifPresent(standbyController::loadFromDisk);
+                store.newestReplicaDir().ifPresent(this::loadFromDisk);
             } finally {
                 scanned.countDown();
             }
@@ -167,6 +167,17 @@ public final class ReplicaController
             throw new IOException("interrupted while scanning the replicas on disk", e);
         }
         thread.repeat(CHECK_INTERVAL, "run the periodic replica check", standbyController::check);
+    }
+
+    /** Sets the initial state from the newest replica directory that the agent found at startup. */
+    private void loadFromDisk(Path replicaDir) {
+        try {
+            Lineage lineage = store.lineage(replicaDir);
+            shared.state = new ReplicaState.OnDisk(DiskData.scan(replicaDir, store.leaderLogs(lineage), lineage));
+        } catch (IOException e) {
+            shared.notReadyReason = "could not use the newest replica on disk: " + e.getMessage();
+            LOG.log(Level.ERROR, shared.notReadyReason, e);
+        }
     }
 
     /** Starts following a leader and replicating its data. */
@@ -327,7 +338,7 @@ public final class ReplicaController
     /** Handles another agent's request to fetch changelog entries or to subscribe to acknowledgements. */
     public void handle(String request, InputStream body, OutputStream response) throws IOException {
         if (request.equals(AckSubscription.REQUEST)) {
-            standbyController.ackService().handle(body, response);
+            standbyController.replicator().ackService().handle(body, response);
         } else {
             new LogFetchHandler(() -> shared.state.availableLog()).handle(body, response);
         }

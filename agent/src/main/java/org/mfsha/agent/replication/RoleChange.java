@@ -72,7 +72,7 @@ final class RoleChange implements LocalReplica {
         if (unmanaged.isPresent()) {
             adopt(unmanaged.get(), standby.orElseThrow(), request, leaseUntilNanos);
         }
-        standbyController.stopReplicating();
+        standbyController.replicator().stop();
         return new Detached(
                 standby.orElseThrow(() -> new IOException("this node no longer has a hot standby")),
                 unmanaged.isPresent());
@@ -87,12 +87,14 @@ final class RoleChange implements LocalReplica {
     private void adopt(MasterProcess unmanaged, Standby standby, TakeoverRequest request, LongSupplier leaseUntilNanos)
             throws IOException, InterruptedException {
         try {
-            var adoption = new Adoption(unmanaged, standbyController.session(), virtualIp, knownConnections);
+            ReplicationSession session =
+                    standbyController.replicator().session().orElseThrow();
             Optional<String> blocker = unmanagedMaster.blocker();
             if (blocker.isPresent()) {
                 throw new IOException("the adoption is no longer approved for this node: " + blocker.get());
             }
-            adoption.run(standby, request.epoch(), leaseUntilNanos, request.phases());
+            new Adoption(unmanaged, session, virtualIp, knownConnections)
+                    .run(standby, request.epoch(), leaseUntilNanos, request.phases());
         } catch (IOException | RuntimeException e) {
             LOG.log(Level.ERROR, "could not adopt the unmanaged mfsmaster", e);
             String reason = String.valueOf(e.getMessage());

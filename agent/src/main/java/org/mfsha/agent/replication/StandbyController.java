@@ -3,21 +3,13 @@ package org.mfsha.agent.replication;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.net.InetSocketAddress;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.EventQueue;
-import org.mfsha.agent.cluster.PeerTable;
-import org.mfsha.agent.cluster.codec.PeerStatus;
-import org.mfsha.agent.cluster.transport.Link;
-import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.MasterProcess;
@@ -58,16 +50,13 @@ final class StandbyController {
     private final UnmanagedMaster unmanagedMaster;
     private final EpochRollback rollback;
     private final StandbyReadiness readiness;
-    private final Cluster cluster;
-    private final PeerTable peers;
     private final EventQueue events;
     private final ReplicaSources sources;
     private final ReplicaCoordinator coordinator = new ReplicaCoordinator();
-    private final ReplicaInputs inputs = new AgentReplicaInputs();
+    private final ReplicaInputs inputs;
     private final BuildExecutor buildExecutor = new BuildExecutor(buildListener(), BootClock::nanos);
     private final BackgroundSync backgroundSync = new BackgroundSync();
-
-    private final AckService ackService;
+    private final Replicator replicator;
 
     /**
      * Incremented whenever the core names a new source of changelog entries. A fetch from an earlier generation is
@@ -75,7 +64,6 @@ final class StandbyController {
      */
     private final AtomicInteger fetchGeneration = new AtomicInteger();
 
-    private Optional<ReplicationSession> session = Optional.empty();
     private Optional<Step.Lost> reportedLoss = Optional.empty();
     private boolean closed;
 
@@ -104,22 +92,10 @@ final class StandbyController {
         this.unmanagedMaster = unmanagedMaster;
         this.rollback = rollback;
         this.readiness = readiness;
-        this.cluster = cluster;
-        this.peers = cluster.peers();
         this.events = cluster.events();
         this.sources = new ReplicaSources(unmanagedMaster, builder, cluster.history()::recordLoss);
-        this.ackService = new AckService(cluster.network());
-    }
-
-    /** Sets the initial state from the newest replica directory that the agent found at startup. */
-    void loadFromDisk(Path replicaDir) {
-        try {
-            Lineage lineage = store.lineage(replicaDir);
-            shared.state = new ReplicaState.OnDisk(DiskData.scan(replicaDir, store.leaderLogs(lineage), lineage));
-        } catch (IOException e) {
-            shared.notReadyReason = "could not use the newest replica on disk: " + e.getMessage();
-            LOG.log(Level.ERROR, shared.notReadyReason, e);
-        }
+        this.inputs = new AgentReplicaInputs(config, shared, builder, unmanagedMaster, cluster);
+        this.replicator = new Replicator(config, shared, logFetchClient, unmanagedMaster, cluster);
     }
 
     /** Starts following a leader and replicating its data. */
@@ -127,7 +103,7 @@ final class StandbyController {
         LOG.log(Level.INFO, "{0} is the leader in epoch {1}", leader, String.valueOf(lineage.epoch()));
         abandonFetch();
         thread.run("follow " + leader, () -> {
-            shared.followedLeader = Optional.of(locate(new Leader(leader, lineage)));
+            shared.followedLeader = Optional.of(replicator.locate(new Leader(leader, lineage)));
             Optional<MasterProcess> unmanaged = unmanagedMaster.disableAdoption();
             if (unmanaged.isPresent()) {
                 LOG.log(
@@ -155,19 +131,6 @@ final class StandbyController {
         });
     }
 
-    /** Resolves the currently best address of the leader's metalogger port. */
-    private FollowedLeader locate(Leader leader) throws IOException {
-        Link link = cluster.network().linkTo(leader.id());
-        int port = peers.of(leader.id())
-                .map(peer -> peer.status().masterPorts())
-                .orElse(config.get().master().ports())
-                .metaloggers();
-        boolean usesSecondaryAddress =
-                !link.equals(cluster.network().linksTo(leader.id()).all().getFirst());
-        return new FollowedLeader(
-                leader, new InetSocketAddress(link.remote().getAddress(), port), usesSecondaryAddress);
-    }
-
     /**
      * Fetches entries from another node until the standby reaches {@code upTo}, or until a later action supersedes the
      * fetch.
@@ -185,8 +148,8 @@ final class StandbyController {
             } catch (IOException e) {
                 result = new Event.TailFailed(from, String.valueOf(e.getMessage()));
             }
-            if (generation
-                    == fetchGeneration.get()) { // Otherwise the core would mistake it for the result of a later fetch.
+            // The core would mistake the result of an abandoned fetch for that of a later one.
+            if (generation == fetchGeneration.get()) {
                 events.post(result);
             }
         });
@@ -215,17 +178,17 @@ final class StandbyController {
                     yield false;
                 }
                 case Step.Replicate _ -> {
-                    boolean hadSession =
-                            session.isPresent(); // Closing a session can append more entries, so decide again
-                    // afterwards.
-                    stopReplicating();
+                    // Closing a session can append more entries, so decide again afterwards.
+                    boolean hadSession = replicator.session().isPresent();
+                    replicator.stop();
                     if (!hadSession) {
-                        replicate(shared.state.ifHot().orElseThrow());
+                        Standby standby = shared.state.ifHot().orElseThrow();
+                        replicator.start(standby, sessionListener(standby, shared.followedLeader));
                     }
                     yield hadSession;
                 }
                 case Step.StopReplicating _ -> {
-                    stopReplicating();
+                    replicator.stop();
                     yield true;
                 }
                 case Step.Discard(String reason, boolean committed) -> {
@@ -251,117 +214,13 @@ final class StandbyController {
             case ReplicaState.NoData _ -> new LocalData.None();
             case ReplicaState.OnDisk(DiskData data) -> data.toLocalData();
             case ReplicaState.Hot(Standby standby) ->
-                new LocalData.Standby(standby.position(), standby.replica().metadataId(), isReplicating());
+                new LocalData.Standby(standby.position(), standby.replica().metadataId(), replicator.isReplicating());
             case ReplicaState.Serving _ -> new LocalData.Served();
         };
     }
 
-    /** Supplies the facts that the {@link ReplicaCoordinator} bases its decisions on. */
-    private final class AgentReplicaInputs implements ReplicaInputs {
-        @Override
-        public boolean isServing(Leader leader) {
-            // A leader reports its log position as soon as it is serving. Before that, it rejects replication.
-            return peers.leaderPosition()
-                    .filter(position -> position.epoch() >= leader.epoch())
-                    .isPresent();
-        }
-
-        @Override
-        public boolean hasServed(Leader leader) {
-            return peers.latestServedEpoch() >= leader.epoch();
-        }
-
-        @Override
-        public OptionalLong leaderMetadataId() {
-            return peers.leaderMetadataId().stream().mapToLong(Long::longValue).findFirst();
-        }
-
-        @Override
-        public boolean isStandbyOutdated() {
-            return !cluster.isPaused()
-                    && shared.state.ifHot().filter(this::isOld).isPresent();
-        }
-
-        private boolean isOld(Standby standby) {
-            Instant expiry = standby.loadedAt()
-                    .plus(Duration.ofHours(config.get().master().replicaMaxAgeHours()));
-            return Instant.now().isAfter(expiry)
-                    || builder.versions(shared.leaderMasterVersion()).isReplaced();
-        }
-
-        @Override
-        public boolean isFromUnmanagedMaster() {
-            return shared.state.ifHot().flatMap(unmanagedMaster::sourceOf).isPresent();
-        }
-
-        @Override
-        public boolean hasUnfollowedUnmanagedMaster() {
-            return unmanagedMaster.isRunningButNotSourceOf(shared.state.ifHot());
-        }
-
-        @Override
-        public boolean mayImportMetadata() {
-            return unmanagedMaster.mayImportData();
-        }
-
-        @Override
-        public boolean hasInstallation() {
-            return unmanagedMaster.hasInstallation();
-        }
-
-        @Override
-        public boolean mayCreateMetadata() {
-            ClusterConfig nodes = config.get().cluster();
-            List<PeerStatus> others = peers.reachable();
-            return others.size() == nodes.peers().size()
-                    && others.stream().allMatch(PeerStatus::blank)
-                    && nodes.candidates().getFirst().equals(nodes.self());
-        }
-    }
-
-    private void replicate(Standby standby) throws IOException {
-        ackService.follow(shared.followedLeader.map(FollowedLeader::leader));
-        session = Optional.of(
-                shared.followedLeader.isPresent()
-                        ? ReplicationSession.start(
-                                shared.followedLeader.get(),
-                                standby,
-                                ackService.ackSender(),
-                                logFetchClient,
-                                sessionListener(standby, shared.followedLeader))
-                        : ReplicationSession.startFromUnmanagedMaster(
-                                unmanagedMaster.sourceOf(standby).orElseThrow(),
-                                unmanagedMaster.metaloggerAddress(),
-                                standby,
-                                ackService.ackSender(),
-                                sessionListener(standby, Optional.empty())));
-    }
-
-    /**
-     * Returns whether a session is running against the leader's current address. The address can change, because a
-     * leader may become known before its ports do, and a network link can fail.
-     */
-    private boolean isReplicating() {
-        return session.filter(ReplicationSession::isAlive)
-                .filter(open -> shared.followedLeader.isEmpty()
-                        || open.master().equals(shared.followedLeader.get().master()))
-                .isPresent();
-    }
-
-    AckService ackService() {
-        return ackService;
-    }
-
-    /** Stops replication. No entry from a leader reaches the standby after this returns. */
-    void stopReplicating() {
-        ackService.stop(); // Stop acknowledging first: entries that arrive while the session closes may be lost.
-        session.ifPresent(ReplicationSession::close);
-        session = Optional.empty();
-        ackService.follow(Optional.empty());
-    }
-
     private void stopStandby(Standby standby, String reason) throws IOException {
-        stopReplicating();
+        replicator.stop();
         LOG.log(
                 Level.WARNING,
                 "stopping the standby on replica {0}: {1}",
@@ -377,7 +236,7 @@ final class StandbyController {
      * be used for a takeover or as a source of changelog entries.
      */
     private void quarantine(Standby standby, String label, String reason) throws IOException {
-        stopReplicating();
+        replicator.stop();
         shared.state = new ReplicaState.NoData();
         shared.notReadyReason = "rebuilding the replica: " + reason;
         try { // The marker invalidates the replica even if the agent exits before the directory is moved.
@@ -455,15 +314,16 @@ final class StandbyController {
     }
 
     private void onBuildSucceeded(long buildId, Standby standby) throws IOException, InterruptedException {
-        if (!buildExecutor.finish(buildId, true) || !isStillNeeded(standby)) {
-            discard(standby, "it is no longer needed");
+        if (!buildExecutor.finish(buildId, true) || closed || !StandbySwap.mayReplace(shared.state, standby)) {
+            StandbySwap.discard(standby, store, "it is no longer needed");
             return;
         }
         if (shared.state instanceof ReplicaState.Hot) {
-            stopReplicating();
+            replicator.stop();
         }
-        if (!copyLocalEntriesTo(standby)) {
-            discard(standby, "it is missing changelog entries that this node already has");
+        Optional<Leader> leader = shared.followedLeader.map(FollowedLeader::leader);
+        if (!StandbySwap.copyLocalEntries(shared.state, standby, leader, inputs)) {
+            StandbySwap.discard(standby, store, "it is missing changelog entries that this node already has");
             buildExecutor.backOff();
             coordinator.onBuildFailed();
             reconcile();
@@ -474,7 +334,7 @@ final class StandbyController {
         coordinator.onReplicaBuilt();
         store.rejectedEntries().clear();
         shared.state = new ReplicaState.Hot(standby);
-        release(before); // Only after the state has changed: until then, other threads may use the old data.
+        StandbySwap.release(before); // Only now: until the state changed, other threads could use the old data.
         shared.notReadyReason = "";
         LOG.log(
                 Level.INFO,
@@ -494,41 +354,6 @@ final class StandbyController {
         prepareTakeover.run();
     }
 
-    private void discard(Standby standby, String reason) throws IOException {
-        LOG.log(
-                Level.INFO,
-                "discarding the new replica {0}: {1}",
-                standby.replica().directory(),
-                reason);
-        standby.close();
-        store.archive(standby.replica().directory(), "unused");
-    }
-
-    /**
-     * Appends the committed entries that this node has and the new replica lacks. Returns whether the new replica may
-     * replace the current data.
-     */
-    private boolean copyLocalEntriesTo(Standby newStandby) {
-        try {
-            return switch (shared.state) {
-                case ReplicaState.Hot(Standby oldStandby) ->
-                    StandbySwap.catchUp(shared.state.availableLog(), oldStandby.nextVersion(), newStandby);
-                case ReplicaState.OnDisk(DiskData data)
-                when data.lineage().relationOf(newStandby.position()) instanceof Lineage.Relation.Prefix -> {
-                    Optional<Leader> leader = shared.followedLeader.map(FollowedLeader::leader);
-                    long end = ReplicaCoordinator.endOfHistory(data.toLocalData(), leader, inputs);
-                    yield StandbySwap.catchUp(
-                                    shared.state.availableLog(), Math.min(end, data.nextVersion()), newStandby)
-                            || leader.filter(inputs::isServing).isPresent();
-                }
-                default -> true;
-            };
-        } catch (IOException e) {
-            LOG.log(Level.ERROR, "could not append this node's changelog entries to the new replica", e);
-            return false;
-        }
-    }
-
     /**
      * Returns the uncommitted entries in this node's current files. They may have been identified only after the last
      * build started, and thus not have been reported yet.
@@ -537,31 +362,6 @@ final class StandbyController {
         return nextStep() instanceof Step.BuildReplica(Step.Source _, Optional<Step.Lost> lost)
                 ? lost
                 : Optional.empty();
-    }
-
-    /**
-     * Returns whether a newly built standby can be used. It cannot if this node has become the leader, or if the
-     * current standby now follows a different history.
-     */
-    private boolean isStillNeeded(Standby newStandby) {
-        return !closed
-                && !(shared.state instanceof ReplicaState.Serving)
-                && shared.state
-                        .ifHot()
-                        .filter(oldStandby -> !newStandby.isPrefixOf(oldStandby))
-                        .isEmpty();
-    }
-
-    private static void release(ReplicaState former) {
-        try {
-            switch (former) {
-                case ReplicaState.Hot(Standby oldStandby) -> oldStandby.close();
-                case ReplicaState.OnDisk(DiskData data) -> data.close();
-                default -> {}
-            }
-        } catch (IOException e) {
-            LOG.log(Level.ERROR, "could not close the replaced replica", e);
-        }
     }
 
     private void onBuildFailed(long buildId, String description, String reason) {
@@ -609,7 +409,7 @@ final class StandbyController {
                 .map(FollowedLeader::leader)
                 .filter(known -> config.get().cluster().node(known.id().name()).isPresent());
         if (leader.isPresent()) {
-            shared.followedLeader = Optional.of(locate(leader.get()));
+            shared.followedLeader = Optional.of(replicator.locate(leader.get()));
         }
         ReplicaState before = shared.state;
         executeSteps();
@@ -657,10 +457,9 @@ final class StandbyController {
     ReplicaStatus status() {
         ReplicaStatus status = shared.state.status();
         Position appended = status.position();
+        long received = replicator.ackService().ackSender().receivedVersion();
         return new ReplicaStatus(
-                new Position(
-                        appended.epoch(),
-                        Math.max(appended.version(), ackService.ackSender().receivedVersion())),
+                new Position(appended.epoch(), Math.max(appended.version(), received)),
                 status.metadataId(),
                 status.hot() && readiness.isReady(),
                 status.hot() && readiness.isCaughtUp());
@@ -682,14 +481,13 @@ final class StandbyController {
         shared.followedLeader = Optional.empty();
     }
 
-    /** Returns the current replication session, which must exist. */
-    ReplicationSession session() {
-        return session.orElseThrow();
+    Replicator replicator() {
+        return replicator;
     }
 
     /** Stops replication. Builds that finish later are discarded. */
     void close() {
         closed = true;
-        stopReplicating();
+        replicator.stop();
     }
 }

@@ -1,16 +1,60 @@
 package org.mfsha.agent.replication;
 
 import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.nio.channels.ClosedChannelException;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.core.history.Lineage;
+import org.mfsha.core.replica.Leader;
+import org.mfsha.core.replica.ReplicaCoordinator;
+import org.mfsha.core.replica.ReplicaInputs;
 import org.mfsha.moosefs.files.ChangelogEntry;
 
-/** Helpers for replacing a standby with a newly built one while other threads are using the current standby. */
+/** The steps that replace this node's data with a newly built standby while other threads are using that data. */
 final class StandbySwap {
+    private static final Logger LOG = System.getLogger(StandbySwap.class.getName());
+
     private StandbySwap() {}
+
+    /**
+     * Returns whether a newly built standby can be used. It cannot if this node has become the leader, or if the
+     * current standby now follows a different history.
+     */
+    static boolean mayReplace(ReplicaState current, Standby newStandby) {
+        return !(current instanceof ReplicaState.Serving)
+                && current.ifHot()
+                        .filter(oldStandby -> !newStandby.isPrefixOf(oldStandby))
+                        .isEmpty();
+    }
+
+    /**
+     * Appends the committed entries that this node has and the new replica lacks. Returns whether the new replica may
+     * replace the current data.
+     */
+    static boolean copyLocalEntries(
+            ReplicaState current, Standby newStandby, Optional<Leader> leader, ReplicaInputs inputs) {
+        try {
+            return switch (current) {
+                case ReplicaState.Hot(Standby oldStandby) ->
+                    catchUp(current.availableLog(), oldStandby.nextVersion(), newStandby);
+                case ReplicaState.OnDisk(DiskData data)
+                when data.lineage().relationOf(newStandby.position()) instanceof Lineage.Relation.Prefix -> {
+                    long end = ReplicaCoordinator.endOfHistory(data.toLocalData(), leader, inputs);
+                    yield catchUp(current.availableLog(), Math.min(end, data.nextVersion()), newStandby)
+                            || leader.filter(inputs::isServing).isPresent();
+                }
+                default -> true;
+            };
+        } catch (IOException e) {
+            LOG.log(Level.ERROR, "could not append this node's changelog entries to the new replica", e);
+            return false;
+        }
+    }
 
     /**
      * Copies the entries that the new standby lacks from the data that it replaces. The replacement is allowed only
@@ -38,6 +82,30 @@ final class StandbySwap {
             newStandby.enterEpoch(source.lineage());
         }
         return true;
+    }
+
+    /** Stops a new standby that does not replace the current data, and quarantines its replica. */
+    static void discard(Standby standby, ReplicaDirStore store, String reason) throws IOException {
+        LOG.log(
+                Level.INFO,
+                "discarding the new replica {0}: {1}",
+                standby.replica().directory(),
+                reason);
+        standby.close();
+        store.archive(standby.replica().directory(), "unused");
+    }
+
+    /** Closes the data that a new standby has replaced. A failure is only logged. */
+    static void release(ReplicaState former) {
+        try {
+            switch (former) {
+                case ReplicaState.Hot(Standby oldStandby) -> oldStandby.close();
+                case ReplicaState.OnDisk(DiskData data) -> data.close();
+                default -> {}
+            }
+        } catch (IOException e) {
+            LOG.log(Level.ERROR, "could not close the replaced replica", e);
+        }
     }
 
     /**

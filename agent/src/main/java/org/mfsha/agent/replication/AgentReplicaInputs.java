@@ -1,0 +1,100 @@
+package org.mfsha.agent.replication;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.function.Supplier;
+import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.core.replica.Leader;
+import org.mfsha.core.replica.ReplicaCoordinator;
+import org.mfsha.core.replica.ReplicaInputs;
+
+/** Supplies the facts that the core's {@link ReplicaCoordinator} bases its decisions on. */
+final class AgentReplicaInputs implements ReplicaInputs {
+    private final Supplier<Config> config;
+    private final SharedState shared;
+    private final ReplicaBuilder builder;
+    private final UnmanagedMaster unmanagedMaster;
+    private final Cluster cluster;
+
+    AgentReplicaInputs(
+            Supplier<Config> config,
+            SharedState shared,
+            ReplicaBuilder builder,
+            UnmanagedMaster unmanagedMaster,
+            Cluster cluster) {
+        this.config = config;
+        this.shared = shared;
+        this.builder = builder;
+        this.unmanagedMaster = unmanagedMaster;
+        this.cluster = cluster;
+    }
+
+    @Override
+    public boolean isServing(Leader leader) {
+        // A leader reports its log position as soon as it is serving. Before that, it rejects replication.
+        return cluster.peers()
+                .leaderPosition()
+                .filter(position -> position.epoch() >= leader.epoch())
+                .isPresent();
+    }
+
+    @Override
+    public boolean hasServed(Leader leader) {
+        return cluster.peers().latestServedEpoch() >= leader.epoch();
+    }
+
+    @Override
+    public OptionalLong leaderMetadataId() {
+        return cluster.peers().leaderMetadataId().stream()
+                .mapToLong(Long::longValue)
+                .findFirst();
+    }
+
+    @Override
+    public boolean isStandbyOutdated() {
+        return !cluster.isPaused()
+                && shared.state.ifHot().filter(this::isOld).isPresent();
+    }
+
+    private boolean isOld(Standby standby) {
+        Instant expiry = standby.loadedAt()
+                .plus(Duration.ofHours(config.get().master().replicaMaxAgeHours()));
+        return Instant.now().isAfter(expiry)
+                || builder.versions(shared.leaderMasterVersion()).isReplaced();
+    }
+
+    @Override
+    public boolean isFromUnmanagedMaster() {
+        return shared.state.ifHot().flatMap(unmanagedMaster::sourceOf).isPresent();
+    }
+
+    @Override
+    public boolean hasUnfollowedUnmanagedMaster() {
+        return unmanagedMaster.isRunningButNotSourceOf(shared.state.ifHot());
+    }
+
+    @Override
+    public boolean mayImportMetadata() {
+        return unmanagedMaster.mayImportData();
+    }
+
+    @Override
+    public boolean hasInstallation() {
+        return unmanagedMaster.hasInstallation();
+    }
+
+    @Override
+    public boolean mayCreateMetadata() {
+        ClusterConfig nodes = config.get().cluster();
+        List<PeerStatus> others = cluster.peers().reachable();
+        return others.size() == nodes.peers().size()
+                && others.stream().allMatch(PeerStatus::blank)
+                && nodes.candidates().getFirst().equals(nodes.self());
+    }
+}
