@@ -19,7 +19,6 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.files.ChangelogEntry;
-import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.wire.MetaloggerClient;
 import org.mfsha.moosefs.wire.MetaloggerEvent;
 
@@ -47,6 +46,7 @@ public final class ChangelogStream implements AutoCloseable {
     private final ChangelogSink sink;
     private final GapFiller filler;
     private final Listener listener;
+    private final ChangelogAppender appender;
     private final long batchDelayNanos;
     private final Thread thread;
     /** Held while entries are processed, but not while waiting for the first one. */
@@ -136,6 +136,7 @@ public final class ChangelogStream implements AutoCloseable {
         this.sink = sink;
         this.filler = filler;
         this.listener = listener;
+        this.appender = new ChangelogAppender(sink, this::fetchMissing, listener::onAdvanced);
         this.batchDelayNanos = batchDelay.toNanos();
         this.thread = Thread.ofPlatform()
                 .daemon()
@@ -167,7 +168,7 @@ public final class ChangelogStream implements AutoCloseable {
      * Sends a barrier request. The result completes with the sink's next version once all entries have arrived that
      * mfsmaster produced before it read the request.
      */
-    public CompletableFuture<Long> barrier() {
+    private CompletableFuture<Long> barrier() {
         var done = new CompletableFuture<Long>();
         Optional<MetaloggerClient> current = client;
         if (current.isEmpty()) {
@@ -272,7 +273,7 @@ public final class ChangelogStream implements AutoCloseable {
                 client = Optional.of(connection);
                 follow(connection);
                 lastFailure = "";
-            } catch (FatalStreamException e) {
+            } catch (ChangelogAppender.FatalStreamException e) {
                 running = false;
                 listener.onFailed(e.getMessage(), e.diverged);
             } catch (IOException | IllegalArgumentException e) {
@@ -304,7 +305,7 @@ public final class ChangelogStream implements AutoCloseable {
 
     private MetaloggerClient connect() throws IOException {
         if (filler.fetchesBeforeConnect()) {
-            fillGap();
+            appender.fillGap();
             listener.onStored(sink.nextVersion());
         }
         return callUntilClosed(() -> connector.connect(master), ChangelogStream::closeUnused);
@@ -374,7 +375,7 @@ public final class ChangelogStream implements AutoCloseable {
     }
 
     private void follow(MetaloggerClient connection) throws IOException {
-        fillGap();
+        appender.fillGap();
         connection.registerResume(sink.nextVersion());
         notifyConnected(true);
         listener.onStored(sink.nextVersion());
@@ -444,25 +445,8 @@ public final class ChangelogStream implements AutoCloseable {
             return;
         }
         notificationPending = true;
-        if (areConsecutive(lines)) {
-            sink.appendNext(lines);
-        } else {
-            for (ChangelogEntry line : lines) {
-                append(line);
-            }
-        }
-        sink.flush();
+        appender.append(lines);
         listener.onStored(sink.nextVersion());
-    }
-
-    private boolean areConsecutive(List<ChangelogEntry> lines) {
-        long next = sink.nextVersion();
-        for (ChangelogEntry line : lines) {
-            if (line.version() != next++) {
-                return false;
-            }
-        }
-        return true;
     }
 
     private void awaitBatchDelay() {
@@ -477,56 +461,7 @@ public final class ChangelogStream implements AutoCloseable {
         }
     }
 
-    private void append(ChangelogEntry line) throws IOException {
-        ChangelogFile.AppendResult outcome = sink.append(line);
-        if (outcome instanceof ChangelogFile.AppendResult.Gap) {
-            fillGap();
-            outcome = sink.append(line);
-        }
-        check(outcome, line);
-    }
-
-    private static void check(ChangelogFile.AppendResult outcome, ChangelogEntry line) throws FatalStreamException {
-        switch (outcome) {
-            case ChangelogFile.AppendResult.Gap(long expected) ->
-                throw new FatalStreamException(
-                        "changelog entries " + expected + " to " + (line.version() - 1)
-                                + " are not available from any source",
-                        false);
-            case ChangelogFile.AppendResult.Diverged(ChangelogEntry present) ->
-                throw new FatalStreamException(
-                        "changelog entry " + line.version() + " is '" + line.text() + "' on the leader but '"
-                                + present.text() + "' on this node",
-                        true);
-            default -> {}
-        }
-    }
-
-    private void fillGap() throws IOException {
-        List<ChangelogEntry> missing = fetchMissing();
-        while (!missing.isEmpty()) {
-            for (ChangelogEntry line : missing) {
-                check(sink.append(line), line);
-            }
-            sink.flush();
-            listener.onAdvanced();
-            missing = fetchMissing();
-        }
-    }
-
     private List<ChangelogEntry> fetchMissing() throws IOException {
         return callUntilClosed(() -> filler.fetch(sink.nextVersion()), _ -> {}).accept();
-    }
-
-    /** A failure that reconnecting cannot fix. */
-    private static final class FatalStreamException extends IOException {
-        private static final long serialVersionUID = 1L;
-
-        private final boolean diverged;
-
-        private FatalStreamException(String message, boolean diverged) {
-            super(message);
-            this.diverged = diverged;
-        }
     }
 }

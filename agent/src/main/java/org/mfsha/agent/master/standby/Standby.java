@@ -3,6 +3,9 @@ package org.mfsha.agent.master.standby;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -42,6 +45,9 @@ public final class Standby implements ChangelogSink, AutoCloseable {
 
     /** Even under full load, mfsmaster replays the entries of one such interval in about a millisecond. */
     private static final long REPLAY_INTERVAL_NANOS = Duration.ofMillis(100).toNanos();
+
+    /** SIGSTOP is 19, and bit 0 stands for signal 1 (signal(7), x86 and ARM). */
+    private static final long SIGSTOP_BIT = 1L << 18;
 
     private final ReplicaDir replica;
     private final ReplicaDirStore store;
@@ -312,9 +318,32 @@ public final class Standby implements ChangelogSink, AutoCloseable {
         return master.exited();
     }
 
-    /** Returns whether mfsmaster has been stopped by a signal, which would prevent a takeover. */
+    /**
+     * Returns whether mfsmaster is stopped by a signal or has a SIGSTOP pending, which would prevent a takeover
+     * (proc_pid_status(5)). A process that the gate blocks in a read sleeps uninterruptibly, so its SIGSTOP stays pending
+     * until it leaves the kernel. Returns false if the process does not exist.
+     */
     public boolean isStopped() throws IOException {
-        return !exited().isDone() && ProcessState.isStopped(pid);
+        if (exited().isDone()) {
+            return false;
+        }
+        Path status = Path.of("/proc/" + pid + "/status");
+        try {
+            return Files.readString(status, StandardCharsets.ISO_8859_1).lines().anyMatch(Standby::indicatesStop);
+        } catch (IOException e) {
+            if (Files.notExists(status)) {
+                return false;
+            }
+            throw e;
+        }
+    }
+
+    private static boolean indicatesStop(String line) {
+        if (line.startsWith("State:\tT")) {
+            return true;
+        }
+        boolean pending = line.startsWith("ShdPnd:\t") || line.startsWith("SigPnd:\t");
+        return pending && (Long.parseUnsignedLong(line.substring("ShdPnd:\t".length()), 16) & SIGSTOP_BIT) != 0;
     }
 
     /**
@@ -360,11 +389,6 @@ public final class Standby implements ChangelogSink, AutoCloseable {
     /** Returns whether {@link #openGate} has been called, after which mfsmaster may have served clients. */
     public boolean wasGateOpened() {
         return gateOpened;
-    }
-
-    /** Closes the gate when it is no longer needed. mfsmaster keeps running and the changelog stays open. */
-    public void closeGate() throws IOException {
-        gate.close();
     }
 
     /** Kills mfsmaster. The changelog remains readable. */
