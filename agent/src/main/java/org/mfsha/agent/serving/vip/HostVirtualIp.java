@@ -3,7 +3,6 @@ package org.mfsha.agent.serving.vip;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -14,14 +13,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.config.VirtualIpConfig;
-import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.ArpSocket;
 import org.mfsha.linux.net.Firewall;
 import org.mfsha.linux.net.HostedNetworks;
@@ -36,16 +31,6 @@ import org.mfsha.moosefs.config.MasterPorts;
 /** Implements {@link VirtualIp} with the sockets and the firewall of this host. Thread-safe. */
 final class HostVirtualIp implements VirtualIp {
     private static final Logger LOG = System.getLogger(HostVirtualIp.class.getName());
-    /**
-     * The delays between repetitions of an announcement. A switch may be slow to learn the new location, and packets
-     * can be lost.
-     */
-    private static final long[] REPEAT_MILLIS = {30, 70, 150, 250, 500, 1_000, 2_000};
-
-    private static final long RELEASE_POLL_MILLIS = 10;
-
-    /** After this time mfsmount has closed a silent connection itself (mastercomm.c, 4.57.5). */
-    private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(10);
 
     /** The discard port (RFC 863). Normally nothing listens on it, and a stray ACK would be harmless anyway. */
     private static final int DISCARD_PORT = 9;
@@ -53,12 +38,8 @@ final class HostVirtualIp implements VirtualIp {
     private final VirtualIpConfig config;
     private final MasterPorts ports;
     private final Firewall firewall;
-    private final KnownConnections knownConnections;
+    private final Announcer announcer;
     private Set<Firewall.Rule> rules = EnumSet.noneOf(Firewall.Rule.class);
-    private final AtomicReference<CountDownLatch> currentTask = new AtomicReference<>(new CountDownLatch(0));
-
-    /** The connections that this node has tickled since it started to serve. */
-    private volatile List<ClientConnection> tickled = List.of();
 
     /** The connections from hosted networks that the firewall resets once the virtual IP has left this host. */
     private volatile List<ClientConnection> hosted = List.of();
@@ -77,7 +58,7 @@ final class HostVirtualIp implements VirtualIp {
         this.config = config;
         this.ports = ports;
         this.firewall = firewall;
-        this.knownConnections = knownConnections;
+        this.announcer = new Announcer(config, knownConnections);
     }
 
     static VirtualIp open(VirtualIpConfig config, MasterPorts ports, KnownConnections knownConnections)
@@ -140,63 +121,21 @@ final class HostVirtualIp implements VirtualIp {
 
     @Override
     public void announce() {
-        var cancelled = new CountDownLatch(1);
-        currentTask.getAndSet(cancelled).countDown();
-        try {
-            if (!isAssignedLocally()) {
-                return; // Announcing it would divert the clients from the host that has it.
-            }
-        } catch (IOException e) {
-            LOG.log(
-                    Level.WARNING,
-                    "could not read the addresses of the network interface; the virtual IP is not announced",
-                    e);
-            return;
-        }
-        // Include the connections tickled earlier: their clients may have missed the tickle and not reconnected yet.
-        List<ClientConnection> connections = Stream.concat(knownConnections.all().stream(), tickled.stream())
-                .distinct()
-                .toList();
-        tickled = connections;
-        announceOnce(connections);
-        LOG.log(
-                Level.INFO,
-                "announced virtual IP {0} and sent tickle ACKs to {1} connections",
-                config.cidr(),
-                connections.size());
-        Thread.ofVirtual().name("announce").start(() -> repeatAnnouncement(connections, cancelled));
+        announcer.announce();
     }
 
     @Override
     public void stopAnnouncing() {
-        tickled = List.of();
-        var cancelled = new CountDownLatch(1);
-        currentTask.getAndSet(cancelled).countDown();
+        CountDownLatch cancelled = announcer.stop();
         List<ClientConnection> connections = hosted;
         if (!connections.isEmpty()) {
             Thread.ofVirtual().name("reset-hosted").start(() -> resetHosted(connections, cancelled));
         }
     }
 
-    /**
-     * Tickles the hosted connections after the guard has removed the virtual IP. A client responds to at most one
-     * tickle per 500 ms (net.ipv4.tcp_invalid_ratelimit), so an earlier tickle would delay its reset.
-     */
     private void resetHosted(List<ClientConnection> connections, CountDownLatch cancelled) {
         try {
-            long deadline = BootClock.nanos() + RELEASE_TIMEOUT.toNanos();
-            while (isAssignedLocally() && BootClock.nanos() < deadline) {
-                if (cancelled.await(RELEASE_POLL_MILLIS, TimeUnit.MILLISECONDS)) {
-                    return;
-                }
-            }
-            tickle(connections);
-            for (long delay : REPEAT_MILLIS) {
-                if (cancelled.await(delay, TimeUnit.MILLISECONDS)) {
-                    return;
-                }
-                tickle(connections);
-            }
+            announcer.tickleAfterRelease(connections, cancelled);
             removeHostedRules(cancelled);
         } catch (IOException e) {
             LOG.log(Level.WARNING, "could not reset the connections of containers on this host", e);
@@ -219,63 +158,6 @@ final class HostVirtualIp implements VirtualIp {
 
     private static Set<InetSocketAddress> peers(List<ClientConnection> connections) {
         return connections.stream().map(ClientConnection::client).collect(Collectors.toSet());
-    }
-
-    private boolean isAssignedLocally() throws IOException {
-        return InterfaceAddresses.has(config.interfaceName(), config.address());
-    }
-
-    private void repeatAnnouncement(List<ClientConnection> connections, CountDownLatch cancelled) {
-        try {
-            for (long delay : REPEAT_MILLIS) {
-                if (cancelled.await(delay, TimeUnit.MILLISECONDS) || !isAssignedLocally()) {
-                    return;
-                }
-                announceOnce(connections);
-            }
-        } catch (IOException e) {
-            LOG.log(
-                    Level.WARNING,
-                    "could not read the addresses of the network interface; stopped announcing the virtual IP",
-                    e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
-    private void announceOnce(List<ClientConnection> connections) {
-        if (!config.isRouted()) {
-            announceToNeighbours(connections);
-        }
-        tickle(connections);
-    }
-
-    private void tickle(List<ClientConnection> connections) {
-        for (ClientConnection connection : connections) {
-            try {
-                TcpTickle.send(endpoint(connection.port()), connection.client());
-            } catch (IOException e) {
-                // A client that is unreachable now detects the broken connection later by itself.
-                LOG.log(Level.DEBUG, () -> "could not send a tickle ACK to " + connection + ": " + e.getMessage());
-            }
-        }
-    }
-
-    private void announceToNeighbours(List<ClientConnection> connections) {
-        try (ArpSocket arp = ArpSocket.open(config.interfaceName())) {
-            arp.announce(config.address());
-            arp.announceTo(hosts(connections), config.address());
-        } catch (IOException e) {
-            LOG.log(Level.ERROR, "could not send the gratuitous ARP for the virtual IP", e);
-        }
-    }
-
-    private static Set<Inet4Address> hosts(List<ClientConnection> connections) {
-        return connections.stream()
-                .map(connection -> connection.client().getAddress())
-                .filter(Inet4Address.class::isInstance)
-                .map(Inet4Address.class::cast)
-                .collect(Collectors.toSet());
     }
 
     @Override
@@ -458,20 +340,14 @@ final class HostVirtualIp implements VirtualIp {
 
     @Override
     public boolean defend() throws IOException {
-        if (!isAssignedLocally()) {
-            return false;
-        }
-        try (ArpSocket arp = ArpSocket.open(config.interfaceName())) {
-            arp.announce(config.address());
-        }
-        return true;
+        return announcer.defend();
     }
 
     @Override
     public synchronized void close() throws IOException {
-        currentTask.get().countDown();
+        announcer.stop();
         if (!hosted.isEmpty()) {
-            tickle(hosted); // Last chance: the rule that resets these connections is about to be deleted.
+            announcer.tickle(hosted); // Last chance: the rule that resets these connections is about to be deleted.
         }
         firewall.close();
     }

@@ -1,0 +1,187 @@
+package org.mfsha.agent.serving.vip;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.Inet4Address;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.mfsha.agent.cluster.KnownConnections;
+import org.mfsha.agent.cluster.codec.ClientConnection;
+import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.linux.BootClock;
+import org.mfsha.linux.net.ArpSocket;
+import org.mfsha.linux.net.InterfaceAddresses;
+import org.mfsha.linux.net.TcpTickle;
+
+/**
+ * Sends and repeats the gratuitous ARPs and the tickles for the {@link VirtualIp}. At most one series of repetitions
+ * runs at a time. Thread-safe.
+ */
+final class Announcer {
+    private static final Logger LOG = System.getLogger(Announcer.class.getName());
+    /**
+     * The delays between repetitions of an announcement. A switch may be slow to learn the new location, and packets
+     * can be lost.
+     */
+    private static final long[] REPEAT_MILLIS = {30, 70, 150, 250, 500, 1_000, 2_000};
+
+    private static final long RELEASE_POLL_MILLIS = 10;
+
+    /** After this time mfsmount has closed a silent connection itself (mastercomm.c, 4.57.5). */
+    private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(10);
+
+    private final VirtualIpConfig config;
+    private final KnownConnections knownConnections;
+    private final AtomicReference<CountDownLatch> currentTask = new AtomicReference<>(new CountDownLatch(0));
+
+    /** The connections that this node has tickled since it started to serve. */
+    private volatile List<ClientConnection> tickled = List.of();
+
+    Announcer(VirtualIpConfig config, KnownConnections knownConnections) {
+        this.config = config;
+        this.knownConnections = knownConnections;
+    }
+
+    /** Implements {@link VirtualIp#announce}. */
+    void announce() {
+        CountDownLatch cancelled = replaceTask();
+        try {
+            if (!isAssignedLocally()) {
+                return; // Announcing it would divert the clients from the host that has it.
+            }
+        } catch (IOException e) {
+            LOG.log(
+                    Level.WARNING,
+                    "could not read the addresses of the network interface; the virtual IP is not announced",
+                    e);
+            return;
+        }
+        // Include the connections tickled earlier: their clients may have missed the tickle and not reconnected yet.
+        List<ClientConnection> connections = Stream.concat(knownConnections.all().stream(), tickled.stream())
+                .distinct()
+                .toList();
+        tickled = connections;
+        announceOnce(connections);
+        LOG.log(
+                Level.INFO,
+                "announced virtual IP {0} and sent tickle ACKs to {1} connections",
+                config.cidr(),
+                connections.size());
+        Thread.ofVirtual().name("announce").start(() -> repeatAnnouncement(connections, cancelled));
+    }
+
+    /**
+     * Stops the repetitions and forgets the tickled connections.
+     *
+     * @return a latch that the next call of this method or of {@link #announce} releases
+     */
+    CountDownLatch stop() {
+        tickled = List.of();
+        return replaceTask();
+    }
+
+    private CountDownLatch replaceTask() {
+        var cancelled = new CountDownLatch(1);
+        currentTask.getAndSet(cancelled).countDown();
+        return cancelled;
+    }
+
+    /**
+     * Tickles connections repeatedly after the guard has removed the virtual IP, and returns after the last repetition
+     * or when cancelled. A client responds to at most one tickle per 500 ms (net.ipv4.tcp_invalid_ratelimit), so an
+     * earlier tickle would delay its reset.
+     */
+    void tickleAfterRelease(List<ClientConnection> connections, CountDownLatch cancelled)
+            throws IOException, InterruptedException {
+        long deadline = BootClock.nanos() + RELEASE_TIMEOUT.toNanos();
+        while (isAssignedLocally() && BootClock.nanos() < deadline) {
+            if (cancelled.await(RELEASE_POLL_MILLIS, TimeUnit.MILLISECONDS)) {
+                return;
+            }
+        }
+        tickle(connections);
+        for (long delay : REPEAT_MILLIS) {
+            if (cancelled.await(delay, TimeUnit.MILLISECONDS)) {
+                return;
+            }
+            tickle(connections);
+        }
+    }
+
+    /** Implements {@link VirtualIp#defend}. */
+    boolean defend() throws IOException {
+        if (!isAssignedLocally()) {
+            return false;
+        }
+        try (ArpSocket arp = ArpSocket.open(config.interfaceName())) {
+            arp.announce(config.address());
+        }
+        return true;
+    }
+
+    private boolean isAssignedLocally() throws IOException {
+        return InterfaceAddresses.has(config.interfaceName(), config.address());
+    }
+
+    private void repeatAnnouncement(List<ClientConnection> connections, CountDownLatch cancelled) {
+        try {
+            for (long delay : REPEAT_MILLIS) {
+                if (cancelled.await(delay, TimeUnit.MILLISECONDS) || !isAssignedLocally()) {
+                    return;
+                }
+                announceOnce(connections);
+            }
+        } catch (IOException e) {
+            LOG.log(
+                    Level.WARNING,
+                    "could not read the addresses of the network interface; stopped announcing the virtual IP",
+                    e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void announceOnce(List<ClientConnection> connections) {
+        if (!config.isRouted()) {
+            announceToNeighbours(connections);
+        }
+        tickle(connections);
+    }
+
+    /** Sends one tickle for each connection. Failures are only logged. */
+    void tickle(List<ClientConnection> connections) {
+        for (ClientConnection connection : connections) {
+            try {
+                TcpTickle.send(new InetSocketAddress(config.address(), connection.port()), connection.client());
+            } catch (IOException e) {
+                // A client that is unreachable now detects the broken connection later by itself.
+                LOG.log(Level.DEBUG, () -> "could not send a tickle ACK to " + connection + ": " + e.getMessage());
+            }
+        }
+    }
+
+    private void announceToNeighbours(List<ClientConnection> connections) {
+        try (ArpSocket arp = ArpSocket.open(config.interfaceName())) {
+            arp.announce(config.address());
+            arp.announceTo(hosts(connections), config.address());
+        } catch (IOException e) {
+            LOG.log(Level.ERROR, "could not send the gratuitous ARP for the virtual IP", e);
+        }
+    }
+
+    private static Set<Inet4Address> hosts(List<ClientConnection> connections) {
+        return connections.stream()
+                .map(connection -> connection.client().getAddress())
+                .filter(Inet4Address.class::isInstance)
+                .map(Inet4Address.class::cast)
+                .collect(Collectors.toSet());
+    }
+}
