@@ -58,13 +58,12 @@ final class AgentReplicaInputs implements ReplicaInputs {
 
     @Override
     public boolean isStandbyOutdated() {
-        return !cluster.isPaused()
-                && shared.state.ifHot().filter(this::isOld).isPresent();
+        return !cluster.isPaused() && shared.state.ifHot().filter(this::isOld).isPresent();
     }
 
     private boolean isOld(Standby standby) {
-        Instant expiry = standby.loadedAt()
-                .plus(Duration.ofHours(config.get().master().replicaMaxAgeHours()));
+        Instant expiry =
+                standby.loadedAt().plus(Duration.ofHours(config.get().master().replicaMaxAgeHours()));
         return Instant.now().isAfter(expiry)
                 || builder.versions(shared.leaderMasterVersion()).isReplaced();
     }

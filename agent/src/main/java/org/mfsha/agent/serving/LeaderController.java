@@ -298,8 +298,7 @@ public final class LeaderController {
 
     /** Changes the expiry of the lease, if this node is the leader. */
     private void updateLease(LongUnaryOperator change) {
-        lease.updateAndGet(
-                current -> current.map(old -> new Lease(old.epoch(), change.applyAsLong(old.untilNanos()))));
+        lease.updateAndGet(current -> current.map(old -> new Lease(old.epoch(), change.applyAsLong(old.untilNanos()))));
     }
 
     private Optional<GuardedMaster> armedProcess() {

@@ -375,7 +375,8 @@ final class CandidateFixture implements AutoCloseable {
     public void close() throws IOException {
         try (metaloggerPort;
                 replica) {
-            Await.until("the end of the replica build", () -> replica.activeFiles().isPresent());
+            Await.until(
+                    "the end of the replica build", () -> replica.activeFiles().isPresent());
         } finally {
             cluster.network().close();
         }

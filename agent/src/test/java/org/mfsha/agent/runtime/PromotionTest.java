@@ -462,10 +462,12 @@ final class PromotionTest {
     }
 
     private void awaitRebuiltStandby() throws Exception {
-        Await.until("a new replica", () -> node.replica
-                .activeFiles()
-                .filter(files -> !files.replicaDir().equals(replicaDir))
-                .isPresent());
+        Await.until(
+                "a new replica",
+                () -> node.replica
+                        .activeFiles()
+                        .filter(files -> !files.replicaDir().equals(replicaDir))
+                        .isPresent());
         node.awaitIdle();
     }
 }
