@@ -123,7 +123,7 @@ static bool consume(char **cursor, const char *token) {
 
 /*
  * Parses {"ok":true,"result":"..."} or {"ok":false,"error":"..."}, the only replies that the server sends for these
- * operations (ControlServer.run).
+ * operations (Wire.java).
  */
 static bool parse_reply(char *line, struct reply *reply) {
     reply->ok = consume(&line, "{\"ok\":true,\"result\":");

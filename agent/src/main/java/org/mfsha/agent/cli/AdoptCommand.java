@@ -1,7 +1,7 @@
 package org.mfsha.agent.cli;
 
 import java.time.Duration;
-import java.util.Map;
+import org.mfsha.agent.cluster.rpc.Api;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -9,7 +9,7 @@ import picocli.CommandLine.Option;
         name = "adopt",
         description =
                 "Take over from an unmanaged mfsmaster, that is, one that runs on this host but was not started by mfsha. Clients are blocked briefly. No changelog entry is lost, and the data directory of the unmanaged mfsmaster is not modified.")
-final class AdoptCommand extends SimpleCommand {
+final class AdoptCommand extends SimpleCommand<Api.Adopt> {
     @Option(
             names = "--force",
             description =
@@ -17,11 +17,11 @@ final class AdoptCommand extends SimpleCommand {
     private boolean force;
 
     AdoptCommand() {
-        super(Duration.ofSeconds(60));
+        super(Api.ADOPT, Duration.ofSeconds(60));
     }
 
     @Override
-    Map<String, ?> arguments() {
-        return Map.of("force", force);
+    Api.Adopt request() {
+        return new Api.Adopt(force);
     }
 }

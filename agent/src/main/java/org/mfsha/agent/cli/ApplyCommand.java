@@ -1,6 +1,7 @@
 package org.mfsha.agent.cli;
 
 import java.time.Duration;
+import org.mfsha.agent.cluster.rpc.Api;
 import picocli.CommandLine.Command;
 
 @Command(
@@ -12,8 +13,13 @@ import picocli.CommandLine.Command;
             "Every reachable candidate first validates the files with its own mfsmaster. If any of them reports a warning, nothing is changed. Paths, addresses, ports and process settings in mfsmaster.cfg keep their local values on each host. On the other candidates, the previous files are saved as FILE.old. A candidate that is down fetches the configuration when it comes back, and cannot take over until it has done so.",
             ""
         })
-final class ApplyCommand extends SimpleCommand {
+final class ApplyCommand extends SimpleCommand<Api.Empty> {
     ApplyCommand() {
-        super(Duration.ofSeconds(60));
+        super(Api.APPLY, Duration.ofSeconds(60));
+    }
+
+    @Override
+    Api.Empty request() {
+        return Api.EMPTY;
     }
 }

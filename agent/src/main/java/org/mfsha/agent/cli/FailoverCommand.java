@@ -4,9 +4,9 @@ import java.io.Console;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.status.FailoverPreview;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -33,13 +33,13 @@ final class FailoverCommand implements Callable<Integer> {
     @Override
     public Integer call() throws CommandException {
         PrintWriter out = spec.commandLine().getOut();
-        FailoverPreview preview = agent.request(FailoverPreview.class, "failover", Map.of(), TIMEOUT);
+        FailoverPreview preview = agent.request(Api.FAILOVER_PREVIEW, Api.EMPTY, TIMEOUT);
         out.println(preview.format(Instant.now()));
         out.flush();
         if (!yes) {
             confirm(preview.node());
         }
-        agent.executeWithProgress(out, "failover", Map.of("accept", preview.reason()), TIMEOUT);
+        agent.executeWithProgress(out, Api.FAILOVER, new Api.Failover(preview.reason()), TIMEOUT);
         return ExitStatus.OK;
     }
 

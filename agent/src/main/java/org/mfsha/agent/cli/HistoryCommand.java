@@ -3,9 +3,9 @@ package org.mfsha.agent.cli;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.status.LostChangeList;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.StatusText;
@@ -60,7 +60,7 @@ final class HistoryCommand implements Callable<Integer> {
     }
 
     private void printTakeovers(PrintWriter out) throws CommandException {
-        List<TakeoverRecord> takeovers = agent.requestList(TakeoverRecord.class, "history", TIMEOUT);
+        List<TakeoverRecord> takeovers = agent.request(Api.HISTORY, Api.EMPTY, TIMEOUT);
         if (json) {
             out.println(RecordJson.pretty(takeovers));
             return;
@@ -69,7 +69,7 @@ final class HistoryCommand implements Callable<Integer> {
             out.println("No takeovers recorded.");
         }
         takeovers.stream().map(StatusText::render).forEach(out::print);
-        List<Verification> verifications = agent.requestList(Verification.class, "verifications", TIMEOUT);
+        List<Verification> verifications = agent.request(Api.VERIFICATIONS, Api.EMPTY, TIMEOUT);
         if (!verifications.isEmpty()) {
             out.println("Verifications of this node's replica:");
             verifications.stream()
@@ -92,6 +92,6 @@ final class HistoryCommand implements Callable<Integer> {
     }
 
     private LostChangeList fetchLostChanges(long epoch, long from) throws CommandException {
-        return agent.request(LostChangeList.class, "lost", Map.of("epoch", epoch, "from", from), TIMEOUT);
+        return agent.request(Api.LOST, new Api.LostChanges(epoch, from), TIMEOUT);
     }
 }

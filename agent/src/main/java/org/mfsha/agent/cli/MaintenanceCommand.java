@@ -2,8 +2,8 @@ package org.mfsha.agent.cli;
 
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
+import org.mfsha.agent.cluster.rpc.Api;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -47,9 +47,8 @@ final class MaintenanceCommand implements Callable<Integer> {
         if (!STATES.contains(state)) {
             throw new ParameterException(spec.commandLine(), "invalid state '" + state + "': expected on or off");
         }
-        Map<String, String> arguments =
-                Map.of("node", node, "state", state, "reason", reason, "user", CurrentUser.name());
-        agent.executeWithProgress(spec.commandLine().getOut(), "maintenance", arguments, TIMEOUT);
+        var request = new Api.SetMaintenance(node, state.equals("on"), CurrentUser.name(), reason);
+        agent.executeWithProgress(spec.commandLine().getOut(), Api.MAINTENANCE, request, TIMEOUT);
         return ExitStatus.OK;
     }
 }

@@ -1,7 +1,7 @@
 package org.mfsha.agent.cli;
 
-import java.util.Map;
 import java.util.concurrent.Callable;
+import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.config.Node;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -36,17 +36,8 @@ final class MemberAddCommand implements Callable<Integer> {
     @Override
     public Integer call() throws CommandException {
         Node added = MemberOptions.parseNode(spec, node, witness);
-        return memberOptions.submit(
-                spec,
-                agent,
-                Map.of(
-                        "change",
-                        "add",
-                        "node",
-                        added.name(),
-                        "address",
-                        added.addresses().toString(),
-                        "witness",
-                        witness));
+        var request = new Api.AddMember(added.name(), added.addresses().toString(), witness, memberOptions.dryRun());
+        agent.executeWithProgress(spec.commandLine().getOut(), Api.MEMBER_ADD, request, MemberOptions.TIMEOUT);
+        return ExitStatus.OK;
     }
 }

@@ -1,7 +1,6 @@
 package org.mfsha.agent.cli;
 
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.mfsha.agent.config.ConfigReader;
@@ -12,18 +11,15 @@ import picocli.CommandLine.ParameterException;
 
 /** Options and helpers shared by {@code member add} and {@code member remove}. */
 final class MemberOptions {
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @Option(
             names = {"-n", "--dry-run"},
             description = "only check whether the change would be accepted now, and show the resulting membership")
     private boolean dryRun;
 
-    int submit(CommandSpec spec, AgentOptions agent, Map<String, ?> request) throws CommandException {
-        Map<String, Object> arguments = new HashMap<>(request);
-        arguments.put("dryRun", dryRun);
-        agent.executeWithProgress(spec.commandLine().getOut(), "member", arguments, TIMEOUT);
-        return ExitStatus.OK;
+    boolean dryRun() {
+        return dryRun;
     }
 
     /** Parses a node given as {@code NAME=ADDRESS}, or as {@code NAME@ADDRESS} like in the configuration file. */

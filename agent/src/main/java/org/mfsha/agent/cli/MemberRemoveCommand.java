@@ -1,7 +1,7 @@
 package org.mfsha.agent.cli;
 
-import java.util.Map;
 import java.util.concurrent.Callable;
+import org.mfsha.agent.cluster.rpc.Api;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -27,6 +27,8 @@ final class MemberRemoveCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws CommandException {
-        return memberOptions.submit(spec, agent, Map.of("change", "remove", "node", node));
+        var request = new Api.RemoveMember(node, memberOptions.dryRun());
+        agent.executeWithProgress(spec.commandLine().getOut(), Api.MEMBER_REMOVE, request, MemberOptions.TIMEOUT);
+        return ExitStatus.OK;
     }
 }

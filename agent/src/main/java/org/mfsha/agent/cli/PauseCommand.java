@@ -1,7 +1,7 @@
 package org.mfsha.agent.cli;
 
 import java.time.Duration;
-import java.util.Map;
+import org.mfsha.agent.cluster.rpc.Api;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -9,7 +9,7 @@ import picocli.CommandLine.Option;
         name = "pause",
         description =
                 "Pause automatic failover for a limited time. The leader continues to serve even if the other nodes or the network between them fail. No takeover happens during the pause, even if the leader's mfsmaster or host fails. Do not restart the leader's agent during a pause, because that also stops its mfsmaster. The pause expires automatically.")
-final class PauseCommand extends SimpleCommand {
+final class PauseCommand extends SimpleCommand<Api.Pause> {
     @Option(
             names = "--for",
             paramLabel = "TIME",
@@ -26,13 +26,13 @@ final class PauseCommand extends SimpleCommand {
     private String reason;
 
     PauseCommand() {
-        super(Duration.ofSeconds(30));
+        super(Api.PAUSE, Duration.ofSeconds(30));
     }
 
     @Override
-    Map<String, ?> arguments() {
+    Api.Pause request() {
         long millis = DurationConverter.parseOption(spec().commandLine(), "--for", duration)
                 .toMillis();
-        return Map.of("millis", Long.toString(millis), "reason", reason, "user", CurrentUser.name());
+        return new Api.Pause(millis, CurrentUser.name(), reason);
     }
 }

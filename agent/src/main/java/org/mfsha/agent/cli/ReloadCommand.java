@@ -1,14 +1,20 @@
 package org.mfsha.agent.cli;
 
 import java.time.Duration;
+import org.mfsha.agent.cluster.rpc.Api;
 import picocli.CommandLine.Command;
 
 @Command(
         name = "reload",
         description =
                 "Reload this node's mfsha.cfg. Sending SIGHUP to the agent has the same effect. Only keys marked [reload] can be changed this way. If any other key has changed or the file is invalid, all errors are listed and no change is applied. To apply changes to the MooseFS configuration files, use `mfsha apply`.")
-final class ReloadCommand extends SimpleCommand {
+final class ReloadCommand extends SimpleCommand<Api.Empty> {
     ReloadCommand() {
-        super(Duration.ofSeconds(10));
+        super(Api.RELOAD, Duration.ofSeconds(10));
+    }
+
+    @Override
+    Api.Empty request() {
+        return Api.EMPTY;
     }
 }

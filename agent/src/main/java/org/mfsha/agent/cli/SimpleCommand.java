@@ -1,14 +1,20 @@
 package org.mfsha.agent.cli;
 
+import java.io.PrintWriter;
 import java.time.Duration;
-import java.util.Map;
 import java.util.concurrent.Callable;
+import org.mfsha.agent.cluster.rpc.OperationType;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** Base class for commands that run the agent operation of the same name and print its result. */
-abstract class SimpleCommand implements Callable<Integer> {
+/**
+ * Base class for commands that run one agent operation and print its result.
+ *
+ * @param <Q> the type of the request
+ */
+abstract class SimpleCommand<Q extends Record> implements Callable<Integer> {
+    private final OperationType<Q, String> type;
     private final Duration timeout;
 
     @Mixin
@@ -18,7 +24,8 @@ abstract class SimpleCommand implements Callable<Integer> {
     private CommandSpec spec;
 
     /** @param timeout the maximum time to wait for the agent's reply */
-    SimpleCommand(Duration timeout) {
+    SimpleCommand(OperationType<Q, String> type, Duration timeout) {
+        this.type = type;
         this.timeout = timeout;
     }
 
@@ -26,14 +33,14 @@ abstract class SimpleCommand implements Callable<Integer> {
         return spec;
     }
 
-    /** Returns the arguments of the operation. The default is none. */
-    Map<String, ?> arguments() {
-        return Map.of();
-    }
+    /** Builds the request from the command line. */
+    abstract Q request();
 
     @Override
     public final Integer call() throws CommandException {
-        agent.execute(spec.commandLine().getOut(), spec.name(), arguments(), timeout);
+        PrintWriter out = spec.commandLine().getOut();
+        out.println(agent.request(type, request(), timeout));
+        out.flush();
         return ExitStatus.OK;
     }
 }

@@ -5,9 +5,9 @@ import java.time.Duration;
 import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.status.AnsiStyle;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Status;
@@ -62,7 +62,7 @@ final class StatusCommand implements Callable<Integer> {
     }
 
     private Status status() throws CommandException {
-        return agent.request(Status.class, "status", Map.of(), TIMEOUT);
+        return agent.request(Api.STATUS, Api.EMPTY, TIMEOUT);
     }
 
     private int watch(PrintWriter out, Optional<Terminal> terminal, AnsiStyle style) throws InterruptedException {

@@ -2,9 +2,9 @@ package org.mfsha.agent.cli;
 
 import java.io.PrintWriter;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
@@ -40,7 +40,8 @@ final class StepDownCommand implements Callable<Integer> {
         awaitRestartPermit(out, deadline);
         Status status = status();
         if (status.leader().equals(Optional.of(status.node())) && status.pause().isEmpty()) {
-            out.println(agent.request("switchover", Map.of(), SWITCHOVER_TIMEOUT));
+            var request = new Api.Switchover(Optional.empty(), /* force= */ false, /* dryRun= */ false);
+            out.println(agent.request(Api.SWITCHOVER, request, SWITCHOVER_TIMEOUT));
             awaitRestartPermit(out, deadline); // The new leader has to grant the permit again.
             status = status();
         }
@@ -59,7 +60,8 @@ final class StepDownCommand implements Callable<Integer> {
      */
     private void awaitRestartPermit(PrintWriter out, long deadline) throws CommandException {
         String lastPrinted = "";
-        for (String reason = requestRestartPermit(); !reason.isEmpty(); reason = requestRestartPermit()) {
+        for (var decision = requestRestartPermit(); !decision.granted(); decision = requestRestartPermit()) {
+            String reason = decision.waitReason();
             if (System.nanoTime() - deadline > 0) {
                 throw new CommandException(
                         ExitStatus.FAILED,
@@ -80,11 +82,8 @@ final class StepDownCommand implements Callable<Integer> {
         }
     }
 
-    /**
-     * Requests a restart permit. Returns the reason why this node has to wait, or an empty string if it may restart.
-     */
-    private String requestRestartPermit() throws CommandException {
-        return agent.request("restart-permit", Map.of(), PERMIT_REQUEST_TIMEOUT).toString();
+    private Api.PermitDecision requestRestartPermit() throws CommandException {
+        return agent.request(Api.RESTART_PERMIT, Api.EMPTY, PERMIT_REQUEST_TIMEOUT);
     }
 
     private void requireValidConfiguration() throws CommandException {
@@ -96,6 +95,6 @@ final class StepDownCommand implements Callable<Integer> {
     }
 
     private Status status() throws CommandException {
-        return agent.request(Status.class, "status", Map.of(), STATUS_TIMEOUT);
+        return agent.request(Api.STATUS, Api.EMPTY, STATUS_TIMEOUT);
     }
 }

@@ -2,10 +2,9 @@ package org.mfsha.agent.cli;
 
 import java.io.PrintWriter;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import org.mfsha.agent.cluster.rpc.Api;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -43,16 +42,8 @@ final class SwitchoverCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws CommandException {
-        Map<String, Object> arguments = new HashMap<>();
-        target.ifPresent(name -> arguments.put("target", name));
-        if (force) {
-            arguments.put("force", true);
-        }
-        if (dryRun) {
-            arguments.put("dryRun", true);
-        }
         PrintWriter out = spec.commandLine().getOut();
-        agent.executeWithProgress(out, "switchover", arguments, TIMEOUT);
+        agent.executeWithProgress(out, Api.SWITCHOVER, new Api.Switchover(target, force, dryRun), TIMEOUT);
         if (dryRun) {
             out.println("""
                     Clients would be blocked for about a second, and no acknowledged metadata change would be lost. With MooseFS 3,

@@ -2,11 +2,10 @@ package org.mfsha.agent.cli;
 
 import java.io.PrintWriter;
 import java.time.Duration;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicReference;
+import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Verification;
 import org.mfsha.agent.cluster.status.VerificationRun;
@@ -42,14 +41,11 @@ final class VerifyCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws CommandException {
-        Map<String, String> arguments = new LinkedHashMap<>();
-        node.ifPresent(name -> arguments.put("node", name));
-        VerificationRun run = request(arguments);
+        VerificationRun run = request(Optional.empty());
         var progress = new AtomicReference<>(run.progress());
         try (ProgressBar _ = ProgressBar.start(spec.commandLine(), progress::get)) {
             while (run.outcome().isEmpty()) {
-                arguments.put("run", Long.toString(run.run()));
-                run = request(arguments);
+                run = request(Optional.of(run.run()));
                 progress.set(run.progress());
             }
         }
@@ -65,7 +61,7 @@ final class VerifyCommand implements Callable<Integer> {
         };
     }
 
-    private VerificationRun request(Map<String, String> arguments) throws CommandException {
-        return agent.request(VerificationRun.class, "verify", arguments, TIMEOUT);
+    private VerificationRun request(Optional<Long> run) throws CommandException {
+        return agent.request(Api.VERIFY, new Api.Verify(node, run), TIMEOUT);
     }
 }

@@ -16,8 +16,10 @@ import java.util.concurrent.Callable;
 import org.mfsha.agent.cluster.crypto.ClusterKey;
 import org.mfsha.agent.cluster.crypto.DatagramSecurity;
 import org.mfsha.agent.cluster.crypto.KeyFile;
+import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.ControlClient;
 import org.mfsha.agent.cluster.rpc.ControlServer;
+import org.mfsha.agent.cluster.rpc.OperationTable;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.StatusText;
@@ -129,10 +131,9 @@ final class WarmUpCommand implements Callable<Integer> {
                 "problems",
                 List.of());
         Status status = RecordJson.read(Status.class, statusJson);
-        try (ControlServer _ =
-                new ControlServer(socket, Map.of("status", _ -> RecordJson.toMap(status)), Duration.ofSeconds(5))) {
-            Object reply = new ControlClient(socket, Duration.ofSeconds(5)).request("status", Map.of());
-            StatusText.render(RecordJson.read(Status.class, reply));
+        var operations = new OperationTable().add(Api.STATUS, (_, _) -> status);
+        try (ControlServer _ = new ControlServer(socket, operations, Duration.ofSeconds(5))) {
+            StatusText.render(new ControlClient(socket, Duration.ofSeconds(5)).request(Api.STATUS, Api.EMPTY));
         }
     }
 }

@@ -9,7 +9,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -23,7 +22,6 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.mfsha.agent.admin.doctor.ClusterChecks;
 import org.mfsha.agent.admin.doctor.Finding;
 import org.mfsha.agent.admin.doctor.KernelCheck;
 import org.mfsha.agent.admin.doctor.MasterConfigCheck;
@@ -43,14 +41,12 @@ import org.mfsha.agent.admin.operations.ReloadOperation;
 import org.mfsha.agent.admin.operations.RestartPermitOperation;
 import org.mfsha.agent.admin.operations.RestartPermits;
 import org.mfsha.agent.admin.operations.ResumeOperation;
-import org.mfsha.agent.admin.operations.RoutedOperation;
 import org.mfsha.agent.admin.operations.SettingsOperation;
 import org.mfsha.agent.admin.operations.SkipEntryOperation;
 import org.mfsha.agent.admin.operations.SwitchoverOperation;
 import org.mfsha.agent.admin.operations.VerifyOperation;
 import org.mfsha.agent.admin.readiness.ClientPathProbe;
 import org.mfsha.agent.admin.readiness.ReadinessMonitor;
-import org.mfsha.agent.backup.verify.VerificationLog;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.CurrentView;
@@ -71,10 +67,10 @@ import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.crypto.ClusterKey;
 import org.mfsha.agent.cluster.crypto.KeyException;
 import org.mfsha.agent.cluster.crypto.KeyFile;
+import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.ControlServer;
-import org.mfsha.agent.cluster.rpc.Operation;
 import org.mfsha.agent.cluster.rpc.OperationException;
-import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.agent.cluster.rpc.OperationTable;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.cluster.transport.StreamLimits;
 import org.mfsha.agent.cluster.transport.StreamServer;
@@ -139,6 +135,7 @@ public final class Agent implements AutoCloseable {
     private final HeartbeatBuilder heartbeat;
     private final StatusCollector status;
     private final SwitchoverOperation switchover;
+    private final OperationTable operations = new OperationTable();
     private final OperationRouter router;
     private final FailoverManagerOperations failoverManagerOperations;
     private final ReloadOperation reload;
@@ -239,7 +236,7 @@ public final class Agent implements AutoCloseable {
                 this::recovery);
         this.switchover = new SwitchoverOperation(
                 self(), cluster.core(), hooks, cluster.history(), cluster.health()::degradationsOf);
-        this.router = new OperationRouter(self(), cluster.network()::request, routedOperations(peerFilter));
+        this.router = new OperationRouter(self(), cluster.network()::request, operations);
         this.failoverManagerOperations = new FailoverManagerOperations(
                 cluster.core(),
                 this::pollVirtualIp,
@@ -250,44 +247,40 @@ public final class Agent implements AutoCloseable {
                         config.cluster().settleMillis() + config.master().startTimeoutMillis()));
         this.reload = new ReloadOperation(members::config, this::reconfigure);
         this.web = new WebServer(config, new MetricsCollector(status, cluster, candidate, inSyncWriter)::collect);
+        addRoutedOperations(peerFilter);
+        addOperations();
         members.setListener(this::membersChanged);
     }
 
-    /**
-     * Returns, by name, the operations that can be requested on any node and are routed to the node that executes them.
-     */
-    private Map<String, RoutedOperation> routedOperations(PeerFilter peerFilter) {
+    /** Adds the operations that can be requested on any node and are routed to the node that executes them. */
+    private void addRoutedOperations(PeerFilter peerFilter) {
         CoreClient client = cluster.core();
         Members members = cluster.members();
-        return Map.ofEntries(
-                Map.entry("switchover", switchover),
-                Map.entry("pause", new PauseOperation(self(), client)),
-                Map.entry("resume", new ResumeOperation(self(), client, pauses)),
-                Map.entry(
-                        "maintenance",
-                        new MaintenanceOperation(
-                                members::cluster,
-                                candidate.map(Candidate::maintenance),
-                                client,
-                                switchover,
-                                hooks,
-                                cluster.peers()::hasHotStandby)),
-                Map.entry(
-                        "member",
-                        new MemberOperation(members, peerFilter, cluster.peers(), dispatcher.nonMembers(), client)),
-                Map.entry(
-                        "restart-permit",
-                        new RestartPermitOperation(
-                                self(), cluster.view(), new RestartPermits(members::cluster, cluster.peers()))),
-                Map.entry(
-                        "verify",
-                        new VerifyOperation(
-                                members::cluster, candidate.map(Candidate::verifyService), this::notReadyReason)),
-                Map.entry(ClusterChecks.SETTINGS, new SettingsOperation(members::config)));
+        router.add(Api.SWITCHOVER, switchover);
+        router.add(Api.PAUSE, new PauseOperation(self(), client));
+        router.add(Api.RESUME, new ResumeOperation(self(), client, pauses));
+        router.add(
+                Api.MAINTENANCE,
+                new MaintenanceOperation(
+                        members::cluster,
+                        candidate.map(Candidate::maintenance),
+                        client,
+                        switchover,
+                        hooks,
+                        cluster.peers()::hasHotStandby));
+        var member = new MemberOperation(members, peerFilter, cluster.peers(), dispatcher.nonMembers(), client);
+        router.add(Api.MEMBER_ADD, member);
+        router.add(Api.MEMBER_REMOVE, member);
+        var permits = new RestartPermits(members::cluster, cluster.peers());
+        router.add(Api.RESTART_PERMIT, new RestartPermitOperation(self(), cluster.view(), permits));
+        router.add(
+                Api.VERIFY,
+                new VerifyOperation(members::cluster, candidate.map(Candidate::verifyService), this::notReadyReason));
+        router.add(Api.SETTINGS, new SettingsOperation(members::config));
     }
 
-    /** Returns, by name, all operations that the control socket offers. */
-    private Map<String, Operation> operations() {
+    /** Adds the operations that this node executes itself. */
+    private void addOperations() {
         var adopt = new AdoptOperation(
                 config,
                 cluster.core(),
@@ -297,33 +290,30 @@ public final class Agent implements AutoCloseable {
         Supplier<OptionalLong> lastChange = () -> candidate
                 .map(local -> local.replicaManager().lastEntryTimeSeconds())
                 .orElse(OptionalLong.empty());
-        Map<String, Operation> operations = new HashMap<>(router.operations());
-        operations.putAll(failoverManagerOperations.operations());
-        operations.put("status", _ -> RecordJson.toMap(status.collect()));
-        operations.put("history", _ -> toJson(cluster.history().all()));
-        operations.put(
-                "verifications",
-                _ -> toJson(candidate
-                        .map(Candidate::verifications)
-                        .map(VerificationLog::all)
-                        .orElse(List.of())));
-        operations.put("lost", new LostChangesOperation(self().name(), cluster.history())::run);
-        operations.put("adopt", arguments -> adopt(adopt, arguments));
-        operations.put("failover", new FailoverOperation(self(), cluster.core(), lastChange));
-        operations.put("reload", reload);
-        operations.put("apply", _ -> applyConfig());
-        operations.put(
-                "skip-entry",
+        var failover = new FailoverOperation(self(), cluster.core(), lastChange);
+        failoverManagerOperations.addTo(operations);
+        operations.add(Api.STATUS, (_, _) -> status.collect());
+        operations.add(Api.HISTORY, (_, _) -> cluster.history().all());
+        operations.add(
+                Api.VERIFICATIONS,
+                (_, _) -> candidate.map(local -> local.verifications().all()).orElse(List.of()));
+        operations.add(Api.LOST, new LostChangesOperation(self().name(), cluster.history()));
+        operations.add(Api.ADOPT, (request, _) -> adopt(adopt, request.force()));
+        operations.add(Api.FAILOVER_PREVIEW, (_, _) -> failover.preview());
+        operations.add(Api.FAILOVER, failover);
+        operations.add(Api.RELOAD, reload);
+        operations.add(Api.APPLY, (_, _) -> applyConfig());
+        operations.add(
+                Api.SKIP_ENTRY,
                 new SkipEntryOperation(
                         candidate.map(local -> local.replicaManager().rejectedEntries())));
-        return operations;
     }
 
     /**
      * Runs {@code mfsha adopt}. Refuses if the MooseFS configuration files were edited after this agent read them,
      * because the unmanaged mfsmaster may have reloaded them.
      */
-    private String adopt(AdoptOperation adopt, Map<String, Object> arguments) throws OperationException {
+    private String adopt(AdoptOperation adopt, boolean force) throws OperationException {
         try {
             if (candidate.isPresent() && candidate.get().configSync().hasUnappliedEdits()) {
                 throw new OperationException(
@@ -332,7 +322,6 @@ public final class Agent implements AutoCloseable {
         } catch (IOException e) {
             throw new OperationException("could not adopt mfsmaster: " + e.getMessage());
         }
-        boolean force = Boolean.TRUE.equals(arguments.get("force"));
         if (!config.cluster().isExternal()) {
             return adopt.run(force);
         }
@@ -355,10 +344,6 @@ public final class Agent implements AutoCloseable {
         } catch (InterruptedException e) {
             throw CoreClient.interrupted();
         }
-    }
-
-    private static List<Map<String, Object>> toJson(List<? extends Record> records) {
-        return records.stream().map(RecordJson::toMap).toList();
     }
 
     /**
@@ -512,7 +497,7 @@ public final class Agent implements AutoCloseable {
         }
         candidate.ifPresent(
                 local -> Thread.ofPlatform().daemon().name("virtual-ip-monitor").start(() -> monitorVirtualIp(local)));
-        control = Optional.of(new ControlServer(config.local().controlSocket(), operations(), OPERATION_TIMEOUT));
+        control = Optional.of(new ControlServer(config.local().controlSocket(), operations, OPERATION_TIMEOUT));
         web.start();
         systemd.markStarted();
         SighupHandler.install(reload::onSignal);

@@ -7,21 +7,31 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.ControlServer;
 import org.mfsha.agent.cluster.rpc.Operation;
 import org.mfsha.agent.cluster.rpc.OperationException;
-import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.agent.cluster.rpc.OperationTable;
+import org.mfsha.agent.cluster.rpc.OperationType;
+import org.mfsha.agent.cluster.status.FailoverPreview;
+import org.mfsha.agent.cluster.status.LostChangeList;
+import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.StatusExamples;
+import org.mfsha.agent.cluster.status.Verification;
+import org.mfsha.agent.cluster.status.VerificationRun;
 import org.mfsha.agent.config.Config;
 
 final class CliTest {
@@ -55,12 +65,23 @@ final class CliTest {
         return Cli.run(daemon, new PrintWriter(out, true), new PrintWriter(err, true), arguments);
     }
 
-    private ControlServer serve(Map<String, Operation> operations) throws Exception {
+    private <Q extends Record, R> ControlServer serve(OperationType<Q, R> type, Operation<Q, R> operation)
+            throws Exception {
+        return serve(new OperationTable().add(type, operation));
+    }
+
+    private ControlServer serveHistory(List<Verification> verifications) throws Exception {
+        return serve(new OperationTable()
+                .add(Api.HISTORY, (_, _) -> List.of())
+                .add(Api.VERIFICATIONS, (_, _) -> verifications));
+    }
+
+    private ControlServer serve(OperationTable operations) throws Exception {
         return new ControlServer(directory.resolve("control.sock"), operations, Duration.ofSeconds(5));
     }
 
-    private static Object status(Optional<String> leader) {
-        return RecordJson.toMap(StatusExamples.of("w1", leader, "no hot standby", 2, List.of(), List.of()));
+    private static Status status(Optional<String> leader) {
+        return StatusExamples.of("w1", leader, "no hot standby", 2, List.of(), List.of());
     }
 
     @Test
@@ -136,7 +157,7 @@ final class CliTest {
 
     @Test
     void statusShowsTheLeader() throws Exception {
-        try (ControlServer _ = serve(Map.of("status", _ -> status(Optional.of("m1"))))) {
+        try (ControlServer _ = serve(Api.STATUS, (_, _) -> status(Optional.of("m1")))) {
             assertThat(run("status", "-c", config.toString())).isZero();
         }
         assertThat(out.toString()).startsWith("Leader:     m1, epoch 2");
@@ -144,7 +165,7 @@ final class CliTest {
 
     @Test
     void statusReturnsNoLeaderExitStatusWithoutLeader() throws Exception {
-        try (ControlServer _ = serve(Map.of("status", _ -> status(Optional.empty())))) {
+        try (ControlServer _ = serve(Api.STATUS, (_, _) -> status(Optional.empty()))) {
             assertThat(run("status", "--json", "-c", config.toString())).isEqualTo(ExitStatus.NO_LEADER);
         }
         assertThat(out.toString()).contains("\"noLeaderReason\" : \"no hot standby\"");
@@ -159,10 +180,10 @@ final class CliTest {
 
     @Test
     void switchoverSendsTargetAndPrintsRefusal() throws Exception {
-        Operation operation = arguments -> {
-            throw new OperationException(arguments.get("target") + " is not a hot standby");
+        Operation<Api.Switchover, String> operation = (request, _) -> {
+            throw new OperationException(request.target().orElseThrow() + " is not a hot standby");
         };
-        try (ControlServer _ = serve(Map.of("switchover", operation))) {
+        try (ControlServer _ = serve(Api.SWITCHOVER, operation)) {
             assertThat(run("switchover", "m2", "-c", config.toString())).isEqualTo(ExitStatus.FAILED);
         }
         assertThat(err.toString()).isEqualTo("mfsha switchover: m2 is not a hot standby" + System.lineSeparator());
@@ -170,11 +191,11 @@ final class CliTest {
 
     @Test
     void switchoverPrintsProgressAndDryRunPrintsClientImpact() throws Exception {
-        Operation.WithProgress operation = (arguments, progress) -> {
-            progress.accept("switching over");
-            return arguments.containsKey("dryRun") ? "m1 would switch over" : "m2 is the leader";
+        Operation<Api.Switchover, String> operation = (request, caller) -> {
+            caller.progress("switching over");
+            return request.dryRun() ? "m1 would switch over" : "m2 is the leader";
         };
-        try (ControlServer _ = serve(Map.of("switchover", operation))) {
+        try (ControlServer _ = serve(Api.SWITCHOVER, operation)) {
             assertThat(run("switchover", "-c", config.toString())).isZero();
             assertThat(out.toString().lines()).containsExactly("switching over ...", "m2 is the leader");
             assertThat(run("switchover", "--dry-run", "-c", config.toString())).isZero();
@@ -185,19 +206,20 @@ final class CliTest {
 
     @Test
     void pauseSendsDurationReasonAndUser() throws Exception {
-        List<Map<String, Object>> requests = new ArrayList<>();
-        Operation operation = arguments -> {
-            requests.add(arguments);
+        List<Api.Pause> requests = new ArrayList<>();
+        Operation<Api.Pause, String> operation = (request, _) -> {
+            requests.add(request);
             return "paused";
         };
-        try (ControlServer _ = serve(Map.of("pause", operation))) {
+        try (ControlServer _ = serve(Api.PAUSE, operation)) {
             assertThat(run("pause", "-c", config.toString())).isZero();
             assertThat(run("pause", "--for", "1h30min", "--reason", "a new switch", "-c", config.toString()))
                     .isZero();
         }
-        assertThat(requests.getFirst()).containsEntry("millis", "3600000").containsEntry("reason", "");
-        assertThat(requests.getLast()).containsEntry("millis", "5400000").containsEntry("reason", "a new switch");
-        assertThat(requests.getLast().get("user").toString()).isNotEmpty();
+        String user = requests.getFirst().user();
+        assertThat(user).isNotEmpty();
+        assertThat(requests)
+                .containsExactly(new Api.Pause(3_600_000, user, ""), new Api.Pause(5_400_000, user, "a new switch"));
     }
 
     @ParameterizedTest
@@ -209,19 +231,16 @@ final class CliTest {
 
     @Test
     void maintenanceSendsNodeStateAndReason() throws Exception {
-        List<Map<String, Object>> requests = new ArrayList<>();
-        Operation operation = arguments -> {
-            requests.add(arguments);
+        List<Api.SetMaintenance> requests = new ArrayList<>();
+        Operation<Api.SetMaintenance, String> operation = (request, _) -> {
+            requests.add(request);
             return "done";
         };
-        try (ControlServer _ = serve(Map.of("maintenance", operation))) {
+        try (ControlServer _ = serve(Api.MAINTENANCE, operation)) {
             assertThat(run("maintenance", "m2", "on", "--reason", "new memory", "-c", config.toString()))
                     .isZero();
         }
-        assertThat(requests.getFirst())
-                .containsEntry("node", "m2")
-                .containsEntry("state", "on")
-                .containsEntry("reason", "new memory");
+        assertThat(requests).containsExactly(new Api.SetMaintenance("m2", true, CurrentUser.name(), "new memory"));
         assertThat(run("maintenance", "m2", "perhaps", "-c", config.toString())).isEqualTo(ExitStatus.USAGE);
         assertThat(run("maintenance", "m2", "-c", config.toString())).isEqualTo(ExitStatus.USAGE);
     }
@@ -229,10 +248,13 @@ final class CliTest {
     @Test
     void failoverPrintsDataLossAndAcceptsExactlyThatLoss() throws Exception {
         String loss = "the changes of epoch 4 are on node m1, which cannot be reached";
-        Operation operation = arguments -> arguments.isEmpty()
-                ? Map.of("node", "m2", "reason", loss, "lastChange", "2026-01-01T00:00:00Z")
-                : arguments.get("accept").equals(loss) ? "m2 is the leader in epoch 5" : "unexpected accept argument";
-        try (ControlServer _ = serve(Map.of("failover", operation))) {
+        var preview = new FailoverPreview("m2", loss, Optional.of(Instant.parse("2026-01-01T00:00:00Z")));
+        Operation<Api.Failover, String> failover =
+                (request, _) -> request.acceptedLoss().equals(loss) ? "m2 is the leader in epoch 5" : "wrong loss";
+        var operations = new OperationTable()
+                .add(Api.FAILOVER_PREVIEW, (_, _) -> preview)
+                .add(Api.FAILOVER, failover);
+        try (ControlServer _ = serve(operations)) {
             assertThat(run("failover", "--yes", "-c", config.toString())).isZero();
         }
         assertThat(out.toString())
@@ -245,13 +267,8 @@ final class CliTest {
 
     @Test
     void failoverIsCancelledWithoutConfirmation() throws Exception {
-        Operation operation = arguments -> {
-            assertThat(arguments)
-                    .as("only the preview of the data loss is requested")
-                    .isEmpty();
-            return Map.of("node", "m2", "reason", "everything");
-        };
-        try (ControlServer _ = serve(Map.of("failover", operation))) {
+        var preview = new FailoverPreview("m2", "everything", Optional.empty());
+        try (ControlServer _ = serve(Api.FAILOVER_PREVIEW, (_, _) -> preview)) {
             assertThat(run("failover", "-c", config.toString())).isEqualTo(ExitStatus.FAILED);
         }
         assertThat(err.toString()).contains("failover cancelled", "--yes");
@@ -259,10 +276,10 @@ final class CliTest {
 
     @Test
     void resumePrintsRefusal() throws Exception {
-        Operation operation = _ -> {
+        Operation<Api.Empty, String> operation = (_, _) -> {
             throw new OperationException("m1 did not respond");
         };
-        try (ControlServer _ = serve(Map.of("resume", operation))) {
+        try (ControlServer _ = serve(Api.RESUME, operation)) {
             assertThat(run("resume", "-c", config.toString())).isEqualTo(ExitStatus.FAILED);
         }
         assertThat(err.toString()).isEqualTo("mfsha resume: m1 did not respond" + System.lineSeparator());
@@ -270,7 +287,7 @@ final class CliTest {
 
     @Test
     void historyReportsWhenNoTakeoversAreRecorded() throws Exception {
-        try (ControlServer _ = serve(Map.of("history", _ -> List.of(), "verifications", _ -> List.of()))) {
+        try (ControlServer _ = serveHistory(List.of())) {
             assertThat(run("history", "-c", config.toString())).isZero();
         }
         assertThat(out.toString()).isEqualTo("No takeovers recorded." + System.lineSeparator());
@@ -278,8 +295,8 @@ final class CliTest {
 
     @Test
     void historyIncludesVerifications() throws Exception {
-        Map<String, Object> verification = outcome("different", "replica 000002 DIFFERS", "section NODE: inode 7");
-        try (ControlServer _ = serve(Map.of("history", _ -> List.of(), "verifications", _ -> List.of(verification)))) {
+        Verification verification = outcome("different", "replica 000002 DIFFERS", "section NODE: inode 7");
+        try (ControlServer _ = serveHistory(List.of(verification))) {
             assertThat(run("history", "-c", config.toString())).isZero();
         }
         assertThat(out.toString())
@@ -290,7 +307,7 @@ final class CliTest {
     @ParameterizedTest
     @CsvSource({"equal,0", "different,6", "not-compared,7", "failed,1"})
     void verifyExitStatusReflectsResult(String result, int status) throws Exception {
-        try (ControlServer _ = serve(Map.of("verify", _ -> verification(result, "its text", "its difference")))) {
+        try (ControlServer _ = serve(Api.VERIFY, (_, _) -> verification(result, "its text", "its difference"))) {
             assertThat(run("verify", "-c", config.toString())).isEqualTo(status);
         }
         assertThat(out.toString()).contains("its text (2.0 s)", "  its difference");
@@ -298,38 +315,28 @@ final class CliTest {
 
     @Test
     void verifyPollsSameRunUntilItFinishes() throws Exception {
-        List<Map<String, Object>> requests = new ArrayList<>();
-        Operation operation = arguments -> {
-            requests.add(arguments);
-            return requests.size() < 3 ? Map.of("node", "m2", "run", 17) : verification("equal", "verified", "");
+        List<Api.Verify> requests = new ArrayList<>();
+        Operation<Api.Verify, VerificationRun> operation = (request, _) -> {
+            requests.add(request);
+            return requests.size() < 3
+                    ? new VerificationRun("m2", 17, Optional.empty(), Optional.empty())
+                    : verification("equal", "verified", "");
         };
-        try (ControlServer _ = serve(Map.of("verify", operation))) {
+        try (ControlServer _ = serve(Api.VERIFY, operation)) {
             assertThat(run("verify", "m2", "--json", "-c", config.toString())).isZero();
         }
-        assertThat(requests)
-                .containsExactly(
-                        Map.of("node", "m2"), Map.of("node", "m2", "run", "17"), Map.of("node", "m2", "run", "17"));
+        var poll = new Api.Verify(Optional.of("m2"), Optional.of(17L));
+        assertThat(requests).containsExactly(new Api.Verify(Optional.of("m2"), Optional.empty()), poll, poll);
         assertThat(out.toString()).contains("\"result\" : \"equal\"");
     }
 
-    private static Map<String, Object> verification(String result, String text, String difference) {
-        return Map.of("node", "m2", "run", 17, "outcome", outcome(result, text, difference));
+    private static VerificationRun verification(String result, String text, String difference) {
+        return new VerificationRun("m2", 17, Optional.empty(), Optional.of(outcome(result, text, difference)));
     }
 
-    private static Map<String, Object> outcome(String result, String text, String difference) {
-        return Map.of(
-                "result",
-                result,
-                "version",
-                5,
-                "finishedAt",
-                "1970-01-01T00:00:01Z",
-                "millis",
-                2_000,
-                "text",
-                text,
-                "differences",
-                List.of(difference));
+    private static Verification outcome(String label, String text, String difference) {
+        var result = Verification.Result.valueOf(label.toUpperCase(Locale.ROOT).replace('-', '_'));
+        return new Verification(Instant.ofEpochSecond(1), result, 5, text, List.of(difference), 2_000);
     }
 
     @Test
@@ -352,7 +359,7 @@ final class CliTest {
 
     @Test
     void historyFetchesLostChangesInPagesAndPrintsTable() throws Exception {
-        try (ControlServer _ = serve(Map.of("lost", CliTest::lost))) {
+        try (ControlServer _ = serve(Api.LOST, (request, _) -> lost(request.from()))) {
             assertThat(run("history", "--lost", "4", "-c", config.toString())).isZero();
         }
         assertThat(out.toString().lines())
@@ -367,7 +374,7 @@ final class CliTest {
 
     @Test
     void historyJsonContainsAllLostChanges() throws Exception {
-        try (ControlServer _ = serve(Map.of("lost", CliTest::lost))) {
+        try (ControlServer _ = serve(Api.LOST, (request, _) -> lost(request.from()))) {
             assertThat(run("history", "--lost", "4", "--json", "-c", config.toString()))
                     .isZero();
         }
@@ -378,10 +385,10 @@ final class CliTest {
 
     @Test
     void historyFailsWhenAgentCannotListLostChanges() throws Exception {
-        Operation failingOperation = _ -> {
+        Operation<Api.LostChanges, LostChangeList> failingOperation = (_, _) -> {
             throw new OperationException("m1 has no record of a takeover in epoch 9");
         };
-        try (ControlServer _ = serve(Map.of("lost", failingOperation))) {
+        try (ControlServer _ = serve(Api.LOST, failingOperation)) {
             assertThat(run("history", "--lost", "9", "-c", config.toString())).isEqualTo(ExitStatus.FAILED);
         }
         assertThat(err.toString()).contains("mfsha history: m1 has no record of a takeover in epoch 9");
@@ -394,19 +401,12 @@ final class CliTest {
     }
 
     /** Returns a page of at most two lost changes, out of three in total. */
-    private static Object lost(Map<String, Object> arguments) {
-        int from = ((Number) arguments.get("from")).intValue();
-        List<Map<String, Object>> changes = java.util.stream.IntStream.range(7 + from, Math.min(10, 9 + from))
-                .mapToObj(version -> Map.<String, Object>of(
-                        "version",
-                        version,
-                        "time",
-                        "2026-11-22T20:31:41Z",
-                        "operation",
-                        "UNLINK",
-                        "description",
-                        "removed \"/a\""))
+    private static LostChangeList lost(long from) {
+        Optional<Instant> time = Optional.of(Instant.parse("2026-11-22T20:31:41Z"));
+        List<LostChangeList.Change> changes = LongStream.range(7 + from, Math.min(10, 9 + from))
+                .mapToObj(version -> new LostChangeList.Change(
+                        version, time, "UNLINK", Optional.empty(), Optional.empty(), "removed \"/a\""))
                 .toList();
-        return Map.of("epoch", 4, "leader", "m2", "previousLeader", "m1", "count", 3, "changes", changes);
+        return new LostChangeList(4, "m2", Optional.of("m1"), 3, changes);
     }
 }

@@ -10,20 +10,22 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.rpc.Api.PermitDecision;
 import org.mfsha.agent.cluster.rpc.ControlServer;
 import org.mfsha.agent.cluster.rpc.Operation;
 import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.cluster.rpc.OperationTable;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.PauseStatus;
-import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.core.election.PauseView;
@@ -58,10 +60,16 @@ final class StepDownTest {
     }
 
     private int stepDown(Status status) throws Exception {
-        return stepDown(Map.of("status", _ -> RecordJson.toMap(status), "restart-permit", _ -> ""));
+        return stepDown(permitting(() -> status));
     }
 
-    private int stepDown(Map<String, Operation> operations) throws Exception {
+    private static OperationTable permitting(Supplier<Status> status) {
+        return new OperationTable()
+                .add(Api.STATUS, (_, _) -> status.get())
+                .add(Api.RESTART_PERMIT, (_, _) -> PermitDecision.GRANTED);
+    }
+
+    private int stepDown(OperationTable operations) throws Exception {
         try (ControlServer _ =
                 new ControlServer(directory.resolve("control.sock"), operations, Duration.ofSeconds(5))) {
             return run("step-down", "-c", config.toString());
@@ -106,10 +114,14 @@ final class StepDownTest {
     @Test
     void waitsForRestartPermitAndPrintsReason() throws Exception {
         Status standbyStatus = status(STANDBY_ROLE, true, Optional.of("m1"), "m1", "m2");
-        Iterator<String> replies =
-                List.of("m2 is restarting", "m2 is restarting", "").iterator();
-        assertThat(stepDown(
-                        Map.of("status", _ -> RecordJson.toMap(standbyStatus), "restart-permit", _ -> replies.next())))
+        PermitDecision deferred = PermitDecision.deferred("m2 is restarting");
+        Iterator<PermitDecision> replies =
+                List.of(deferred, deferred, PermitDecision.GRANTED).iterator();
+        var operations = new OperationTable()
+                .add(Api.STATUS, (_, _) -> standbyStatus)
+                .add(Api.RESTART_PERMIT, (_, _) -> replies.next());
+
+        assertThat(stepDown(operations))
                 .as(err.toString())
                 .isZero();
         assertThat(out.toString().lines())
@@ -119,27 +131,22 @@ final class StepDownTest {
 
     @Test
     void failsImmediatelyWhenLeaderRefusesPermit() throws Exception {
-        Operation refusal = _ -> {
+        Operation<Api.Empty, PermitDecision> refusal = (_, _) -> {
             throw new OperationException("the quorum depends on this node");
         };
-        assertThat(stepDown(Map.of("restart-permit", refusal))).isEqualTo(ExitStatus.FAILED);
+        assertThat(stepDown(new OperationTable().add(Api.RESTART_PERMIT, refusal)))
+                .isEqualTo(ExitStatus.FAILED);
         assertThat(err.toString()).contains("the quorum depends on this node");
     }
 
     @Test
     void leaderSwitchesOverFirst() throws Exception {
         AtomicReference<Status> current = new AtomicReference<>(status("leader", false, Optional.of("w1"), "m1", "m2"));
-        Operation switchover = _ -> {
+        Operation<Api.Switchover, String> switchover = (_, _) -> {
             current.set(status("rebuilding", false, Optional.of("m1"), "m1", "m2"));
             return "m1 is the leader in epoch 3";
         };
-        assertThat(stepDown(Map.of(
-                        "status",
-                        _ -> RecordJson.toMap(current.get()),
-                        "switchover",
-                        switchover,
-                        "restart-permit",
-                        _ -> "")))
+        assertThat(stepDown(permitting(current::get).add(Api.SWITCHOVER, switchover)))
                 .as(err.toString())
                 .isZero();
         assertThat(out.toString()).contains("m1 is the leader in epoch 3", "w1 can now be restarted safely");
@@ -147,17 +154,11 @@ final class StepDownTest {
 
     @Test
     void failsOnLeaderWithoutHotStandby() throws Exception {
-        Operation switchover = _ -> {
+        Operation<Api.Switchover, String> switchover = (_, _) -> {
             throw new OperationException("switchover refused: no hot standby is available");
         };
         Status leaderStatus = status("leader", false, Optional.of("w1"), "m1", "m2");
-        assertThat(stepDown(Map.of(
-                        "status",
-                        _ -> RecordJson.toMap(leaderStatus),
-                        "switchover",
-                        switchover,
-                        "restart-permit",
-                        _ -> "")))
+        assertThat(stepDown(permitting(() -> leaderStatus).add(Api.SWITCHOVER, switchover)))
                 .isEqualTo(ExitStatus.FAILED);
         assertThat(err.toString()).contains("no hot standby is available");
     }

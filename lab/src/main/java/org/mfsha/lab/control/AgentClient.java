@@ -86,19 +86,18 @@ public record AgentClient(Path controlSocket) {
      */
     public void switchover(Optional<String> target) throws IOException {
         // Forced, because a loaded test machine can make any node degraded.
-        Map<String, Object> arguments = Map.of("target", target.orElse(""), "force", true);
+        Map<String, Object> arguments = Map.of("target", target.orElse(""), "force", true, "dryRun", false);
         request("switchover", arguments, SWITCHOVER_TIMEOUT);
     }
 
     /** Makes the agent adopt the unmanaged mfsmaster on its host. Returns when the node is serving. */
     public void adopt() throws IOException {
-        request("adopt", Map.of(), SWITCHOVER_TIMEOUT);
+        request("adopt", Map.of("force", false), SWITCHOVER_TIMEOUT);
     }
 
     /** Pauses automatic failover. Returns when a quorum has acknowledged the pause. */
     public void pause(Duration duration, String reason) throws IOException {
-        Map<String, String> arguments =
-                Map.of("millis", Long.toString(duration.toMillis()), "reason", reason, "user", "lab");
+        Map<String, Object> arguments = Map.of("millis", duration.toMillis(), "reason", reason, "user", "lab");
         request("pause", arguments, PAUSE_TIMEOUT);
     }
 

@@ -82,7 +82,7 @@ class AgentClientTest {
         new AgentClient(path).switchover(Optional.of("m2"));
 
         assertThat(requests.poll(5, TimeUnit.SECONDS))
-                .isEqualTo("{\"operation\":\"switchover\",\"force\":true,\"target\":\"m2\"}");
+                .isEqualTo("{\"operation\":\"switchover\",\"dryRun\":false,\"force\":true,\"target\":\"m2\"}");
     }
 
     @Test

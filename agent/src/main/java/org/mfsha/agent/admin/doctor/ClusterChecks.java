@@ -6,9 +6,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.ControlClient;
 import org.mfsha.agent.cluster.rpc.ControlException;
-import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Node;
@@ -19,9 +19,6 @@ import org.mfsha.moosefs.wire.MooseVersion;
  * settings of each candidate.
  */
 public final class ClusterChecks {
-    /** The name of the operation that returns a candidate's MooseFS settings. Its argument is {@code node}. */
-    public static final String SETTINGS = "settings";
-
     private final ControlClient agent;
     private final Optional<Status> status;
     private final String error;
@@ -35,9 +32,8 @@ public final class ClusterChecks {
     /** Requests the agent's status. If the agent does not respond, the error is recorded instead of thrown. */
     public static ClusterChecks of(ControlClient agent) {
         try {
-            return new ClusterChecks(
-                    agent, Optional.of(RecordJson.read(Status.class, agent.request("status", Map.of()))), "");
-        } catch (ControlException | IllegalArgumentException e) {
+            return new ClusterChecks(agent, Optional.of(agent.request(Api.STATUS, Api.EMPTY)), "");
+        } catch (ControlException e) {
             return new ClusterChecks(agent, Optional.empty(), String.valueOf(e.getMessage()));
         }
     }
@@ -75,7 +71,8 @@ public final class ClusterChecks {
                 continue; // The agent's status already reports unreachable nodes.
             }
             try {
-                filesByNode.put(candidate.name(), settings(agent, candidate.name()));
+                var request = new Api.ReadSettings(candidate.name());
+                filesByNode.put(candidate.name(), NodeFiles.of(agent.request(Api.SETTINGS, request)));
             } catch (ControlException e) {
                 checks.add(new CheckFailed("the MooseFS settings of " + candidate.name(), e.getMessage()));
             }
@@ -101,15 +98,5 @@ public final class ClusterChecks {
         return status.stream()
                 .flatMap(current -> current.nodes().stream())
                 .anyMatch(nodeStatus -> nodeStatus.name().equals(node.name()) && nodeStatus.reachable());
-    }
-
-    /**
-     * Requests the MooseFS settings of one candidate through the local agent.
-     *
-     * @throws ControlException if the local agent or the candidate's agent does not respond
-     */
-    public static NodeFiles settings(ControlClient agent, String node) throws ControlException {
-        Object reply = agent.request(SETTINGS, Map.of("node", node));
-        return NodeFiles.fromMap(reply instanceof Map<?, ?> map ? map : Map.of());
     }
 }

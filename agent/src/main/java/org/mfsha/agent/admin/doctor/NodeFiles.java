@@ -3,9 +3,10 @@ package org.mfsha.agent.admin.doctor;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.EnumMap;
-import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.master.MasterProgram;
@@ -19,8 +20,6 @@ import org.mfsha.agent.master.MasterProgram;
  * @param texts the content of each file that exists on the candidate
  */
 public record NodeFiles(String node, String version, Map<SettingsFile, String> texts) {
-    private static final String FILES = "files";
-
     public NodeFiles {
         texts = Map.copyOf(texts);
     }
@@ -43,24 +42,20 @@ public record NodeFiles(String node, String version, Map<SettingsFile, String> t
         return Optional.ofNullable(texts.get(file));
     }
 
-    /** Converts this record to a map for JSON serialization. */
-    public Map<String, Object> toMap() {
-        Map<String, Object> files = new LinkedHashMap<>();
-        texts.forEach((file, text) -> files.put(file.defaultName(), text));
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("node", node);
-        map.put("version", version);
-        map.put(FILES, files);
-        return map;
+    /** Converts this record to the result of {@link Api#SETTINGS}. */
+    public Api.MasterSettings toSettings() {
+        List<Api.NamedText> files = texts.entrySet().stream()
+                .map(entry -> new Api.NamedText(entry.getKey().defaultName(), entry.getValue()))
+                .toList();
+        return new Api.MasterSettings(node, version, files);
     }
 
-    /** Parses the output of {@link #toMap}. Files that this version of mfsha does not know are ignored. */
-    public static NodeFiles fromMap(Map<?, ?> map) {
+    /** Reverses {@link #toSettings}. Files that this version of mfsha does not know are ignored. */
+    static NodeFiles of(Api.MasterSettings settings) {
         Map<SettingsFile, String> texts = new EnumMap<>(SettingsFile.class);
-        if (map.get(FILES) instanceof Map<?, ?> files) {
-            files.forEach((name, text) ->
-                    SettingsFile.byName(String.valueOf(name)).ifPresent(file -> texts.put(file, String.valueOf(text))));
+        for (Api.NamedText file : settings.files()) {
+            SettingsFile.byName(file.name()).ifPresent(known -> texts.put(known, file.text()));
         }
-        return new NodeFiles(String.valueOf(map.get("node")), String.valueOf(map.get("version")), texts);
+        return new NodeFiles(settings.node(), settings.version(), texts);
     }
 }

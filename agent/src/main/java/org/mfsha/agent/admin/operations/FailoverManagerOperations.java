@@ -3,11 +3,11 @@ package org.mfsha.agent.admin.operations;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.mfsha.agent.cluster.CoreClient;
-import org.mfsha.agent.cluster.rpc.Operation;
+import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.cluster.rpc.OperationTable;
 import org.mfsha.core.election.Coordinator.View;
 import org.mfsha.core.protocol.Event;
 
@@ -39,8 +39,11 @@ public final class FailoverManagerOperations {
         this.promotionTimeout = promotion.plus(WORK_TIMEOUT);
     }
 
-    public Map<String, Operation> operations() {
-        return Map.of("promote", _ -> promote(), "demote", _ -> demote(), "external-check", _ -> check());
+    /** Adds the three operations to the table. */
+    public void addTo(OperationTable operations) {
+        operations.add(Api.PROMOTE, (_, _) -> promote());
+        operations.add(Api.DEMOTE, (_, _) -> demote());
+        operations.add(Api.EXTERNAL_CHECK, (_, _) -> check());
     }
 
     /** Promotes this node. Returns when it is serving, and throws if the promotion fails. */

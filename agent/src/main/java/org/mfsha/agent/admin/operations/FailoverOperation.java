@@ -2,16 +2,15 @@ package org.mfsha.agent.admin.operations;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.CoreClient;
+import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.Operation;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.status.FailoverPreview;
-import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator.View;
 import org.mfsha.core.election.LogComparison.Verdict.Ineligible;
@@ -19,10 +18,9 @@ import org.mfsha.core.protocol.Event;
 
 /**
  * Implements {@code mfsha failover}, which makes this node the leader even though changelog entries will be lost.
- * Without the argument {@code accept}, it returns a description of the loss. If {@code accept} repeats that exact
- * description, it performs the takeover.
+ * The client first requests a description of the loss, and then accepts that exact description.
  */
-public final class FailoverOperation implements Operation.WithProgress {
+public final class FailoverOperation implements Operation<Api.Failover, String> {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final String ERROR_PREFIX = "failover refused: ";
 
@@ -37,14 +35,8 @@ public final class FailoverOperation implements Operation.WithProgress {
         this.lastChangeSeconds = lastChangeSeconds;
     }
 
-    @Override
-    public Object run(Map<String, Object> arguments, Consumer<String> progress) throws OperationException {
-        return arguments.containsKey("accept")
-                ? forceTakeover(arguments.get("accept").toString(), progress)
-                : describeLoss();
-    }
-
-    private Map<String, Object> describeLoss() throws OperationException {
+    /** Returns a description of the changes that a failover would lose. */
+    public FailoverPreview preview() throws OperationException {
         Optional<Ineligible> ineligible = core.view().ineligible().filter(Ineligible::onlyDataLoss);
         if (ineligible.isEmpty()) { // There is no loss to accept, so the core only returns the reason for refusing.
             throw new OperationException(
@@ -53,13 +45,13 @@ public final class FailoverOperation implements Operation.WithProgress {
         Optional<Instant> lastChange = lastChangeSeconds.get().stream()
                 .mapToObj(Instant::ofEpochSecond)
                 .findFirst();
-        return RecordJson.toMap(
-                new FailoverPreview(self.name(), ineligible.get().reason(), lastChange));
+        return new FailoverPreview(self.name(), ineligible.get().reason(), lastChange);
     }
 
-    private String forceTakeover(String acceptedLoss, Consumer<String> progress) throws OperationException {
-        core.submitOrThrow(new Event.FailoverRequested(acceptedLoss), ERROR_PREFIX);
-        progress.accept(self + " is requesting votes and missing changelog entries from the other nodes");
+    @Override
+    public String run(Api.Failover request, Caller caller) throws OperationException {
+        core.submitOrThrow(new Event.FailoverRequested(request.acceptedLoss()), ERROR_PREFIX);
+        caller.progress(self + " is requesting votes and missing changelog entries from the other nodes");
         core.await(view -> CoreClient.hasActiveLeader(view) || view.ineligible().isPresent(), TIMEOUT);
         View view = core.view();
         if (!CoreClient.hasActiveLeader(view)) {

@@ -2,14 +2,14 @@ package org.mfsha.agent.admin.operations;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.mfsha.agent.admin.hooks.HookService;
 import org.mfsha.agent.admin.hooks.HookType;
 import org.mfsha.agent.cluster.CoreClient;
+import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.core.NodeId;
@@ -18,10 +18,8 @@ import org.mfsha.core.NodeId;
  * Implements {@code mfsha maintenance}. It is executed on the affected node, which stores the state. A leader performs
  * a switchover first.
  */
-public final class MaintenanceOperation implements RoutedOperation {
+public final class MaintenanceOperation implements RoutedOperation<Api.SetMaintenance, String> {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
-    private static final String ON = "on";
-    private static final String OFF = "off";
 
     private final Supplier<ClusterConfig> cluster;
     private final Optional<Maintenance> maintenance;
@@ -51,48 +49,36 @@ public final class MaintenanceOperation implements RoutedOperation {
     }
 
     @Override
-    public NodeId targetNode(Map<String, Object> arguments) throws OperationException {
+    public NodeId targetNode(Api.SetMaintenance request) throws OperationException {
         return RoutedOperation.candidate(
-                cluster.get(),
-                RoutedOperation.stringArgument(arguments, "node"),
-                "it never becomes the leader, so maintenance mode does not apply");
+                cluster.get(), request.node(), "it never becomes the leader, so maintenance mode does not apply");
     }
 
     @Override
-    public Object onUnreachable(NodeId node, String reason) throws OperationException {
+    public String onUnreachable(NodeId node, String reason) throws OperationException {
         throw new OperationException(node + " did not respond (" + reason
                 + "). Maintenance mode is stored on that node: start its agent, then try again");
     }
 
     @Override
-    public Object run(Map<String, Object> arguments, Consumer<String> progress) throws OperationException {
+    public String run(Api.SetMaintenance request, Caller caller) throws OperationException {
         Maintenance local = maintenance.orElseThrow();
-        String state = RoutedOperation.stringArgument(arguments, "state");
         try {
-            return switch (state) {
-                case ON -> enable(local, PauseOperation.note(arguments), progress);
-                case OFF -> disable(local);
-                default ->
-                    throw new OperationException("invalid maintenance state '" + state + "': expected on or off");
-            };
+            return request.enabled()
+                    ? enable(local, PauseOperation.note(request.user(), caller.origin(), request.reason()), caller)
+                    : disable(local);
         } catch (IOException e) {
             throw new OperationException(
                     "could not persist the maintenance state, so nothing was changed: " + e.getMessage());
         }
     }
 
-    private String enable(Maintenance local, String note, Consumer<String> progress)
-            throws IOException, OperationException {
+    private String enable(Maintenance local, String note, Caller caller) throws IOException, OperationException {
         SwitchoverOperation.runVetoHooks(
-                hooks,
-                HookType.BEFORE_MAINTENANCE,
-                core.view().leaderEpoch(),
-                "",
-                "maintenance mode refused: ",
-                progress);
+                hooks, HookType.BEFORE_MAINTENANCE, core.view().leaderEpoch(), "", "maintenance mode refused: ");
         String switchoverResult = "";
         if (core.view().leading().isPresent()) {
-            switchoverResult = switchover.switchToAnyStandby(progress) + "; ";
+            switchoverResult = switchover.switchToAnyStandby(caller::progress) + "; ";
         }
         local.enable(note);
         core.notifySelfChanged();

@@ -3,7 +3,6 @@ package org.mfsha.agent.admin.operations;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -15,6 +14,8 @@ import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.Role;
 import org.mfsha.agent.cluster.codec.MemberSetCodec;
 import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.Node;
@@ -28,7 +29,7 @@ import org.mfsha.core.protocol.Event;
  * Implements {@code mfsha member}. It is executed on the leader, which commits the new membership with an epoch bump.
  * It is safe to retry after a failure: a retry either finds the change already made or makes it.
  */
-public final class MemberOperation implements RoutedOperation {
+public final class MemberOperation implements RoutedOperation<Api.MemberChange, String> {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final int MIN_NODES = 3;
 
@@ -49,7 +50,7 @@ public final class MemberOperation implements RoutedOperation {
     }
 
     @Override
-    public NodeId targetNode(Map<String, Object> arguments) throws OperationException {
+    public NodeId targetNode(Api.MemberChange request) throws OperationException {
         if (members.cluster().isExternal()) {
             throw new OperationException(
                     "the membership cannot be changed online with ELECTION = external: stop all agents, change CANDIDATES on every node, then start the agents");
@@ -62,16 +63,23 @@ public final class MemberOperation implements RoutedOperation {
     }
 
     @Override
-    public Object run(Map<String, Object> arguments, Consumer<String> progress) throws OperationException {
-        String name = String.valueOf(arguments.get("node"));
-        boolean dryRun = Boolean.TRUE.equals(arguments.get("dryRun"));
+    public String run(Api.MemberChange request, Caller caller) throws OperationException {
+        return switch (request) {
+            case Api.AddMember add -> addOrUpdate(node(add), add.dryRun(), caller::progress);
+            case Api.RemoveMember(String name, boolean dryRun) -> remove(member(name), dryRun, caller::progress);
+        };
+    }
+
+    private Node member(String name) throws OperationException {
+        return members.cluster()
+                .node(name)
+                .orElseThrow(() -> new OperationException(
+                        "unknown node " + name + "; the cluster nodes are " + names(nodes().stream())));
+    }
+
+    private String addOrUpdate(Node node, boolean dryRun, Consumer<String> progress) throws OperationException {
+        String name = node.name();
         Optional<Node> existing = members.cluster().node(name);
-        if ("remove".equals(arguments.get("change"))) {
-            Node node = existing.orElseThrow(() -> new OperationException(
-                    "unknown node " + name + "; the cluster nodes are " + names(nodes().stream())));
-            return remove(node, dryRun, progress);
-        }
-        Node node = node(name, arguments);
         if (existing.isPresent()) {
             if (existing.get().equals(node)) {
                 return name + " is already a member of the cluster: " + names(nodes().stream());
@@ -93,14 +101,14 @@ public final class MemberOperation implements RoutedOperation {
         return add(node, dryRun, progress);
     }
 
-    private static Node node(String name, Map<String, Object> arguments) throws OperationException {
+    private static Node node(Api.AddMember request) throws OperationException {
         try {
             return new Node(
-                    name,
-                    Addresses.parse(String.valueOf(arguments.get("address"))),
-                    Boolean.TRUE.equals(arguments.get("witness")) ? NodeKind.WITNESS : NodeKind.CANDIDATE);
+                    request.node(),
+                    Addresses.parse(request.addresses()),
+                    request.witness() ? NodeKind.WITNESS : NodeKind.CANDIDATE);
         } catch (IllegalArgumentException e) {
-            throw new OperationException(name + ": " + e.getMessage());
+            throw new OperationException(request.node() + ": " + e.getMessage());
         }
     }
 

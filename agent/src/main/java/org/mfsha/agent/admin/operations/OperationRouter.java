@@ -1,157 +1,130 @@
 package org.mfsha.agent.admin.operations;
 
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.function.Consumer;
-import org.mfsha.agent.cluster.rpc.Operation;
+import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.cluster.rpc.OperationTable;
+import org.mfsha.agent.cluster.rpc.OperationType;
+import org.mfsha.agent.cluster.rpc.Wire;
 import org.mfsha.agent.cluster.transport.RemoteException;
 import org.mfsha.agent.replication.LogFetchClient;
 import org.mfsha.core.NodeId;
-import tools.jackson.jr.ob.JSON;
 
 /**
  * Routes operations to the node that executes them. A remote target must be a candidate, because a witness accepts no
- * requests.
- *
- * <p>A request consists of the operation's name and its arguments as JSON. In the reply, each complete line is a
- * progress message, spaces are keep-alives, and the text after the last newline is the result, as plain text or JSON.
- * Thread-safe.
+ * requests. Other nodes can request only the operations that were added to this router. Thread-safe.
  */
 public final class OperationRouter {
+    /** The name of the stream request whose body is an RPC request. */
+    static final String REQUEST = "operation";
+
     private static final Logger LOG = System.getLogger(OperationRouter.class.getName());
-    private static final int MAX_REPLY_BYTES = 4 << 20;
 
     /** The keep-alive interval; shorter than the idle timeout of a stream between agents. */
     private static final long KEEP_ALIVE_SECONDS = 1;
 
     private final NodeId self;
     private final LogFetchClient.RequestSender streams;
-    private final Map<String, RoutedOperation> operations;
+    private final OperationTable local;
+    private final OperationTable forwarded = new OperationTable();
 
-    /** @param streams sends requests to other nodes */
-    public OperationRouter(NodeId self, LogFetchClient.RequestSender streams, Map<String, RoutedOperation> operations) {
+    /**
+     * Creates a router without operations.
+     *
+     * @param streams sends requests to other nodes
+     * @param local the operations of the control socket, to which the routed operations are added
+     */
+    public OperationRouter(NodeId self, LogFetchClient.RequestSender streams, OperationTable local) {
         this.self = self;
         this.streams = streams;
-        this.operations = Map.copyOf(operations);
+        this.local = local;
     }
 
-    /** Returns the operations for the local control socket, each wrapped so that it is routed to its target node. */
-    public Map<String, Operation> operations() {
-        Map<String, Operation> local = new HashMap<>();
-        operations.forEach((name, operation) -> local.put(name, new Operation() {
-            @Override
-            public Object run(Map<String, Object> arguments) throws OperationException {
-                return OperationRouter.this.run(name, operation, arguments, _ -> {});
-            }
-
-            @Override
-            public Object run(Map<String, Object> arguments, Consumer<String> progress) throws OperationException {
-                var withProgress = new HashMap<>(arguments);
-                withProgress.put(RoutedOperation.WITH_PROGRESS, true);
-                return OperationRouter.this.run(name, operation, withProgress, progress);
-            }
-        }));
-        return local;
+    /** Offers an operation on the control socket and to other nodes. */
+    public <Q extends Record, R> void add(OperationType<Q, R> type, RoutedOperation<? super Q, R> operation) {
+        local.add(type, (request, caller) -> route(type, operation, request, caller));
+        forwarded.add(type, operation);
     }
 
-    private Object run(
-            String name, RoutedOperation operation, Map<String, Object> clientArguments, Consumer<String> progress)
+    /** Executes a local client's request on the target node, which may be this node. */
+    <Q extends Record, R> R route(
+            OperationType<Q, R> type, RoutedOperation<? super Q, R> operation, Q request, Caller client)
             throws OperationException {
-        var arguments = new HashMap<>(clientArguments);
-        arguments.put(RoutedOperation.ORIGIN_NODE, self.name());
-        NodeId node = operation.targetNode(arguments);
+        Caller caller = client.onNode(self.name());
+        NodeId node = operation.targetNode(request);
         if (node.equals(self)) {
-            return operation.run(arguments, progress);
+            return operation.run(request, caller);
         }
-        try {
-            return forward(node, name, arguments, progress);
-        } catch (RemoteException e) {
+        try (InputStream reply = streams.request(node, REQUEST, Wire.request(type, request, caller))) {
+            return Wire.readReply(type, reply, caller);
+        } catch (OperationException | RemoteException e) {
             throw new OperationException(node + " reported: " + e.getMessage());
         } catch (IOException e) {
             return operation.onUnreachable(node, String.valueOf(e.getMessage()));
         }
     }
 
-    private Object forward(NodeId node, String name, Map<String, Object> arguments, Consumer<String> progress)
-            throws IOException {
-        String body = JSON.std.asString(arguments);
-        try (InputStream reply = streams.request(node, name, body.getBytes(StandardCharsets.UTF_8))) {
-            var line = new ByteArrayOutputStream();
-            for (int next = reply.read(); next >= 0; next = reply.read()) {
-                if (line.size() == MAX_REPLY_BYTES) {
-                    throw new IOException("the reply exceeds the size limit");
-                }
-                if (next == '\n') {
-                    progress.accept(line.toString(StandardCharsets.UTF_8).strip());
-                    line.reset();
-                } else {
-                    line.write(next);
-                }
-            }
-            String result = line.toString(StandardCharsets.UTF_8).strip();
-            return result.startsWith("{") ? JSON.std.mapFrom(result) : result;
-        }
-    }
-
     /**
-     * Executes an operation that another node has forwarded.
+     * Executes an operation that another node has forwarded. If the operation fails, the reply states the reason.
      *
-     * @throws IOException with the reason, if the operation fails
+     * @throws IOException if the stream request is not an operation, or the stream fails
      */
-    public void handle(String name, InputStream body, OutputStream response) throws IOException {
-        RoutedOperation operation = Optional.ofNullable(operations.get(name))
-                .orElseThrow(() ->
-                        new IOException("unknown request '" + name + "': run the same version of mfsha on every node"));
-        String text = new String(body.readAllBytes(), StandardCharsets.UTF_8);
-        Map<String, Object> arguments = JSON.std.mapFrom(text);
-        Object result = runWithKeepAlive(() -> operation.run(arguments, step -> send(response, step + "\n")), response);
-        String reply = result instanceof String string ? string : JSON.std.asString(result);
-        response.write(reply.getBytes(StandardCharsets.UTF_8));
-    }
-
-    private static Object runWithKeepAlive(Callable<Object> work, OutputStream response) throws IOException {
-        var task = new FutureTask<>(work);
-        Thread.ofVirtual().name("routed-operation").start(task);
-        try {
-            while (true) {
-                try {
-                    return task.get(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS);
-                } catch (TimeoutException _) {
-                    send(response, " ");
-                }
-            }
-        } catch (ExecutionException e) {
-            throw new IOException(e.getCause().getMessage(), e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted", e);
-        } finally {
-            task.cancel(true);
+    public void handle(String request, InputStream body, OutputStream response) throws IOException {
+        if (!request.equals(REQUEST)) {
+            throw new IOException("unknown request '" + request + "': run the same version of mfsha on every node");
         }
+        String line = new String(body.readAllBytes(), StandardCharsets.UTF_8);
+        var interim = new InterimOutput(response);
+        Thread.ofVirtual().name("operation-keep-alive").start(interim::sendKeepAlives);
+        byte[] reply;
+        try {
+            reply = forwarded.execute(line, interim::send);
+        } finally {
+            interim.finish();
+        }
+        response.write(reply);
     }
 
-    private static void send(OutputStream response, String text) {
-        synchronized (response) {
+    /** Writes the progress lines and keep-alives that precede a reply. Thread-safe. */
+    private static final class InterimOutput {
+        private final OutputStream response;
+        private final CountDownLatch finished = new CountDownLatch(1);
+
+        InterimOutput(OutputStream response) {
+            this.response = response;
+        }
+
+        void sendKeepAlives() {
             try {
-                response.write(text.getBytes(StandardCharsets.UTF_8));
-                response.flush();
+                while (!finished.await(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)) {
+                    send(new byte[] {' '});
+                }
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
+
+        synchronized void send(byte[] bytes) {
+            try {
+                if (finished.getCount() > 0) {
+                    response.write(bytes);
+                    response.flush();
+                }
             } catch (IOException e) {
                 LOG.log(Level.DEBUG, () -> "could not send progress to the node that forwarded the operation: " + e);
             }
+        }
+
+        /** Waits for a write in progress. This object does not use the stream afterwards. */
+        synchronized void finish() {
+            finished.countDown();
         }
     }
 }

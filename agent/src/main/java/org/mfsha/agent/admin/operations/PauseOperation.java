@@ -2,10 +2,10 @@ package org.mfsha.agent.admin.operations;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.mfsha.agent.cluster.CoreClient;
+import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator;
@@ -15,7 +15,7 @@ import org.mfsha.core.protocol.Pause;
 import org.mfsha.linux.BootClock;
 
 /** Implements {@code mfsha pause}, which suspends automatic failover. It is executed on the leader. */
-public final class PauseOperation implements RoutedOperation {
+public final class PauseOperation implements RoutedOperation<Api.Pause, String> {
     /** Longer than the time for which a leader tries to get a pause accepted. */
     static final Duration OUTCOME_TIMEOUT = Duration.ofMillis(2_600);
 
@@ -32,12 +32,8 @@ public final class PauseOperation implements RoutedOperation {
      *
      * @throws OperationException if the note is not a single line, or is too long
      */
-    public static String note(Map<String, Object> arguments) throws OperationException {
-        String reason = RoutedOperation.stringArgument(arguments, "reason");
-        String note = (RoutedOperation.stringArgument(arguments, "user") + "@"
-                        + RoutedOperation.stringArgument(arguments, ORIGIN_NODE)
-                        + (reason.isEmpty() ? "" : ": " + reason))
-                .strip();
+    static String note(String user, String node, String reason) throws OperationException {
+        String note = (user + "@" + node + (reason.isEmpty() ? "" : ": " + reason)).strip();
         if (note.length() > Pause.MAX_NOTE_LENGTH || note.chars().anyMatch(Character::isISOControl)) {
             throw new OperationException("invalid reason: it must be a single line of at most " + Pause.MAX_NOTE_LENGTH
                     + " characters, including the user and node names (actual length: " + note.length() + ")");
@@ -45,28 +41,19 @@ public final class PauseOperation implements RoutedOperation {
         return note;
     }
 
-    private static long millis(Map<String, Object> arguments) throws OperationException {
-        String text = RoutedOperation.stringArgument(arguments, "millis");
-        try {
-            return Long.parseLong(text);
-        } catch (NumberFormatException e) {
-            throw new OperationException("invalid number of milliseconds: '" + text + "'");
-        }
-    }
-
     @Override
-    public NodeId targetNode(Map<String, Object> arguments) throws OperationException {
-        millis(arguments);
-        note(arguments);
+    public NodeId targetNode(Api.Pause request) throws OperationException {
+        note(request.user(), self.name(), request.reason()); // Rejects an invalid note before it is forwarded.
         return core.view().leader().orElse(self);
     }
 
     @Override
-    public Object run(Map<String, Object> arguments, Consumer<String> progress) throws OperationException {
-        long millis = millis(arguments);
+    public String run(Api.Pause request, Caller caller) throws OperationException {
+        long millis = request.millis();
         long nanos = TimeUnit.MILLISECONDS.toNanos(millis);
         long earliestEnd = BootClock.nanos() + nanos;
-        core.submitOrThrow(new Event.PauseRequested(nanos, note(arguments)), "could not pause: ");
+        String note = note(request.user(), caller.origin(), request.reason());
+        core.submitOrThrow(new Event.PauseRequested(nanos, note), "could not pause: ");
         core.await(view -> isPaused(view, earliestEnd) || view.pause().isEmpty(), OUTCOME_TIMEOUT);
         if (!isPaused(core.view(), earliestEnd)) {
             throw new OperationException(

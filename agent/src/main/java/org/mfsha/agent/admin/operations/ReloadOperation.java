@@ -3,9 +3,10 @@ package org.mfsha.agent.admin.operations;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.Operation;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.config.Config;
@@ -16,7 +17,7 @@ import org.mfsha.agent.config.ConfigReader;
  * Implements {@code mfsha reload} and SIGHUP, which reread the configuration file. Either all changes take effect, or,
  * if any change is invalid or requires a restart, none does. Thread-safe.
  */
-public final class ReloadOperation implements Operation {
+public final class ReloadOperation implements Operation<Api.Empty, String> {
     private static final Logger LOG = System.getLogger(ReloadOperation.class.getName());
 
     private final Consumer<Config> apply;
@@ -32,7 +33,7 @@ public final class ReloadOperation implements Operation {
     }
 
     @Override
-    public synchronized Object run(Map<String, Object> arguments) throws OperationException {
+    public synchronized String run(Api.Empty request, Caller caller) throws OperationException {
         try {
             Config before = currentConfig.get();
             Config reloaded = new ConfigReader().reload(before);
@@ -50,7 +51,7 @@ public final class ReloadOperation implements Operation {
     /** Reloads the configuration on SIGHUP and logs the result. */
     public void onSignal() {
         try {
-            LOG.log(Level.INFO, "reloaded the configuration on SIGHUP: {0}", run(Map.of()));
+            LOG.log(Level.INFO, "reloaded the configuration on SIGHUP: {0}", run(Api.EMPTY, Caller.LOCAL));
         } catch (OperationException e) {
             LOG.log(Level.ERROR, "could not reload the configuration on SIGHUP: {0}", e.getMessage());
         }

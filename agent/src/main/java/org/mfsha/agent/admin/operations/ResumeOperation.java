@@ -1,10 +1,10 @@
 package org.mfsha.agent.admin.operations;
 
-import java.util.Map;
-import java.util.function.Consumer;
 import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.PauseTracker;
 import org.mfsha.agent.cluster.codec.PauseNotice;
+import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator;
@@ -14,7 +14,7 @@ import org.mfsha.core.protocol.Event;
  * Implements {@code mfsha resume}. Only the node that started the pause can end it, so the operation is executed there,
  * even if its agent was restarted and it is no longer the leader.
  */
-public final class ResumeOperation implements RoutedOperation {
+public final class ResumeOperation implements RoutedOperation<Api.Empty, String> {
     private final NodeId self;
     private final CoreClient core;
     private final PauseTracker pauses;
@@ -26,7 +26,7 @@ public final class ResumeOperation implements RoutedOperation {
     }
 
     @Override
-    public NodeId targetNode(Map<String, Object> arguments) {
+    public NodeId targetNode(Api.Empty request) {
         return core.view()
                 .leader()
                 .or(() -> pauses.mostAuthoritative().map(PauseNotice::leader))
@@ -34,7 +34,7 @@ public final class ResumeOperation implements RoutedOperation {
     }
 
     @Override
-    public Object onUnreachable(NodeId node, String reason) throws OperationException {
+    public String onUnreachable(NodeId node, String reason) throws OperationException {
         throw new OperationException("the pause belongs to " + node + ", whose agent did not respond (" + reason
                 + "). That node may still be serving, so no other node can end the pause. Start its agent and run `mfsha resume` again, or wait for the pause to expire"
                 + pauses.status()
@@ -43,7 +43,7 @@ public final class ResumeOperation implements RoutedOperation {
     }
 
     @Override
-    public Object run(Map<String, Object> arguments, Consumer<String> progress) throws OperationException {
+    public String run(Api.Empty request, Caller caller) throws OperationException {
         core.submitOrThrow(new Event.ResumeRequested(), "could not resume: ");
         core.await(view -> view.pause().isEmpty() && CoreClient.hasActiveLeader(view), PauseOperation.OUTCOME_TIMEOUT);
         Coordinator.View view = core.view();

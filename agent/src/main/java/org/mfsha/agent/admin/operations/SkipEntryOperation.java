@@ -1,8 +1,9 @@
 package org.mfsha.agent.admin.operations;
 
 import java.io.IOException;
-import java.util.Map;
 import java.util.Optional;
+import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.Operation;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.storage.RejectedEntries;
@@ -12,14 +13,14 @@ import org.mfsha.agent.storage.RejectedEntries;
  *
  * @param entries empty on a witness
  */
-public record SkipEntryOperation(Optional<RejectedEntries> entries) implements Operation {
+public record SkipEntryOperation(Optional<RejectedEntries> entries) implements Operation<Api.SkipEntry, String> {
     @Override
-    public Object run(Map<String, Object> arguments) throws OperationException {
+    public String run(Api.SkipEntry request, Caller caller) throws OperationException {
         RejectedEntries rejected = entries.orElseThrow(() -> new OperationException("a witness has no changelog"));
         try {
-            long version = Long.parseLong(RoutedOperation.stringArgument(arguments, "version"));
-            return rejected.skip(version).describe() + ". It is skipped from now on, and the standby is being rebuilt.";
-        } catch (IOException | NumberFormatException e) {
+            return rejected.skip(request.version()).describe()
+                    + ". It is skipped from now on, and the standby is being rebuilt.";
+        } catch (IOException e) {
             throw new OperationException("nothing was skipped: " + e.getMessage());
         }
     }

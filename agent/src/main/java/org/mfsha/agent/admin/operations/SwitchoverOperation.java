@@ -2,7 +2,6 @@ package org.mfsha.agent.admin.operations;
 
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -10,6 +9,8 @@ import org.mfsha.agent.admin.hooks.HookService;
 import org.mfsha.agent.admin.hooks.HookType;
 import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.TakeoverHistory;
+import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
@@ -27,7 +28,7 @@ import org.mfsha.core.protocol.Event;
  *
  * <p>The operator's hooks run first and can veto the switchover, except during an agent shutdown.
  */
-public final class SwitchoverOperation implements RoutedOperation {
+public final class SwitchoverOperation implements RoutedOperation<Api.Switchover, String> {
     private static final long SECOND_MILLIS = 1_000;
     /** The time from the start of a switchover until the new mfsmaster listens, plus a margin. */
     private static final long LEAD_TIME_MILLIS = 350;
@@ -60,31 +61,30 @@ public final class SwitchoverOperation implements RoutedOperation {
     }
 
     @Override
-    public NodeId targetNode(Map<String, Object> arguments) throws OperationException {
-        target(arguments);
+    public NodeId targetNode(Api.Switchover request) throws OperationException {
+        target(request);
         return core.view().leader().orElse(self);
     }
 
     @Override
-    public Object onUnreachable(NodeId node, String reason) throws OperationException {
+    public String onUnreachable(NodeId node, String reason) throws OperationException {
         throw new OperationException(
                 node + " did not respond (" + reason + "): check `mfsha status` for the current leader");
     }
 
-    /** Performs the switchover. With the argument {@code dryRun}, only reports what would happen. */
+    /** Performs the switchover. A dry run only reports what would happen. */
     @Override
-    public Object run(Map<String, Object> arguments, Consumer<String> progress) throws OperationException {
-        Optional<NodeId> target = target(arguments);
-        boolean force = Boolean.TRUE.equals(arguments.get("force"));
-        if (Boolean.TRUE.equals(arguments.get("dryRun"))) {
-            return dryRun(target, force, progress);
+    public String run(Api.Switchover request, Caller caller) throws OperationException {
+        Optional<NodeId> target = target(request);
+        if (request.dryRun()) {
+            return dryRun(target, request.force());
         }
-        TakeoverRecord takeover = switchOver(target, force, progress);
+        TakeoverRecord takeover = switchOver(target, request.force(), caller::progress);
         long millis = Duration.between(
                         takeover.startedAt(), takeover.listeningAt().orElseThrow())
                 .toMillis();
         return describe(takeover)
-                + (arguments.containsKey(WITH_PROGRESS)
+                + (caller.wantsProgress()
                         ? "; its mfsmaster was serving " + millis + " ms after the takeover started"
                         : "");
     }
@@ -117,12 +117,12 @@ public final class SwitchoverOperation implements RoutedOperation {
         return describe(switchOver(Optional.empty(), false, progress));
     }
 
-    private String dryRun(Optional<NodeId> target, boolean force, Consumer<String> progress) throws OperationException {
+    private String dryRun(Optional<NodeId> target, boolean force) throws OperationException {
         String successor = core.submitOrThrow(new Event.SwitchoverDryRun(target), "a switchover would be refused: ");
         if (!force) {
             refuseIfDegraded(successor);
         }
-        runVetoHooks(target, progress);
+        runVetoHooks(target);
         return self + " would switch over to " + successor + " now";
     }
 
@@ -133,7 +133,7 @@ public final class SwitchoverOperation implements RoutedOperation {
         } else if (!force) {
             refuseIfDegraded(core.submitOrThrow(new Event.SwitchoverDryRun(target), "switchover refused: "));
         }
-        runVetoHooks(target, progress);
+        runVetoHooks(target);
         progress.accept("starting within one second, timed to the chunkservers' reconnect interval");
         awaitStartTime();
         long epoch = core.view().leaderEpoch();
@@ -169,11 +169,11 @@ public final class SwitchoverOperation implements RoutedOperation {
      * Runs the hooks only if this node is serving and not paused. Otherwise they are skipped, and the core decides
      * whether a switchover is possible.
      */
-    private void runVetoHooks(Optional<NodeId> target, Consumer<String> progress) throws OperationException {
+    private void runVetoHooks(Optional<NodeId> target) throws OperationException {
         Coordinator.View view = core.view();
         if (CoreClient.isServing(view) && view.pause().isEmpty()) {
             String name = target.map(NodeId::name).orElse("");
-            runVetoHooks(hooks, HookType.BEFORE_SWITCHOVER, view.leaderEpoch(), name, "switchover refused: ", progress);
+            runVetoHooks(hooks, HookType.BEFORE_SWITCHOVER, view.leaderEpoch(), name, "switchover refused: ");
         }
     }
 
@@ -182,13 +182,7 @@ public final class SwitchoverOperation implements RoutedOperation {
      *
      * @param errorPrefix the prefix of the error message
      */
-    static void runVetoHooks(
-            Optional<HookService> hooks,
-            HookType type,
-            long epoch,
-            String target,
-            String errorPrefix,
-            Consumer<String> progress)
+    static void runVetoHooks(Optional<HookService> hooks, HookType type, long epoch, String target, String errorPrefix)
             throws OperationException {
         try {
             Optional<String> veto = hooks.isPresent() ? hooks.get().veto(type, epoch, target) : Optional.empty();
@@ -230,11 +224,9 @@ public final class SwitchoverOperation implements RoutedOperation {
         }
     }
 
-    private static Optional<NodeId> target(Map<String, Object> arguments) throws OperationException {
+    private static Optional<NodeId> target(Api.Switchover request) throws OperationException {
         try {
-            return Optional.of(RoutedOperation.stringArgument(arguments, "target"))
-                    .filter(text -> !text.isEmpty())
-                    .map(NodeId::new);
+            return request.target().filter(name -> !name.isEmpty()).map(NodeId::new);
         } catch (IllegalArgumentException e) {
             throw new OperationException(e.getMessage());
         }

@@ -2,14 +2,13 @@ package org.mfsha.agent.admin.operations;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.mfsha.agent.backup.verify.VerifyService;
 import org.mfsha.agent.backup.verify.VerifyTarget;
+import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.OperationException;
-import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Verification;
 import org.mfsha.agent.cluster.status.VerificationRun;
 import org.mfsha.agent.config.ClusterConfig;
@@ -19,7 +18,7 @@ import org.mfsha.core.NodeId;
  * Implements {@code mfsha verify}. It is executed on the node whose replica is verified. A verification can take a long
  * time, so the reply is either the result or a run ID with which the client polls.
  */
-public final class VerifyOperation implements RoutedOperation {
+public final class VerifyOperation implements RoutedOperation<Api.Verify, VerificationRun> {
     private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(2);
     private static final String NOTHING_TO_VERIFY = "it has no metadata to verify";
 
@@ -39,26 +38,20 @@ public final class VerifyOperation implements RoutedOperation {
     }
 
     @Override
-    public NodeId targetNode(Map<String, Object> arguments) throws OperationException {
-        String name = RoutedOperation.stringArgument(arguments, "node");
+    public NodeId targetNode(Api.Verify request) throws OperationException {
+        String name = request.node().orElse("");
         ClusterConfig nodes = cluster.get();
         return RoutedOperation.candidate(nodes, name.isEmpty() ? nodes.self().name() : name, NOTHING_TO_VERIFY);
     }
 
     @Override
-    public Object run(Map<String, Object> arguments, Consumer<String> progress) throws OperationException {
-        return startOrPoll(RoutedOperation.stringArgument(arguments, "run"));
-    }
-
-    private Map<String, Object> startOrPoll(String run) throws OperationException {
+    public VerificationRun run(Api.Verify request, Caller caller) throws OperationException {
         VerifyService service = verifyService.orElseThrow(() -> new OperationException(NOTHING_TO_VERIFY));
         try {
-            long runId = run.isEmpty() ? start(service) : Long.parseLong(run);
+            long runId = request.run().isPresent() ? request.run().get() : start(service);
             Optional<Verification> outcome = service.await(runId, REPLY_TIMEOUT);
             Optional<String> progress = outcome.isPresent() ? Optional.empty() : service.progress();
-            return RecordJson.toMap(new VerificationRun(cluster.get().self().name(), runId, progress, outcome));
-        } catch (NumberFormatException e) {
-            throw new OperationException("invalid verification run ID: " + run);
+            return new VerificationRun(cluster.get().self().name(), runId, progress, outcome);
         } catch (IOException e) {
             throw new OperationException(e.getMessage());
         } catch (InterruptedException e) {

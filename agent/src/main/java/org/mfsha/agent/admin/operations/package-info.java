@@ -2,10 +2,11 @@
  * The operations that an operator can request, one class for each. To add an operation:
  *
  * <ol>
- *   <li>Implement {@link org.mfsha.agent.cluster.rpc.Operation} and register it in {@code Agent.operations}. If the
+ *   <li>Declare the operation, with a record for its arguments, in {@link org.mfsha.agent.cluster.rpc.Api}.
+ *   <li>Implement {@link org.mfsha.agent.cluster.rpc.Operation} and register it in {@code Agent.addOperations}. If the
  *       operation can be requested on any node but must be executed on a specific one, implement
- *       {@link org.mfsha.agent.admin.operations.RoutedOperation} and register it in {@code Agent.routedOperations}. The
- *       target node must be a candidate, because a witness accepts no requests.
+ *       {@link org.mfsha.agent.admin.operations.RoutedOperation} and add it to the router. The target node must be a
+ *       candidate, because a witness accepts no requests.
  *   <li>Write the CLI command in {@code cli} and register it in {@code Cli.commands}. The manual page and shell
  *       completion are generated from it.
  *   <li>{@code ReferenceTest} regenerates {@code docs/reference/manual.md}. {@code GuideTest} requires an example in

@@ -1,23 +1,18 @@
 package org.mfsha.agent.cluster.rpc;
 
 import java.io.IOException;
-import java.net.ProtocolException;
 import java.net.UnixDomainSocketAddress;
-import java.nio.channels.AsynchronousCloseException;
+import java.nio.channels.Channels;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.function.Consumer;
 import org.mfsha.agent.cluster.rpc.ControlException.Kind;
-import tools.jackson.jr.ob.JSON;
 
 /** Sends requests to the local agent through its control socket. Thread-safe. */
 public final class ControlClient {
     private static final System.Logger LOG = System.getLogger(ControlClient.class.getName());
-    private static final int MAX_REPLY_BYTES = 16 * 1024 * 1024;
 
     private final Path path;
     private final Duration timeout;
@@ -29,69 +24,37 @@ public final class ControlClient {
     }
 
     /**
-     * Sends a request and waits for the reply.
+     * Sends a request and waits for its result.
      *
-     * @return the result of the operation
      * @throws ControlException if the agent does not respond or the operation fails
      */
-    public Object request(String operation, Map<String, ?> arguments) throws ControlException {
-        return request(buildRequest(operation, arguments), _ -> {});
+    public <Q extends Record, R> R request(OperationType<Q, R> type, Q request) throws ControlException {
+        return request(type, request, Caller.LOCAL);
     }
 
     /**
-     * Sends a request, and passes progress messages to the consumer until the reply arrives.
+     * Sends a request, and passes progress messages to the caller until the result arrives.
      *
-     * @throws ControlException see {@link #request(String, Map)}
+     * @throws ControlException if the agent does not respond or the operation fails
      */
-    public Object requestWithProgress(String operation, Map<String, ?> arguments, Consumer<String> progress)
-            throws ControlException {
-        Map<String, Object> line = buildRequest(operation, arguments);
-        line.put(ControlServer.PROGRESS, true);
-        return request(line, progress);
-    }
-
-    private static Map<String, Object> buildRequest(String operation, Map<String, ?> arguments) {
-        Map<String, Object> request = new LinkedHashMap<>();
-        request.put("operation", operation);
-        request.putAll(arguments);
-        return request;
-    }
-
-    private Object request(Map<String, Object> request, Consumer<String> progress) throws ControlException {
-        Map<String, Object> reply = exchange(JSON.std.asString(request), progress);
-        if (Boolean.TRUE.equals(reply.get("ok")) && reply.containsKey("result")) {
-            return reply.get("result");
-        }
-        String error = String.valueOf(reply.get("error"));
-        throw new ControlException(Kind.REFUSED, error);
-    }
-
-    private Map<String, Object> exchange(String request, Consumer<String> progress) throws ControlException {
+    public <Q extends Record, R> R request(OperationType<Q, R> type, Q request, Caller caller) throws ControlException {
         try (SocketChannel channel = connect()) {
             Thread timeoutThread = Thread.ofVirtual().start(() -> closeAfterTimeout(channel));
             try {
-                Lines.write(channel, request);
-                var lines = new LineReader(channel, MAX_REPLY_BYTES);
-                Map<String, Object> line = parse(lines.next());
-                while (line.containsKey(ControlServer.PROGRESS)) {
-                    progress.accept(String.valueOf(line.get(ControlServer.PROGRESS)));
-                    line = parse(lines.next());
-                }
-                return line;
+                Channels.newOutputStream(channel).write(Wire.request(type, request, caller));
+                return Wire.readReply(type, Channels.newInputStream(channel), caller);
             } finally {
                 timeoutThread.interrupt();
             }
-        } catch (AsynchronousCloseException e) {
+        } catch (OperationException e) {
+            throw new ControlException(Kind.REFUSED, e.getMessage(), e);
+        } catch (ClosedChannelException e) {
             throw new ControlException(
                     Kind.BAD_REPLY, "the agent did not respond within " + timeout.toSeconds() + " s", e);
         } catch (IOException e) {
             String message = "the agent's reply on " + path + " was truncated or invalid: " + e.getMessage();
             throw new ControlException(Kind.BAD_REPLY, message, e);
         }
-    }
-
-    private static Map<String, Object> parse(String line) throws ProtocolException {
-        return Lines.parseObject(line).orElseThrow(() -> new ProtocolException("not a JSON object"));
     }
 
     private SocketChannel connect() throws ControlException {

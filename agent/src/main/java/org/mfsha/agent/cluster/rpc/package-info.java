@@ -1,11 +1,22 @@
 /**
- * The control socket, through which CLI commands reach the local agent. It is a Unix domain socket that only root and
- * the agent's own user may use.
+ * The RPC protocol through which operations are requested, and the control socket, which carries it from the CLI to the
+ * local agent. Only root and the agent's own user may use this Unix domain socket. Agents use the same protocol, in an
+ * encrypted stream, to forward an operation to another node.
  *
- * <p>Each connection carries one request line, such as {@code {"operation":"status"}}, with the operation's arguments
- * as further members. The reply is one line: {@code {"ok":true,"result":...}} or {@code {"ok":false,"error":"..."}}. A
- * result is any JSON value made of objects, arrays, strings, numbers and booleans; the result of {@code status} is a
- * {@link org.mfsha.agent.cluster.status.Status}. A second client, {@code guard/hook-client}, is written in C and
- * requires the members of a reply in this order, without whitespace.
+ * <p>{@link org.mfsha.agent.cluster.rpc.Api} lists the operations with their request and result types. Each connection
+ * carries one request and its reply, as lines of JSON ({@link org.mfsha.agent.cluster.rpc.Wire}):
+ *
+ * <pre>
+ * request    {"operation":"switchover","progress":true,"force":false,"dryRun":false}
+ * progress   {"progress":"..."}
+ * reply      {"ok":true,"result":...} or {"ok":false,"error":"..."}
+ * </pre>
+ *
+ * <p>The arguments of a request are the components of its record. Progress lines are sent only if the request has
+ * {@code "progress":true}. A forwarded request also has the member {@code origin}, and the lines of its reply may start
+ * with spaces, which keep the stream alive.
+ *
+ * <p>There are two other clients: the lab's {@code AgentClient}, and {@code guard/hook-client}, which is written in C
+ * and requires the members of a reply in the order above, without whitespace.
  */
 package org.mfsha.agent.cluster.rpc;

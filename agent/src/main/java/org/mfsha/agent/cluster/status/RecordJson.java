@@ -17,7 +17,7 @@ import tools.jackson.jr.ob.JSON;
 
 /**
  * Converts records to and from JSON. Each record component becomes a member of the same name, and an empty
- * {@link Optional} is omitted. Control socket replies, HTTP responses and files all use this mapping, so a new
+ * {@link Optional} is omitted. RPC requests and results, HTTP responses and files all use this mapping, so a new
  * component appears in all of them.
  *
  * <p>Supported component types are {@code String}, {@code int}, {@code long}, {@code boolean}, {@link Instant} (ISO
@@ -54,7 +54,8 @@ public final class RecordJson {
         return JSON.std.with(JSON.Feature.PRETTY_PRINT_OUTPUT).asString(toJsonValue(value));
     }
 
-    private static Object toJsonValue(Object value) {
+    /** Converts a value of any supported type to maps, lists, strings, numbers and booleans. */
+    public static Object toJsonValue(Object value) {
         return switch (value) {
             case Optional<?> optional -> toJsonValue(optional.orElseThrow());
             case List<?> values -> values.stream().map(RecordJson::toJsonValue).toList();
@@ -94,6 +95,25 @@ public final class RecordJson {
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("could not instantiate " + type, e);
         }
+    }
+
+    /**
+     * Converts a parsed JSON array to a list of records.
+     *
+     * @throws IllegalArgumentException if the value is not an array, or an element is invalid
+     */
+    public static <R extends Record> List<R> readList(Class<R> type, Object parsed) {
+        List<?> elements = expect(List.class, "the list of " + type.getSimpleName(), parsed);
+        return elements.stream().map(element -> read(type, element)).toList();
+    }
+
+    /**
+     * Returns a parsed JSON string.
+     *
+     * @throws IllegalArgumentException if the value is not a string
+     */
+    public static String readText(Object parsed) {
+        return expect(String.class, "the message", parsed);
     }
 
     private static Object value(Type type, String name, Object value) {

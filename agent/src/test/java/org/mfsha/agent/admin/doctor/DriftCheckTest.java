@@ -77,6 +77,6 @@ final class DriftCheckTest {
     @Test
     void nodeFilesRoundTripThroughMap() {
         NodeFiles files = files("m1", SettingsFile.EXPORTS, "* / rw\n");
-        assertThat(NodeFiles.fromMap(files.toMap())).isEqualTo(files);
+        assertThat(NodeFiles.of(files.toSettings())).isEqualTo(files);
     }
 }

@@ -15,8 +15,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.cluster.TakeoverHistory;
+import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.cluster.status.LostChangeList;
 import org.mfsha.agent.cluster.status.LostChangeList.Change;
+import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.moosefs.takeover.LostChange;
 
@@ -47,7 +51,7 @@ final class LostChangesOperationTest {
                         Optional.of("/b"),
                         "moved \"/a\" to \"/b\", inode 3"));
 
-        assertThat(operation.run(Map.of("epoch", 4)))
+        assertThat(RecordJson.toMap(page(4, 0)))
                 .containsEntry("epoch", 4L)
                 .containsEntry("leader", "m2")
                 .containsEntry("previousLeader", "m1")
@@ -80,8 +84,7 @@ final class LostChangesOperationTest {
         List<Object> all = new ArrayList<>();
         List<?> page;
         do {
-            page = (List<?>)
-                    operation.run(Map.of("epoch", 4, "from", all.size())).get("changes");
+            page = page(4, all.size()).changes();
             all.addAll(page);
         } while (!page.isEmpty());
 
@@ -98,7 +101,7 @@ final class LostChangesOperationTest {
 
     @Test
     void failsForUnknownEpoch() {
-        assertThatThrownBy(() -> operation.run(Map.of("epoch", 99)))
+        assertThatThrownBy(() -> page(99, 0))
                 .isInstanceOf(OperationException.class)
                 .hasMessageContaining("m1 has no record of a takeover in epoch 99")
                 .hasMessageContaining("mfsha history");
@@ -106,19 +109,23 @@ final class LostChangesOperationTest {
 
     @Test
     void failsWithoutLostChangesAndRefersToPreviousLeader() {
-        assertThatThrownBy(() -> operation.run(Map.of("epoch", 5)))
+        assertThatThrownBy(() -> page(5, 0))
                 .isInstanceOf(OperationException.class)
                 .hasMessageContaining("m1 has no record of changelog entries lost in the takeover of epoch 5")
                 .hasMessageContaining("run this command on")
                 .hasMessageContaining("m2");
-        assertThatThrownBy(() -> operation.run(Map.of("epoch", 4)))
+        assertThatThrownBy(() -> page(4, 0))
                 .isInstanceOf(OperationException.class)
                 .hasMessageNotContaining("run this command on");
     }
 
     @Test
-    void rejectsNonNumericEpoch() {
-        assertThatThrownBy(() -> operation.run(Map.of("epoch", "four"))).isInstanceOf(OperationException.class);
+    void rejectsNegativeOffset() {
+        assertThatThrownBy(() -> page(4, -1)).isInstanceOf(IllegalArgumentException.class);
+    }
+
+    private LostChangeList page(long epoch, long from) throws OperationException {
+        return operation.run(new Api.LostChanges(epoch, from), Caller.LOCAL);
     }
 
     private static TakeoverRecord takeover(long epoch, String leader, String previousLeader) {

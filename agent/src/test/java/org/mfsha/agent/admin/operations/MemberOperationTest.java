@@ -24,6 +24,8 @@ import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.Role;
 import org.mfsha.agent.cluster.Views;
 import org.mfsha.agent.cluster.crypto.KeyFile;
+import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.agent.config.Addresses;
@@ -95,18 +97,18 @@ final class MemberOperationTest {
         }
     }
 
-    private void assertRefused(Map<String, Object> arguments, String message) {
-        assertThatThrownBy(() -> operation(Views.leading(LeaderStage.SERVING)).run(arguments))
+    private void assertRefused(Api.MemberChange request, String message) {
+        assertThatThrownBy(() -> operation(Views.leading(LeaderStage.SERVING)).run(request, Caller.LOCAL))
                 .isInstanceOf(OperationException.class)
                 .hasMessageContaining(message);
     }
 
-    private static Map<String, Object> add(String name, String address) {
-        return Map.of("change", "add", "node", name, "address", address);
+    private static Api.MemberChange add(String name, String address) {
+        return new Api.AddMember(name, address, false, false);
     }
 
-    private static Map<String, Object> remove(String name) {
-        return Map.of("change", "remove", "node", name);
+    private static Api.MemberChange remove(String name) {
+        return new Api.RemoveMember(name, false);
     }
 
     @Test
@@ -118,9 +120,7 @@ final class MemberOperationTest {
         assertRefused(add("m3", "127.0.0.3"), "m2@127.0.0.3 already uses that address");
         assertRefused(add("m2", "127.0.0.3+127.0.0.2"), "m1@127.0.0.2 already uses that address");
         assertRefused(add("m3", "fd00::3"), "must have an IPv4 address");
-        assertRefused(
-                Map.of("change", "add", "node", "w2", "address", "fd00::3", "witness", true),
-                "would not be able to reach m1");
+        assertRefused(new Api.AddMember("w2", "fd00::3", true, false), "would not be able to reach m1");
         assertRefused(add("m2", "127.0.0.9"), "already a member of the cluster, as the candidate m2@127.0.0.3");
         assertRefused(add("self", "127.0.0.1+127.0.0.9"), "also specify --witness");
         assertRefused(add("m3", "127.0.0.9"), "mfsha invite --for m3@127.0.0.9 | ssh root@127.0.0.9 mfsha join");
@@ -130,7 +130,7 @@ final class MemberOperationTest {
 
     @Test
     void addingExistingMemberIsIdempotent() throws OperationException {
-        assertThat(operation(Views.leading(LeaderStage.SERVING)).run(add("m2", "127.0.0.3")))
+        assertThat(operation(Views.leading(LeaderStage.SERVING)).run(add("m2", "127.0.0.3"), Caller.LOCAL))
                 .isEqualTo("m2 is already a member of the cluster: m1, m2, self");
     }
 
@@ -141,9 +141,7 @@ final class MemberOperationTest {
         assertRefused(add("m3", "127.0.0.9"), "its configuration does not match");
 
         filter.acceptsFrom(NEW, new ElectionSettings(List.of("m1", "m2", "m3", "self"), 500).settingsHash());
-        assertRefused(
-                Map.of("change", "add", "node", "m3", "address", "127.0.0.9", "witness", true),
-                "its configuration does not match");
+        assertRefused(new Api.AddMember("m3", "127.0.0.9", true, false), "its configuration does not match");
     }
 
     @Test

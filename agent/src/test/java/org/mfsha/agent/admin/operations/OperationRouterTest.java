@@ -1,96 +1,118 @@
 package org.mfsha.agent.admin.operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
-import java.nio.charset.StandardCharsets;
+import java.io.IOException;
+import java.io.InputStream;
 import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.rpc.Caller;
+import org.mfsha.agent.cluster.rpc.Operation;
 import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.cluster.rpc.OperationTable;
+import org.mfsha.agent.cluster.rpc.OperationType;
 import org.mfsha.core.NodeId;
 
 final class OperationRouterTest {
     private static final NodeId M1 = new NodeId("m1");
     private static final NodeId M2 = new NodeId("m2");
+    private static final Api.Pause PAUSE = new Api.Pause(1_000, "root", "a \"reason\"\nand more");
 
-    private final List<Map<String, Object>> requests = new ArrayList<>();
+    private final CountDownLatch flushed = new CountDownLatch(1);
+    private final OperationTable remoteControl = new OperationTable();
+    private final OperationRouter remote =
+            new OperationRouter(M2, (_, _, _) -> InputStream.nullInputStream(), remoteControl);
+    private final OperationRouter local = new OperationRouter(M1, this::sendToRemote, new OperationTable());
 
     /** An operation that always runs on m2, regardless of the node that receives the request. */
-    private final RoutedOperation operation = new RoutedOperation() {
+    private record OnM2<Q, R>(Operation<Q, R> operation) implements RoutedOperation<Q, R> {
         @Override
-        public NodeId targetNode(Map<String, Object> arguments) {
+        public NodeId targetNode(Q request) {
             return M2;
         }
 
         @Override
-        public Object run(Map<String, Object> arguments, Consumer<String> progress) {
-            requests.add(arguments);
-            progress.accept("half done");
-            return Map.of("done", true);
+        public R run(Q request, Caller caller) throws OperationException {
+            return operation.run(request, caller);
         }
-    };
-
-    private final OperationRouter remote =
-            new OperationRouter(M2, (_, _, _) -> ByteArrayInputStream.nullInputStream(), Map.of("do", operation));
-    private final OperationRouter local = new OperationRouter(
-            M1,
-            (node, name, body) -> {
-                assertThat(node).isEqualTo(M2);
-                var reply = new ByteArrayOutputStream();
-                remote.handle(name, new ByteArrayInputStream(body), reply);
-                return new ByteArrayInputStream(reply.toByteArray());
-            },
-            Map.of("do", operation));
-
-    @Test
-    void forwardsArgumentsAndOriginAndReturnsProgress() throws Exception {
-        var steps = new ArrayList<String>();
-        String reason = "a \"reason\"\nand more";
-
-        Object result = local.operations().get("do").run(Map.of("reason", reason), steps::add);
-
-        assertThat(result).isEqualTo(Map.of("done", true));
-        assertThat(steps).containsExactly("half done");
-        assertThat(requests)
-                .containsExactly(Map.of(
-                        "reason", reason, RoutedOperation.ORIGIN_NODE, "m1", RoutedOperation.WITH_PROGRESS, true));
     }
 
-    /** Without keepalives, the stream would time out. */
-    @Test
-    void sendsKeepaliveDuringSlowOperation() throws Exception {
-        var flushed = new CountDownLatch(1);
+    private InputStream sendToRemote(NodeId node, String name, byte[] body) throws IOException {
+        assertThat(node).isEqualTo(M2);
         var reply = new ByteArrayOutputStream() {
             @Override
             public void flush() {
                 flushed.countDown();
             }
         };
-        RoutedOperation slow = new RoutedOperation() {
-            @Override
-            public NodeId targetNode(Map<String, Object> arguments) {
-                return M2;
-            }
+        remote.handle(name, new ByteArrayInputStream(body), reply);
+        return new ByteArrayInputStream(reply.toByteArray());
+    }
 
-            @Override
-            public Object run(Map<String, Object> arguments, Consumer<String> progress) throws OperationException {
-                try {
-                    return flushed.await(1, TimeUnit.MINUTES) ? "done" : "no keepalive was sent";
-                } catch (InterruptedException e) {
-                    throw new OperationException("interrupted");
-                }
-            }
+    private <Q extends Record, R> R forward(OperationType<Q, R> type, Q request, Caller caller, Operation<Q, R> body)
+            throws OperationException {
+        var operation = new OnM2<Q, R>(body);
+        remote.add(type, operation);
+        return local.route(type, operation, request, caller);
+    }
+
+    @Test
+    void forwardsRequestAndOriginAndReturnsProgress() throws Exception {
+        var steps = new ArrayList<String>();
+
+        String result = forward(Api.PAUSE, PAUSE, Caller.withProgress(steps::add), (request, caller) -> {
+            caller.progress("half\ndone");
+            return "{" + caller.origin() + "\n" + request.equals(PAUSE);
+        });
+
+        assertThat(result).isEqualTo("{m1\ntrue");
+        assertThat(steps).containsExactly("half\ndone");
+    }
+
+    @Test
+    void forwardsRequestWithoutArguments() throws Exception {
+        String result = forward(Api.RESUME, Api.EMPTY, Caller.LOCAL, (_, caller) -> caller.origin());
+
+        assertThat(result).isEqualTo("m1");
+    }
+
+    @Test
+    void errorNamesTheNodeThatRefused() {
+        Operation<Api.Pause, String> refusal = (_, _) -> {
+            throw new OperationException("not now");
         };
 
-        new OperationRouter(M2, (_, _, _) -> ByteArrayInputStream.nullInputStream(), Map.of("do", slow))
-                .handle("do", new ByteArrayInputStream(new byte[] {'{', '}'}), reply);
+        assertThatThrownBy(() -> forward(Api.PAUSE, PAUSE, Caller.LOCAL, refusal))
+                .isInstanceOf(OperationException.class)
+                .hasMessage("m2 reported: not now");
+    }
 
-        assertThat(reply.toString(StandardCharsets.UTF_8)).isEqualTo(" done");
+    @Test
+    void otherNodeCannotRequestLocalOperation() {
+        Operation<Api.Empty, String> promote = (_, _) -> "promoted";
+        remoteControl.add(Api.PROMOTE, promote);
+
+        assertThatThrownBy(() -> local.route(Api.PROMOTE, new OnM2<>(promote), Api.EMPTY, Caller.LOCAL))
+                .hasMessageContaining("unknown operation promote");
+    }
+
+    /** Without keepalives, the stream would time out. */
+    @Test
+    void sendsKeepaliveDuringSlowOperation() throws Exception {
+        String result = forward(Api.RESUME, Api.EMPTY, Caller.LOCAL, (_, _) -> {
+            try {
+                return flushed.await(1, TimeUnit.MINUTES) ? "done" : "no keepalive was sent";
+            } catch (InterruptedException e) {
+                throw new OperationException("interrupted");
+            }
+        });
+
+        assertThat(result).isEqualTo("done");
     }
 }

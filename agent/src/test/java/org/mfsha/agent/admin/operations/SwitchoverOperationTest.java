@@ -26,7 +26,11 @@ import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.EventQueue;
 import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.Views;
+import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.cluster.rpc.OperationTable;
+import org.mfsha.agent.cluster.rpc.Wire;
 import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.core.NodeId;
@@ -70,33 +74,34 @@ final class SwitchoverOperationTest {
 
     @Test
     void reportsOutputOfVetoingHook() {
-        assertThatThrownBy(() -> switchover.run(Map.of("target", "m2")))
+        assertThatThrownBy(() -> switchOverTo("m2", false))
                 .isInstanceOf(OperationException.class)
                 .hasMessage("switchover refused: rejected by hook before-switchover/10-no: not to m2 now");
     }
 
     @Test
-    void sendsKeepalivesToForwardingNodeWhileHookRuns() {
+    void sendsKeepalivesToForwardingNodeWhileHookRuns() throws IOException {
         var reply = new ByteArrayOutputStream();
         var router = new OperationRouter(
                 Views.SELF,
                 (_, _, _) -> {
                     throw new IOException("the request must not be forwarded");
                 },
-                Map.of("switchover", switchover));
-        var request = new ByteArrayInputStream("{\"target\":\"m2\"}".getBytes(StandardCharsets.US_ASCII));
+                new OperationTable());
+        router.add(Api.SWITCHOVER, switchover);
+        byte[] request =
+                Wire.request(Api.SWITCHOVER, new Api.Switchover(Optional.of("m2"), false, false), Caller.LOCAL);
 
-        assertThatThrownBy(() -> router.handle("switchover", request, reply))
-                .isInstanceOf(IOException.class)
-                .hasMessageContaining("not to m2 now");
-        assertThat(reply.toString(StandardCharsets.US_ASCII)).matches(" +"); // One keepalive per second.
+        router.handle(OperationRouter.REQUEST, new ByteArrayInputStream(request), reply);
+
+        assertThat(reply.toString(StandardCharsets.US_ASCII)).startsWith(" ").contains("not to m2 now");
     }
 
     @Test
     void refusesADegradedTargetUnlessForced() {
-        assertThatThrownBy(() -> switchover.run(Map.of("target", "m3")))
+        assertThatThrownBy(() -> switchOverTo("m3", false))
                 .hasMessageContaining("m3 is degraded: its disk is slow");
-        assertThatThrownBy(() -> switchover.run(Map.of("target", "m3", "force", true)))
+        assertThatThrownBy(() -> switchOverTo("m3", true))
                 .hasMessageContaining("before-switchover/10-no");
     }
 
@@ -131,5 +136,9 @@ final class SwitchoverOperationTest {
                 0,
                 true,
                 Optional.empty()));
+    }
+
+    private String switchOverTo(String target, boolean force) throws OperationException {
+        return switchover.run(new Api.Switchover(Optional.of(target), force, false), Caller.LOCAL);
     }
 }

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
@@ -16,7 +17,6 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
@@ -27,6 +27,7 @@ import org.mfsha.agent.cluster.rpc.ControlException.Kind;
 
 final class ControlTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final Text TEXT = new Text("m2\n\"x\"");
 
     @TempDir
     private Path directory;
@@ -47,41 +48,62 @@ final class ControlTest {
         server.close();
     }
 
-    private Map<String, Operation> operations() {
-        return Map.of(
-                "echo", arguments -> Map.of("got", arguments),
-                "refuse",
-                        _ -> {
-                            throw new OperationException("not a hot standby: 7 entries behind");
-                        },
-                "broken",
-                        _ -> {
-                            throw new IllegalStateException("bug");
-                        },
-                "slow",
-                        _ -> {
-                            try {
-                                release.await();
-                            } catch (InterruptedException e) {
-                                Thread.currentThread().interrupt();
-                            }
-                            return "late";
-                        });
+    record Text(String text) {}
+
+    private static OperationType<Text, Text> type(String name) {
+        return OperationType.ofRecord(name, Text.class, Text.class);
     }
 
-    private Object request(String operation, Map<String, ?> arguments) throws ControlException {
-        return new ControlClient(path, TIMEOUT).request(operation, arguments);
+    private OperationTable operations() {
+        return new OperationTable()
+                .add(type("echo"), (request, caller) -> {
+                    caller.progress("one");
+                    caller.progress("two");
+                    return request;
+                })
+                .add(type("refuse"), (_, _) -> {
+                    throw new OperationException("not a hot standby: 7 entries behind");
+                })
+                .add(type("broken"), (_, _) -> {
+                    throw new IllegalStateException("bug");
+                })
+                .add(type("slow"), (request, _) -> {
+                    try {
+                        release.await();
+                    } catch (InterruptedException e) {
+                        Thread.currentThread().interrupt();
+                    }
+                    return request;
+                });
+    }
+
+    private Text request(String operation) throws ControlException {
+        return new ControlClient(path, TIMEOUT).request(type(operation), TEXT);
     }
 
     @Test
     void passesArgumentsAndResultUnchanged() throws Exception {
-        assertThat(request("echo", Map.of("target", "m2\n\"x\"")))
-                .isEqualTo(Map.of("got", Map.of("target", "m2\n\"x\"")));
+        assertThat(request("echo")).isEqualTo(TEXT);
+    }
+
+    @Test
+    void rejectsRequestWithMissingOrMistypedArgument() throws Exception {
+        assertThat(exchange("{\"operation\":\"echo\"}")).contains("invalid request", "text is missing");
+        assertThat(exchange("{\"operation\":\"echo\",\"text\":4}")).contains("invalid request", "not of type string");
+    }
+
+    @Test
+    void resultOfWrongTypeIsBadReply() {
+        var client = new ControlClient(path, TIMEOUT);
+
+        assertThatThrownBy(() -> client.request(OperationType.ofText("echo", Text.class), TEXT))
+                .isInstanceOfSatisfying(
+                        ControlException.class, e -> assertThat(e.kind()).isEqualTo(Kind.BAD_REPLY));
     }
 
     @Test
     void returnsRefusalToClient() {
-        assertThatThrownBy(() -> request("refuse", Map.of()))
+        assertThatThrownBy(() -> request("refuse"))
                 .isInstanceOfSatisfying(
                         ControlException.class, e -> assertThat(e.kind()).isEqualTo(Kind.REFUSED))
                 .hasMessage("not a hot standby: 7 entries behind");
@@ -89,35 +111,29 @@ final class ControlTest {
 
     @Test
     void keepsServingAfterOperationThrows() throws Exception {
-        assertThatThrownBy(() -> request("broken", Map.of())).hasMessageContaining("bug");
-        assertThat(request("echo", Map.of())).isNotNull();
+        assertThatThrownBy(() -> request("broken")).hasMessageContaining("bug");
+        assertThat(request("echo")).isNotNull();
     }
 
     @Test
     void sendsProgressBeforeReplyOnlyIfRequested() throws Exception {
         List<String> steps = new ArrayList<>();
-        Operation.WithProgress operation = (arguments, progress) -> {
-            progress.accept("one");
-            progress.accept("two");
-            return arguments;
-        };
-        try (ControlServer _ = new ControlServer(directory.resolve("steps.sock"), Map.of("walk", operation), TIMEOUT)) {
-            var client = new ControlClient(directory.resolve("steps.sock"), TIMEOUT);
-            assertThat(client.requestWithProgress("walk", Map.of("far", true), steps::add))
-                    .isEqualTo(Map.of("far", true));
-            assertThat(client.request("walk", Map.of())).isEqualTo(Map.of());
-        }
+
+        assertThat(new ControlClient(path, TIMEOUT).request(type("echo"), TEXT, Caller.withProgress(steps::add)))
+                .isEqualTo(TEXT);
         assertThat(steps).containsExactly("one", "two");
+        assertThat(exchange("{\"operation\":\"echo\",\"text\":\"a\"}"))
+                .isEqualTo("{\"ok\":true,\"result\":{\"text\":\"a\"}}");
     }
 
     @Test
     void errorForUnknownOperationListsSupportedOperations() {
-        assertThatThrownBy(() -> request("dance", Map.of())).hasMessageContaining("broken, echo, refuse, slow");
+        assertThatThrownBy(() -> request("dance")).hasMessageContaining("broken, echo, refuse, slow");
     }
 
     @Test
     void closesConnectionWhenOperationTimesOut() {
-        assertThatThrownBy(() -> request("slow", Map.of()))
+        assertThatThrownBy(() -> request("slow"))
                 .isInstanceOfSatisfying(
                         ControlException.class, e -> assertThat(e.kind()).isEqualTo(Kind.BAD_REPLY));
     }
@@ -127,7 +143,7 @@ final class ControlTest {
         Path silent = directory.resolve("silent.sock");
         try (ServerSocketChannel listener = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             listener.bind(UnixDomainSocketAddress.of(silent));
-            assertThatThrownBy(() -> new ControlClient(silent, Duration.ofMillis(100)).request("echo", Map.of()))
+            assertThatThrownBy(() -> new ControlClient(silent, Duration.ofMillis(100)).request(type("echo"), TEXT))
                     .hasMessageContaining("did not respond within");
         }
     }
@@ -140,9 +156,9 @@ final class ControlTest {
 
     @Test
     void doesNotReplaceSocketOfRunningAgent() throws Exception {
-        assertThatThrownBy(() -> new ControlServer(path, Map.of(), TIMEOUT))
+        assertThatThrownBy(() -> new ControlServer(path, new OperationTable(), TIMEOUT))
                 .hasMessageContaining("another mfsha agent is listening");
-        assertThat(request("echo", Map.of())).isNotNull();
+        assertThat(request("echo")).isNotNull();
     }
 
     @Test
@@ -152,7 +168,7 @@ final class ControlTest {
             dead.bind(UnixDomainSocketAddress.of(stale));
         }
         try (ControlServer _ = new ControlServer(stale, operations(), TIMEOUT)) {
-            assertThat(new ControlClient(stale, TIMEOUT).request("echo", Map.of()))
+            assertThat(new ControlClient(stale, TIMEOUT).request(type("echo"), TEXT))
                     .isNotNull();
         }
     }
@@ -160,7 +176,8 @@ final class ControlTest {
     @Test
     void doesNotDeleteRegularFileAtSocketPath() throws Exception {
         Path file = Files.writeString(directory.resolve("precious"), "data");
-        assertThatThrownBy(() -> new ControlServer(file, Map.of(), TIMEOUT)).hasMessageContaining("is not a socket");
+        assertThatThrownBy(() -> new ControlServer(file, new OperationTable(), TIMEOUT))
+                .hasMessageContaining("is not a socket");
         assertThat(file).hasContent("data");
     }
 
@@ -168,7 +185,7 @@ final class ControlTest {
     void closeRemovesSocketAndClientReportsAgentNotRunning() throws Exception {
         server.close();
         assertThat(path).doesNotExist();
-        assertThatThrownBy(() -> request("echo", Map.of()))
+        assertThatThrownBy(() -> request("echo"))
                 .isInstanceOfSatisfying(
                         ControlException.class, e -> assertThat(e.kind()).isEqualTo(Kind.UNREACHABLE))
                 .hasMessageContaining("agent is not running");
@@ -187,9 +204,9 @@ final class ControlTest {
                 noise[index] = (byte) random.nextInt(32, 256);
             }
             byte[] bytes = round < lines.size() ? lines.get(round).getBytes(StandardCharsets.UTF_8) : noise;
-            sendLine(bytes);
+            assertThat(exchange(bytes)).startsWith("{\"ok\":false");
         }
-        assertThat(request("echo", Map.of())).as("seed %d", seed).isNotNull();
+        assertThat(request("echo")).as("seed %d", seed).isNotNull();
     }
 
     @Test
@@ -205,11 +222,15 @@ final class ControlTest {
         }
     }
 
-    private void sendLine(byte[] bytes) throws IOException {
+    private String exchange(String line) throws IOException {
+        return exchange(line.getBytes(StandardCharsets.UTF_8));
+    }
+
+    private String exchange(byte[] bytes) throws IOException {
         try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(path))) {
             channel.write(ByteBuffer.wrap(bytes));
             channel.write(ByteBuffer.wrap(new byte[] {'\n'}));
-            assertThat(Lines.read(channel, 100_000)).startsWith("{\"ok\":false");
+            return Wire.readLine(Channels.newInputStream(channel), 100_000);
         }
     }
 }

@@ -12,8 +12,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -56,15 +56,19 @@ final class HookClientTest {
         return new ProcessResult(process.waitFor(), Files.readString(out), Files.readString(err));
     }
 
-    private ControlServer serve(Map<String, Operation> operations) throws IOException {
-        return new ControlServer(socket, operations, Duration.ofSeconds(2));
+    private ControlServer serve(String name, Operation<Api.Empty, String> operation) throws IOException {
+        OperationType<Api.Empty, String> type = Stream.of(Api.PROMOTE, Api.DEMOTE, Api.EXTERNAL_CHECK)
+                .filter(each -> each.name().equals(name))
+                .findFirst()
+                .orElseThrow();
+        return new ControlServer(socket, new OperationTable().add(type, operation), Duration.ofSeconds(2));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"promote", "demote", "external-check"})
     void eachCommandInvokesItsOperationAndPrintsReply(String operation) throws Exception {
         String reply = "\"m1\" \\ führt\tEpoche 3\u0001\n/ 𝄞";
-        try (ControlServer _ = serve(Map.of(operation, arguments -> arguments.isEmpty() ? reply : "arguments"))) {
+        try (ControlServer _ = serve(operation, (_, _) -> reply)) {
             assertThat(run(operation, "-c", config.toString()))
                     .isEqualTo(new ProcessResult(ExitStatus.OK, reply + "\n", ""));
         }
@@ -72,10 +76,10 @@ final class HookClientTest {
 
     @Test
     void printsEachLineOfRefusalAndExitsWithFailure() throws Exception {
-        Operation refusing = _ -> {
+        Operation<Api.Empty, String> refusing = (_, _) -> {
             throw new OperationException("not promoted:\nno standby is ready here");
         };
-        try (ControlServer _ = serve(Map.of("promote", refusing))) {
+        try (ControlServer _ = serve("promote", refusing)) {
             assertThat(run("promote", "--config=" + config))
                     .isEqualTo(new ProcessResult(
                             ExitStatus.FAILED,
@@ -110,7 +114,7 @@ final class HookClientTest {
 
     @Test
     void failsOnTruncatedReply() throws Exception {
-        Operation slow = _ -> {
+        Operation<Api.Empty, String> slow = (_, _) -> {
             try {
                 Thread.sleep(Duration.ofSeconds(10));
             } catch (InterruptedException e) {
@@ -118,7 +122,7 @@ final class HookClientTest {
             }
             return "late";
         };
-        try (ControlServer _ = serve(Map.of("demote", slow))) {
+        try (ControlServer _ = serve("demote", slow)) {
             assertThat(run("demote", "-c", config.toString()))
                     .returns(ExitStatus.FAILED, ProcessResult::status)
                     .satisfies(result -> assertThat(result.err()).contains("truncated or invalid"));

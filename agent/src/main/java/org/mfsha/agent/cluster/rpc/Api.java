@@ -1,0 +1,181 @@
+package org.mfsha.agent.cluster.rpc;
+
+import static org.mfsha.agent.cluster.rpc.OperationType.ofList;
+import static org.mfsha.agent.cluster.rpc.OperationType.ofRecord;
+import static org.mfsha.agent.cluster.rpc.OperationType.ofText;
+
+import java.util.List;
+import java.util.Optional;
+import org.mfsha.agent.cluster.status.FailoverPreview;
+import org.mfsha.agent.cluster.status.LostChangeList;
+import org.mfsha.agent.cluster.status.Status;
+import org.mfsha.agent.cluster.status.TakeoverRecord;
+import org.mfsha.agent.cluster.status.Verification;
+import org.mfsha.agent.cluster.status.VerificationRun;
+
+/**
+ * Lists the operations of an agent, with the types of their requests and results.
+ *
+ * <p>The names of operations and record components are part of the wire format. A component that is added later must be
+ * an {@link Optional}, because the sender may run an older version. The components of a request must not be named
+ * {@code operation}, {@code progress} or {@code origin}.
+ */
+public final class Api {
+    /** The request of every operation that has no arguments. */
+    public static final Empty EMPTY = new Empty();
+
+    // Executed by the local agent.
+
+    public static final OperationType<Empty, Status> STATUS = ofRecord("status", Empty.class, Status.class);
+    public static final OperationType<Empty, List<TakeoverRecord>> HISTORY =
+            ofList("history", Empty.class, TakeoverRecord.class);
+    public static final OperationType<Empty, List<Verification>> VERIFICATIONS =
+            ofList("verifications", Empty.class, Verification.class);
+    public static final OperationType<LostChanges, LostChangeList> LOST =
+            ofRecord("lost", LostChanges.class, LostChangeList.class);
+    public static final OperationType<Adopt, String> ADOPT = ofText("adopt", Adopt.class);
+    public static final OperationType<Empty, FailoverPreview> FAILOVER_PREVIEW =
+            ofRecord("failover-preview", Empty.class, FailoverPreview.class);
+    public static final OperationType<Failover, String> FAILOVER = ofText("failover", Failover.class);
+    public static final OperationType<Empty, String> RELOAD = ofText("reload", Empty.class);
+    public static final OperationType<Empty, String> APPLY = ofText("apply", Empty.class);
+    public static final OperationType<SkipEntry, String> SKIP_ENTRY = ofText("skip-entry", SkipEntry.class);
+
+    // Requested by guard/hook-client, which sends no arguments and accepts only text as a result.
+
+    public static final OperationType<Empty, String> PROMOTE = ofText("promote", Empty.class);
+    public static final OperationType<Empty, String> DEMOTE = ofText("demote", Empty.class);
+    public static final OperationType<Empty, String> EXTERNAL_CHECK = ofText("external-check", Empty.class);
+
+    // Routed to the node that executes them.
+
+    public static final OperationType<Switchover, String> SWITCHOVER = ofText("switchover", Switchover.class);
+    public static final OperationType<Pause, String> PAUSE = ofText("pause", Pause.class);
+    public static final OperationType<Empty, String> RESUME = ofText("resume", Empty.class);
+    public static final OperationType<SetMaintenance, String> MAINTENANCE = ofText("maintenance", SetMaintenance.class);
+    public static final OperationType<AddMember, String> MEMBER_ADD = ofText("member-add", AddMember.class);
+    public static final OperationType<RemoveMember, String> MEMBER_REMOVE = ofText("member-remove", RemoveMember.class);
+    public static final OperationType<Empty, PermitDecision> RESTART_PERMIT =
+            ofRecord("restart-permit", Empty.class, PermitDecision.class);
+    public static final OperationType<Verify, VerificationRun> VERIFY =
+            ofRecord("verify", Verify.class, VerificationRun.class);
+    public static final OperationType<ReadSettings, MasterSettings> SETTINGS =
+            ofRecord("settings", ReadSettings.class, MasterSettings.class);
+
+    private Api() {}
+
+    /** A request without arguments. */
+    public record Empty() {}
+
+    /**
+     * Requests one page of the changes that were lost in a takeover.
+     *
+     * @param epoch the epoch that the takeover started
+     * @param from the number of changes to skip
+     */
+    public record LostChanges(long epoch, long from) {
+        public LostChanges {
+            if (epoch < 0 || from < 0) {
+                throw new IllegalArgumentException("the epoch and the offset must not be negative");
+            }
+        }
+    }
+
+    /**
+     * Requests the adoption of the unmanaged mfsmaster.
+     *
+     * @param force whether to adopt even if that disconnects clients or chunkservers
+     */
+    public record Adopt(boolean force) {}
+
+    /**
+     * Requests a takeover that loses changelog entries.
+     *
+     * @param acceptedLoss the exact {@link FailoverPreview#reason} that the operator has accepted
+     */
+    public record Failover(String acceptedLoss) {}
+
+    /** Requests that the standby skip the changelog entry with this version. */
+    public record SkipEntry(long version) {}
+
+    /**
+     * Requests a planned change of leader.
+     *
+     * @param target the successor; empty for the best hot standby
+     * @param force whether to accept a degraded successor
+     * @param dryRun whether only to report what would happen
+     */
+    public record Switchover(Optional<String> target, boolean force, boolean dryRun) {}
+
+    /**
+     * Requests a pause of automatic failover.
+     *
+     * @param millis the duration of the pause
+     * @param user the operator's user name
+     * @param reason the reason that is shown to other operators; may be empty
+     */
+    public record Pause(long millis, String user, String reason) {}
+
+    /**
+     * Turns maintenance mode on or off for a node.
+     *
+     * @param user the operator's user name
+     * @param reason the reason that is shown to other operators; may be empty
+     */
+    public record SetMaintenance(String node, boolean enabled, String user, String reason) {}
+
+    /** A change of the membership. */
+    public sealed interface MemberChange {}
+
+    /**
+     * Adds a node, or changes the additional addresses of a member.
+     *
+     * @param addresses the node's addresses, separated by {@code +}
+     * @param dryRun whether only to report what would happen
+     */
+    public record AddMember(String node, String addresses, boolean witness, boolean dryRun) implements MemberChange {}
+
+    /**
+     * Removes a node.
+     *
+     * @param dryRun whether only to report what would happen
+     */
+    public record RemoveMember(String node, boolean dryRun) implements MemberChange {}
+
+    /**
+     * The reply to a request for a restart permit.
+     *
+     * @param granted whether the node may restart
+     * @param waitReason the reason why the node has to wait; an empty string if it may restart
+     */
+    public record PermitDecision(boolean granted, String waitReason) {
+        public static final PermitDecision GRANTED = new PermitDecision(true, "");
+
+        /** Returns the decision that the node has to wait and repeat its request. */
+        public static PermitDecision deferred(String reason) {
+            return new PermitDecision(false, reason);
+        }
+    }
+
+    /**
+     * Starts a verification, or polls for its outcome.
+     *
+     * @param node the node whose replica is verified; empty for the local node
+     * @param run the {@link VerificationRun#run} to poll; empty to start a verification
+     */
+    public record Verify(Optional<String> node, Optional<Long> run) {}
+
+    /** Requests the MooseFS settings of a candidate. */
+    public record ReadSettings(String node) {}
+
+    /**
+     * The MooseFS settings of a candidate.
+     *
+     * @param version the version string printed by its mfsmaster executable
+     * @param files the configuration files that exist on the candidate
+     */
+    public record MasterSettings(String node, String version, List<NamedText> files) {}
+
+    /** The default name and the content of a configuration file. */
+    public record NamedText(String name, String text) {}
+}
