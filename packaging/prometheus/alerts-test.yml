@@ -96,3 +96,20 @@ tests:
       exp_annotations:
         summary: "m2 is degraded (clock-offset); a takeover would be slow or would harm clients"
         command: "mfsha status"
+
+- name: a hook keeps failing
+  interval: 1m
+  input_series:
+  - series: 'mfsha_problems{job="mfsha", instance="m1", id="hook-failed"}'
+    values: '1x40'
+  - series: 'mfsha_problems{job="mfsha", instance="m1", id="disk-failed"}'
+    values: '0x40'
+  alert_rule_test:
+  - { eval_time: 20m, alertname: MfshaProblem }
+  - eval_time: 35m
+    alertname: MfshaProblem
+    exp_alerts:
+    - exp_labels: { severity: warning, job: mfsha, instance: m1, id: hook-failed }
+      exp_annotations:
+        summary: "m1 reports the problem hook-failed; mfsha status shows the remedy"
+        command: "mfsha status"

@@ -157,5 +157,5 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: "{{ $labels.instance }} reports {{ $value }} problems; mfsha status lists them with their remedies"
+      summary: "{{ $labels.instance }} reports the problem {{ $labels.id }}; mfsha status shows the remedy"
       command: "mfsha status"

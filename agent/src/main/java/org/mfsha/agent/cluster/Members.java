@@ -12,6 +12,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
@@ -32,15 +34,16 @@ import org.mfsha.core.NodeId;
  */
 public final class Members {
     private static final Logger LOG = System.getLogger(Members.class.getName());
-    private static final String REMOVED =
+    private static final Problem REMOVED = new Problem(
+            ProblemId.NODE_REMOVED,
             "this node was removed from the cluster: stop its agent (`systemctl disable --now mfsha`), or add it again"
-                    + " (run `mfsha member add` on another node)";
+                    + " (run `mfsha member add` on another node)");
 
     private final Object fileLock = new Object();
     private volatile Config config;
     private volatile MemberSet memberSet;
     private volatile Consumer<Config> listener = _ -> {};
-    private volatile Optional<String> writeFailure = Optional.empty();
+    private volatile Optional<Problem> writeFailure = Optional.empty();
 
     /**
      * @param accepted the membership of the latest accepted epoch; ignored with external election, where epochs carry
@@ -140,7 +143,7 @@ public final class Members {
     }
 
     /** Returns the membership problems that need the operator's attention. */
-    public List<String> problems() {
+    public List<Problem> problems() {
         return Stream.concat(isRemoved() ? Stream.of(REMOVED) : Stream.of(), writeFailure.stream())
                 .toList();
     }
@@ -169,8 +172,10 @@ public final class Members {
                 writeFailure = Optional.empty();
             } catch (IOException | ConfigException e) {
                 LOG.log(Level.ERROR, "could not write the new membership to the configuration file", e);
-                writeFailure = Optional.of(file + " has an outdated membership and could not be updated ("
-                        + e.getMessage() + "): set " + configValues(current) + " in that file");
+                writeFailure = Optional.of(new Problem(
+                        ProblemId.MEMBERSHIP_NOT_SAVED,
+                        file + " has an outdated membership and could not be updated ("
+                                + e.getMessage() + "): set " + configValues(current) + " in that file"));
             }
         }
     }

@@ -17,6 +17,8 @@ import org.mfsha.agent.cluster.codec.PeerCodec;
 import org.mfsha.agent.cluster.codec.PeerMessage;
 import org.mfsha.agent.cluster.crypto.ClusterKey;
 import org.mfsha.agent.cluster.crypto.DatagramSecurity;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.transport.DatagramTransport;
 import org.mfsha.agent.cluster.transport.Link;
 import org.mfsha.agent.cluster.transport.Links;
@@ -167,20 +169,23 @@ public final class Network implements AutoCloseable {
      * Returns the network problems that need the operator's attention. A failed network would otherwise go unnoticed
      * while another one works.
      */
-    public List<String> problems() {
-        List<String> problems = new ArrayList<>();
+    public List<Problem> problems() {
+        List<Problem> problems = new ArrayList<>();
         ClusterConfig cluster = members.cluster();
         if (!listenAddresses.equals(cluster.agentAddresses(cluster.self()))) {
-            problems.add(
+            problems.add(new Problem(
+                    ProblemId.ADDRESSES_CHANGED,
                     "this node's addresses changed to " + cluster.self()
-                            + ", but its agent still listens on the old ones: run `mfsha step-down && systemctl restart mfsha`");
+                            + ", but its agent still listens on the old ones: run `mfsha step-down && systemctl restart mfsha`"));
         }
         new TreeMap<>(transport.links()).forEach((name, links) -> {
             for (Link link : links.failed()) {
-                problems.add(name + " is unreachable at "
-                        + Addresses.format(link.remote().getAddress())
-                        + " but reachable through another network: check cables, switches and firewalls between that address and "
-                        + Addresses.format(link.local().getAddress()));
+                problems.add(new Problem(
+                        ProblemId.LINK_FAILED,
+                        name + " is unreachable at "
+                                + Addresses.format(link.remote().getAddress())
+                                + " but reachable through another network: check cables, switches and firewalls between that address and "
+                                + Addresses.format(link.local().getAddress())));
             }
         });
         return problems;

@@ -26,7 +26,7 @@ public record Config(
         HttpConfig http,
         ArchiveConfig archive,
         HooksConfig hooks,
-        List<Problem> warnings,
+        List<ConfigProblem> warnings,
         ConfigSource source) {
     public Config {
         warnings = List.copyOf(warnings);
@@ -47,7 +47,7 @@ public record Config(
             HttpConfig http,
             ArchiveConfig archive,
             HooksConfig hooks,
-            List<Problem> warnings) {
+            List<ConfigProblem> warnings) {
         this(cluster, virtualIp, timing, master, local, http, archive, hooks, warnings, ConfigSource.NONE);
     }
 }

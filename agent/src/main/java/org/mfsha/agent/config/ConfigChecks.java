@@ -17,9 +17,9 @@ final class ConfigChecks {
 
     private final Settings settings;
     private final Host host;
-    private final List<Problem> warnings;
+    private final List<ConfigProblem> warnings;
 
-    ConfigChecks(Settings settings, Host host, List<Problem> warnings) {
+    ConfigChecks(Settings settings, Host host, List<ConfigProblem> warnings) {
         this.settings = settings;
         this.host = host;
         this.warnings = warnings;

@@ -23,9 +23,9 @@ final class ConfigParser {
     record Entry(int line, String value) {}
 
     /** Parses all lines and adds a problem for each invalid one. A key with an empty value is treated as not set. */
-    static Map<Key, Entry> parse(Path file, String text, List<Problem> problems) {
+    static Map<Key, Entry> parse(Path file, String text, List<ConfigProblem> problems) {
         if (text.length() > MAX_CHARS) {
-            problems.add(new Problem(
+            problems.add(new ConfigProblem(
                     file,
                     0,
                     "the file is larger than " + MAX_CHARS + " characters",
@@ -43,10 +43,10 @@ final class ConfigParser {
         return entries;
     }
 
-    private static void parseLine(Path file, int number, String line, Map<Key, Entry> entries, List<Problem> problems) {
+    private static void parseLine(Path file, int number, String line, Map<Key, Entry> entries, List<ConfigProblem> problems) {
         Matcher matcher = DEFINITION.matcher(line);
         if (!matcher.matches()) {
-            problems.add(new Problem(
+            problems.add(new ConfigProblem(
                     file, number, "invalid line: " + truncate(line), "use KEY = VALUE, or start a comment with #"));
             return;
         }
@@ -58,22 +58,22 @@ final class ConfigParser {
                         () -> problems.add(unknownKey(file, number, name)));
     }
 
-    private static void add(Path file, Entry entry, Key key, Map<Key, Entry> entries, List<Problem> problems) {
+    private static void add(Path file, Entry entry, Key key, Map<Key, Entry> entries, List<ConfigProblem> problems) {
         if (entry.value().isEmpty()) {
             return;
         }
         Entry earlier = entries.putIfAbsent(key, entry);
         if (earlier != null) {
             String message = key + " is already set on line " + earlier.line();
-            problems.add(new Problem(file, entry.line(), message, "remove one of the two lines"));
+            problems.add(new ConfigProblem(file, entry.line(), message, "remove one of the two lines"));
         }
     }
 
-    private static Problem unknownKey(Path file, int number, String name) {
+    private static ConfigProblem unknownKey(Path file, int number, String name) {
         List<String> hints = new ArrayList<>();
         Key.closestTo(name).ifPresent(key -> hints.add("did you mean " + key + "?"));
         hints.add("see mfsha.cfg.dist for all valid keys");
-        return new Problem(file, number, "unknown key " + truncate(name), String.join(" ", hints));
+        return new ConfigProblem(file, number, "unknown key " + truncate(name), String.join(" ", hints));
     }
 
     private static String truncate(String text) {

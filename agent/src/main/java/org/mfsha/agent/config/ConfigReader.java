@@ -64,7 +64,7 @@ public final class ConfigReader {
      * @throws ConfigException listing all problems, reported against {@code file}
      */
     public Config read(Path file, String text) throws ConfigException {
-        List<Problem> problems = new ArrayList<>();
+        List<ConfigProblem> problems = new ArrayList<>();
         Settings settings = new Settings(file, ConfigParser.parse(file, text, problems), problems);
         List<Node> nodes = nodes(settings);
         Optional<Node> self = self(settings, nodes);
@@ -75,7 +75,7 @@ public final class ConfigReader {
         ArchiveConfig archive = archive(settings);
         HooksConfig hooks = new HooksConfig(
                 settings.path(Key.HOOKS_PATH, defaultPath(Key.HOOKS_PATH)), settings.number(Key.HOOK_TIMEOUT_SECONDS));
-        List<Problem> warnings = new ArrayList<>();
+        List<ConfigProblem> warnings = new ArrayList<>();
         int port = (int) settings.number(Key.AGENT_PORT);
         HttpConfig http = http(settings, port);
         checkPort(settings, Key.AGENT_PORT, port, master);
@@ -102,7 +102,7 @@ public final class ConfigReader {
         String text = readText(file);
         Config reloaded = read(file, text);
         Settings settings = new Settings(file, ConfigParser.parse(file, text, new ArrayList<>()), new ArrayList<>());
-        List<Problem> problems = new ArrayList<>(Arrays.stream(Key.values())
+        List<ConfigProblem> problems = new ArrayList<>(Arrays.stream(Key.values())
                 .filter(key -> !key.isReloadable() && differs(key, running, reloaded))
                 .map(key -> settings.problem(
                         key,
@@ -128,7 +128,7 @@ public final class ConfigReader {
      * Validates the current content of a running agent's configuration file. Returns the errors that would prevent the
      * agent from starting with it or, if there are none, the warnings.
      */
-    public List<Problem> recheck(Config running) {
+    public List<ConfigProblem> recheck(Config running) {
         if (running.source().equals(ConfigSource.NONE)) {
             return running.warnings();
         }
@@ -206,7 +206,7 @@ public final class ConfigReader {
      * @throws ConfigException if the file cannot be read, or has a malformed line or an unknown or duplicate key
      */
     public SortedMap<String, String> readExplicitSettings(Path file) throws ConfigException {
-        List<Problem> problems = new ArrayList<>();
+        List<ConfigProblem> problems = new ArrayList<>();
         Map<Key, ConfigParser.Entry> entries = ConfigParser.parse(file, readText(file), problems);
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
@@ -217,7 +217,7 @@ public final class ConfigReader {
     }
 
     private static <T> T readPart(Path file, Function<Settings, T> part) throws ConfigException {
-        List<Problem> problems = new ArrayList<>();
+        List<ConfigProblem> problems = new ArrayList<>();
         Map<Key, ConfigParser.Entry> entries = ConfigParser.parse(file, readText(file), new ArrayList<>());
         T result = part.apply(new Settings(file, entries, problems));
         if (!problems.isEmpty()) {
@@ -243,7 +243,7 @@ public final class ConfigReader {
     }
 
     private static ConfigException unreadable(Path file, String message, String remedy) {
-        return new ConfigException(List.of(new Problem(file, 0, message, remedy)));
+        return new ConfigException(List.of(new ConfigProblem(file, 0, message, remedy)));
     }
 
     /** Returns the nodes listed in the given settings, skipping invalid entries. */

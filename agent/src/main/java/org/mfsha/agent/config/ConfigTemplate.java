@@ -71,7 +71,7 @@ public final class ConfigTemplate {
      * @throws ConfigException listing every malformed line and every unknown key
      */
     public static Map<String, String> parse(Path origin, List<String> definitions) throws ConfigException {
-        List<Problem> problems = new ArrayList<>();
+        List<ConfigProblem> problems = new ArrayList<>();
         Map<String, String> values = new LinkedHashMap<>();
         ConfigParser.parse(origin, String.join("\n", definitions), problems)
                 .forEach((key, entry) -> values.put(key.name(), entry.value()));

@@ -22,9 +22,9 @@ final class Settings {
 
     private final Path file;
     private final Map<Key, ConfigParser.Entry> entries;
-    private final List<Problem> problems;
+    private final List<ConfigProblem> problems;
 
-    Settings(Path file, Map<Key, ConfigParser.Entry> entries, List<Problem> problems) {
+    Settings(Path file, Map<Key, ConfigParser.Entry> entries, List<ConfigProblem> problems) {
         this.file = file;
         this.entries = entries;
         this.problems = problems;
@@ -49,11 +49,11 @@ final class Settings {
                 .or(key::defaultText);
     }
 
-    Problem problem(Key key, String message, String remedy) {
+    ConfigProblem problem(Key key, String message, String remedy) {
         int line = Optional.ofNullable(entries.get(key))
                 .map(ConfigParser.Entry::line)
                 .orElse(0);
-        return new Problem(file, line, message, remedy);
+        return new ConfigProblem(file, line, message, remedy);
     }
 
     void report(Key key, String message, String remedy) {

@@ -21,6 +21,8 @@ import org.mfsha.agent.backup.verify.VerifyTarget;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.master.MasterLauncher;
@@ -317,12 +319,13 @@ public final class ReplicaController
      * Returns the current problems of the serving master, or on a standby those that would affect clients after a
      * takeover.
      */
-    public List<String> problems() {
+    public List<Problem> problems() {
         ReplicaState state = shared.state;
         return state.ifServing()
                 .map(ActiveMaster::problems)
-                .orElseGet(
-                        () -> state.ifHot().flatMap(Standby::problem).stream().toList());
+                .orElseGet(() -> state.ifHot().flatMap(Standby::problem).stream()
+                        .map(ProblemId.STANDBY_TRACKING_INCOMPLETE::problem)
+                        .toList());
     }
 
     /** Returns why this node's serving mfsmaster terminated, if it did so within the last day and was not killed. */

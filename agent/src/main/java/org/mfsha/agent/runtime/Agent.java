@@ -71,6 +71,7 @@ import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.ControlServer;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.rpc.OperationTable;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.cluster.transport.StreamLimits;
 import org.mfsha.agent.cluster.transport.StreamServer;
@@ -618,7 +619,7 @@ public final class Agent implements AutoCloseable {
         return candidate.map(local -> local.replicaManager().notReadyReason()).orElse("");
     }
 
-    private List<String> localProblems() {
+    private List<Problem> localProblems() {
         return Stream.of(
                         candidate.stream().flatMap(local -> local.problems().stream()),
                         requestServers.stream()

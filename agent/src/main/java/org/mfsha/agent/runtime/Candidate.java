@@ -19,6 +19,7 @@ import org.mfsha.agent.backup.verify.Verifier;
 import org.mfsha.agent.backup.verify.VerifyService;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.KnownConnections;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.VirtualIpConfig;
@@ -187,7 +188,7 @@ final class Candidate implements AutoCloseable {
     }
 
     /** Returns the problems with this node's data or the virtual IP that need the operator's attention. */
-    List<String> problems() {
+    List<Problem> problems() {
         return Stream.of(
                         virtualIpMonitor.problem().stream().toList(),
                         configSync.problem().stream().toList(),

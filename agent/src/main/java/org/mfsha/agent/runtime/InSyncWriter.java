@@ -14,6 +14,8 @@ import java.util.OptionalLong;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ByteSize;
 import org.mfsha.agent.storage.InSyncFile;
 import org.mfsha.core.election.Coordinator;
@@ -45,8 +47,8 @@ final class InSyncWriter {
     private final InSyncFile file;
     private final Semaphore changed = new Semaphore(0);
     private volatile InSyncSet latest;
-    private volatile Optional<String> problem = Optional.empty();
-    private volatile Optional<String> warning = Optional.empty();
+    private volatile Optional<Problem> problem = Optional.empty();
+    private volatile Optional<Problem> warning = Optional.empty();
     private volatile OptionalLong writingSince = OptionalLong.empty();
 
     InSyncWriter(Path dataPath) {
@@ -91,18 +93,20 @@ final class InSyncWriter {
     }
 
     /** Returns the reason why a vote could not be persisted at present; empty if the disk works. */
-    Optional<String> problem() {
+    Optional<Problem> problem() {
         long now = System.nanoTime();
         OptionalLong since = writingSince;
         return since.isPresent() && now - since.getAsLong() > writeTimeout.toNanos()
-                ? Optional.of("a write to this node's disk has been blocked for "
-                        + TimeUnit.NANOSECONDS.toSeconds(now - since.getAsLong())
-                        + " s, so the node can neither vote nor take over: check the storage that holds DATA_PATH")
+                ? Optional.of(new Problem(
+                        ProblemId.DISK_FAILED,
+                        "a write to this node's disk has been blocked for "
+                                + TimeUnit.NANOSECONDS.toSeconds(now - since.getAsLong())
+                                + " s, so the node can neither vote nor take over: check the storage that holds DATA_PATH"))
                 : problem;
     }
 
     /** Returns the current disk problem, or otherwise the warning about low disk space, if any. */
-    Stream<String> problems() {
+    Stream<Problem> problems() {
         return problem().or(() -> warning).stream();
     }
 
@@ -132,8 +136,10 @@ final class InSyncWriter {
             if (problem.isEmpty()) {
                 LOG.log(Level.ERROR, "could not write to DATA_PATH", e);
             }
-            problem = Optional.of("this node could not write to its disk (" + e.getMessage()
-                    + "), so its agent will exit when it has to vote: make DATA_PATH writable");
+            problem = Optional.of(new Problem(
+                    ProblemId.DISK_FAILED,
+                    "this node could not write to its disk (" + e.getMessage()
+                            + "), so its agent will exit when it has to vote: make DATA_PATH writable"));
         } finally {
             writingSince = OptionalLong.empty();
         }
@@ -158,10 +164,12 @@ final class InSyncWriter {
      * Returns a warning if little disk space is left. On a full disk, a standby cannot replicate and a leader has to
      * switch over.
      */
-    static Optional<String> lowDisk(Path dataPath, long freeBytes) {
+    static Optional<Problem> lowDisk(Path dataPath, long freeBytes) {
         return freeBytes >= LOW_DISK_BYTES
                 ? Optional.empty()
-                : Optional.of("only " + ByteSize.format(freeBytes) + " of disk space is left in " + dataPath
-                        + ": free some space, or this node will soon be unable to act as standby or leader");
+                : Optional.of(new Problem(
+                        ProblemId.DISK_SPACE_LOW,
+                        "only " + ByteSize.format(freeBytes) + " of disk space is left in " + dataPath
+                                + ": free some space, or this node will soon be unable to act as standby or leader"));
     }
 }

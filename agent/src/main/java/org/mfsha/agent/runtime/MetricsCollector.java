@@ -4,6 +4,7 @@ import java.util.Optional;
 import org.mfsha.agent.admin.http.ProcessStats;
 import org.mfsha.agent.admin.http.Snapshot;
 import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.core.NodeId;
 
@@ -33,7 +34,7 @@ final class MetricsCollector {
                 cluster.network().health(),
                 candidate.flatMap(local -> local.archiveService().status()),
                 candidate.flatMap(local -> local.verifications().last()),
-                inSyncWriter.problem(),
+                inSyncWriter.problem().map(Problem::message),
                 ProcessStats::ofThisProcess);
     }
 

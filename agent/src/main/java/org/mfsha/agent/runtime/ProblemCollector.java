@@ -8,28 +8,28 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.mfsha.agent.admin.doctor.Check;
 import org.mfsha.agent.admin.doctor.EmergencySavesCheck;
-import org.mfsha.agent.admin.doctor.Finding;
 import org.mfsha.agent.admin.doctor.MasterConfigCheck;
 import org.mfsha.agent.admin.doctor.VersionsCheck;
 import org.mfsha.agent.cluster.Role;
 import org.mfsha.agent.cluster.crypto.DropReason;
+import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.PauseStatus;
-import org.mfsha.agent.cluster.status.Status;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.cluster.transport.RejectedPeer;
 import org.mfsha.agent.cluster.transport.TransportHealth;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.ConfigProblem;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.NodeKind;
-import org.mfsha.agent.config.Problem;
 
-/** Collects the problems that need the operator's attention, as messages that include a remedy. */
+/** Collects the problems that need the operator's attentionand that no single component reports. */
 final class ProblemCollector {
     private static final long RECENT_NANOS = 60_000_000_000L;
     private static final long MAX_LAG_ENTRIES = 10_000;
@@ -41,7 +41,7 @@ final class ProblemCollector {
 
     private final Supplier<Config> currentConfig;
     private final Supplier<TransportHealth> transport;
-    private final Supplier<List<Problem>> warnings;
+    private final Supplier<List<ConfigProblem>> warnings;
     private final Supplier<Check> emergencySaves;
 
     /**
@@ -82,79 +82,99 @@ final class ProblemCollector {
      *
      * @param mismatchedPeers the nodes whose settings hash differs from this node's
      */
-    List<String> list(List<NodeStatus> nodes, List<String> mismatchedPeers, Optional<TakeoverRecord> lastTakeover) {
+    List<Problem> list(List<NodeStatus> nodes, List<String> mismatchedPeers, Optional<TakeoverRecord> lastTakeover) {
         Config config = currentConfig.get();
-        List<String> problems = new ArrayList<>();
+        List<Problem> problems = new ArrayList<>();
         for (String peer : mismatchedPeers) {
-            problems.add(
+            problems.add(new Problem(
+                    ProblemId.ELECTION_SETTINGS_MISMATCH,
                     peer
-                            + " and this node ignore each other in elections because their CANDIDATES, WITNESSES or LEASE_MILLIS differ: make the settings identical and restart that node's agent");
+                            + " and this node ignore each other in elections because their CANDIDATES, WITNESSES or LEASE_MILLIS differ: make the settings identical and restart that node's agent"));
         }
-        warnings.get().forEach(warning -> problems.add(warning.toString()));
+        warnings.get().forEach(warning -> problems.add(ProblemId.AGENT_CONFIG_PROBLEM.problem(warning.toString())));
         if (config.cluster().self().kind() == NodeKind.CANDIDATE) {
-            Stream.of(
-                            MasterConfigCheck.of(
-                                    config.master(), config.cluster().self().masterAddress()),
-                            emergencySaves.get())
-                    .flatMap(check -> check.findings().stream())
-                    .map(Finding::toMessage)
-                    .forEach(problems::add);
+            Check masterConfig =
+                    MasterConfigCheck.of(config.master(), config.cluster().self().masterAddress());
+            addFindings(ProblemId.MASTER_CONFIG_PROBLEM, masterConfig, problems);
+            addFindings(ProblemId.EMERGENCY_METADATA, emergencySaves.get(), problems);
         }
         for (NodeStatus node : nodes) {
             addNodeProblems(node, problems);
         }
         VersionsCheck.of(StatusCollector.leader(nodes), nodes, Map.of())
                 .nextStep()
-                .map(Finding::toMessage)
+                .map(finding -> new Problem(ProblemId.MOOSEFS_UPGRADE, finding.toMessage()))
                 .ifPresent(problems::add);
         if (nodes.stream().noneMatch(NodeStatus::hot)
                 && nodes.stream().anyMatch(node -> node.role().equals(Role.LEADER.label()))) {
-            problems.add(Status.NO_STANDBY);
+            problems.add(new Problem(
+                    ProblemId.NO_HOT_STANDBY,
+                    "there is no hot standby: if the leader fails now, no node can take over until a standby is ready"));
         }
         rejectedPeers(transport.get().rejectedPeers(), config.cluster()).forEach(problems::add);
         lastTakeover
                 .filter(takeover -> takeover.lostCount() > 0
                         && !takeover.hasAllAcked() // Otherwise none of them was acknowledged to clients.
                         && System.currentTimeMillis() - takeover.startedAt().toEpochMilli() < LOSS_REPORT_MILLIS)
-                .ifPresent(takeover -> problems.add(takeover.lostCount()
-                        + (takeover.lostCount() == 1 ? " changelog entry was" : " changelog entries were")
-                        + " lost in the takeover of epoch "
-                        + takeover.epoch() + ": run `mfsha history --lost " + takeover.epoch() + "` for details"));
+                .ifPresent(takeover -> problems.add(new Problem(
+                        ProblemId.CHANGES_LOST,
+                        takeover.lostCount()
+                                + (takeover.lostCount() == 1 ? " changelog entry was" : " changelog entries were")
+                                + " lost in the takeover of epoch "
+                                + takeover.epoch() + ": run `mfsha history --lost " + takeover.epoch() + "` for details")));
         return List.copyOf(problems);
     }
 
-    /** Returns a problem report for each peer whose messages were rejected in the last minute. */
-    static List<String> rejectedPeers(List<RejectedPeer> rejectedPeers, ClusterConfig cluster) {
+    private static void addFindings(ProblemId id, Check check, List<Problem> problems) {
+        check.findings().forEach(finding -> problems.add(new Problem(id, finding.toMessage())));
+    }
+
+    /** Returns a problem for each peer whose messages were rejected in the last minute. */
+    static List<Problem> rejectedPeers(List<RejectedPeer> rejectedPeers, ClusterConfig cluster) {
         return rejectedPeers.stream()
                 .filter(peer -> System.nanoTime() - peer.lastNanos() < RECENT_NANOS)
-                .map(peer -> {
-                    String source = Addresses.format(peer.source());
-                    if (peer.reason() != DropReason.UNDECRYPTABLE) {
-                        return "ignoring messages from " + source + " (" + peer.count()
-                                + " so far): its agent was started from an old copy of DATA_PATH and has lost its promises, or another agent uses the same node name. See \"A node with a lost disk\" in /usr/share/doc/mfsha/docs/how-to/troubleshooting.md";
-                    }
-                    return cluster.hasNodeAt(peer.source())
-                            ? "could not decrypt messages from " + source + " (" + peer.count()
-                                    + " so far): copy the cluster's key file to that node"
-                            : source + " is not a cluster node and sends messages without the cluster key ("
-                                    + peer.count() + " so far): restrict access to AGENT_PORT to the cluster nodes";
-                })
+                .map(peer -> describe(peer, cluster))
                 .toList();
     }
 
-    private static void addNodeProblems(NodeStatus node, List<String> problems) {
-        if (!node.reachable()) {
-            problems.add(
-                    node.name()
-                            + " is not reachable: check that its agent is running (`systemctl status mfsha` on that node), that its network is up, and that AGENT_PORT is open in all firewalls");
+    private static Problem describe(RejectedPeer peer, ClusterConfig cluster) {
+        String source = Addresses.format(peer.source());
+        if (peer.reason() != DropReason.UNDECRYPTABLE) {
+            return new Problem(
+                    ProblemId.STALE_PEER,
+                    "ignoring messages from " + source + " (" + peer.count()
+                            + " so far): its agent was started from an old copy of DATA_PATH and has lost its promises, or another agent uses the same node name. See \"A node with a lost disk\" in /usr/share/doc/mfsha/docs/how-to/troubleshooting.md");
         }
-        node.degradations()
-                .forEach(degradation -> problems.add(node.name() + " is degraded: " + degradation.message()));
+        if (cluster.hasNodeAt(peer.source())) {
+            return new Problem(
+                    ProblemId.KEY_MISMATCH,
+                    "could not decrypt messages from " + source + " (" + peer.count()
+                            + " so far): copy the cluster's key file to that node");
+        }
+        return new Problem(
+                ProblemId.UNKNOWN_SENDER,
+                source + " is not a cluster node and sends messages without the cluster key (" + peer.count()
+                        + " so far): restrict access to AGENT_PORT to the cluster nodes");
+    }
+
+    private static void addNodeProblems(NodeStatus node, List<Problem> problems) {
+        if (!node.reachable()) {
+            problems.add(new Problem(
+                    ProblemId.NODE_UNREACHABLE,
+                    node.name()
+                            + " is not reachable: check that its agent is running (`systemctl status mfsha` on that node), that its network is up, and that AGENT_PORT is open in all firewalls"));
+        }
+        for (Degradation degradation : node.degradations()) {
+            problems.add(new Problem(degradation.cause(), node.name() + " is degraded: " + degradation.message()));
+        }
         node.notReadyReason()
                 .filter(_ -> node.reachable())
-                .ifPresent(reason -> problems.add(node.name() + " is not a hot standby: " + reason));
+                .map(reason -> ProblemId.STANDBY_NOT_READY.problem(node.name() + " is not a hot standby: " + reason))
+                .ifPresent(problems::add);
         if (node.lagEntries().orElse(0L) > MAX_LAG_ENTRIES) {
-            problems.add(node.name() + " is " + node.lagEntries().get() + " changelog entries behind the leader");
+            problems.add(new Problem(
+                    ProblemId.REPLICATION_LAG,
+                    node.name() + " is " + node.lagEntries().get() + " changelog entries behind the leader"));
         }
     }
 

@@ -19,6 +19,8 @@ import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.PauseStatus;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.SynchronousStatus;
@@ -34,6 +36,12 @@ import org.mfsha.moosefs.wire.MooseVersion;
 /** Builds the cluster status as seen from this node, for the CLI and the HTTP server. Thread-safe. */
 final class StatusCollector {
     private static final String UNREACHABLE = "unreachable";
+    private static final Problem NOT_SYNCHRONOUS = new Problem(
+            ProblemId.NOT_SYNCHRONOUS,
+            "synchronous replication is inactive because no standby is in sync: if the leader's host fails now, the most recent acknowledged changes will be lost");
+    private static final Problem CLIENTS_BLOCKED = new Problem(
+            ProblemId.CLIENTS_BLOCKED,
+            "clients are blocked because SYNCHRONOUS is strict and no standby is in sync: start a standby, or set SYNCHRONOUS = on and run `mfsha reload`");
 
     private final Members members;
     private final PeerTable peers;
@@ -43,7 +51,7 @@ final class StatusCollector {
     private final ProblemCollector problems;
     private final TakeoverHistory history;
     private final PauseTracker pauses;
-    private final Supplier<List<String>> localProblems;
+    private final Supplier<List<Problem>> localProblems;
     private final Supplier<Optional<Long>> waitMicros;
     private final Function<String, Optional<RecoveryStatus>> recovery;
 
@@ -56,7 +64,7 @@ final class StatusCollector {
             Cluster cluster,
             HeartbeatBuilder heartbeat,
             PauseTracker pauses,
-            Supplier<List<String>> localProblems,
+            Supplier<List<Problem>> localProblems,
             Supplier<Optional<Long>> waitMicros,
             Function<String, Optional<RecoveryStatus>> recovery) {
         this.members = cluster.members();
@@ -135,23 +143,24 @@ final class StatusCollector {
                 .map(NodeStatus::name);
     }
 
-    private List<String> allProblems(
+    private List<Problem> allProblems(
             List<NodeStatus> nodes, Optional<PauseStatus> pause, Optional<SynchronousStatus> synchronous) {
         List<String> mismatchedPeers =
                 peers.mismatchedPeers().stream().map(NodeId::name).toList();
-        List<String> all = new ArrayList<>();
+        List<Problem> all = new ArrayList<>();
         pause.flatMap(PauseStatus::problem)
-                .ifPresent(problem ->
-                        all.add("the cluster is paused " + pause.get().formatExpiry() + ", and " + problem));
+                .map(problem -> "the cluster is paused " + pause.get().formatExpiry() + ", and " + problem)
+                .map(ProblemId.FAILURE_DURING_PAUSE::problem)
+                .ifPresent(all::add);
         all.addAll(problems.list(nodes, mismatchedPeers, history.last()));
         boolean noSynchronousStandby =
                 synchronous.filter(status -> status.standbys().isEmpty()).isPresent();
         if (noSynchronousStandby && pause.isEmpty()) { // Synchronous replication is not guaranteed during a pause.
-            all.add(mode() == SynchronousStandbys.Mode.STRICT ? Status.CLIENTS_BLOCKED : Status.NOT_SYNCHRONOUS);
+            all.add(mode() == SynchronousStandbys.Mode.STRICT ? CLIENTS_BLOCKED : NOT_SYNCHRONOUS);
         }
         health.current().forEach((node, report) -> {
             if (!report.termination().isEmpty()) {
-                all.add(node + ": " + report.termination());
+                all.add(new Problem(ProblemId.MASTER_TERMINATED, node + ": " + report.termination()));
             }
         });
         all.addAll(localProblems.get());

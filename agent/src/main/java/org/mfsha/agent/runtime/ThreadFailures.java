@@ -3,6 +3,8 @@ package org.mfsha.agent.runtime;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.Optional;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 
 /**
  * Handles uncaught exceptions in the agent's threads.
@@ -16,7 +18,7 @@ final class ThreadFailures implements Thread.UncaughtExceptionHandler {
 
     private final Runnable exit;
     private volatile boolean shuttingDown;
-    private volatile Optional<String> problem = Optional.empty();
+    private volatile Optional<Problem> problem = Optional.empty();
 
     ThreadFailures(Runnable exit) {
         this.exit = exit;
@@ -26,8 +28,10 @@ final class ThreadFailures implements Thread.UncaughtExceptionHandler {
     public void uncaughtException(Thread thread, Throwable failure) {
         boolean fatal = !thread.isVirtual() && !shuttingDown;
         try {
-            problem = Optional.of("internal error in thread " + thread.getName() + " ("
-                    + failure.getClass().getSimpleName() + "): report it with this agent's log, and restart the agent");
+            problem = Optional.of(new Problem(
+                    ProblemId.INTERNAL_ERROR,
+                    "internal error in thread " + thread.getName() + " ("
+                            + failure.getClass().getSimpleName() + "): report it with this agent's log, and restart the agent"));
             LOG.log(
                     Level.ERROR,
                     "internal error in thread " + thread.getName() + (fatal ? "; the agent exits" : ""),
@@ -45,7 +49,7 @@ final class ThreadFailures implements Thread.UncaughtExceptionHandler {
     }
 
     /** Returns a problem report for the latest failure. */
-    Optional<String> problem() {
+    Optional<Problem> problem() {
         return problem;
     }
 }

@@ -5,6 +5,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Optional;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 
 /**
  * Detects that mfsha was upgraded after this process started. An upgrade does not restart an agent that the cluster
@@ -12,8 +14,9 @@ import java.util.Optional;
  * and the operator has to be notified.
  */
 final class UpgradeDetector {
-    private static final String REPLACED =
-            "the mfsha installation has changed, but this agent still runs the old version: restart it with `mfsha step-down && systemctl restart mfsha`";
+    private static final Problem REPLACED = new Problem(
+            ProblemId.AGENT_OUTDATED,
+            "the mfsha installation has changed, but this agent still runs the old version: restart it with `mfsha step-down && systemctl restart mfsha`");
 
     private final Optional<Path> markerFile;
     private final String identity;
@@ -31,7 +34,7 @@ final class UpgradeDetector {
     }
 
     /** Returns a problem report if the installation has changed since this process started. */
-    Optional<String> problem() {
+    Optional<Problem> problem() {
         return identity().equals(identity) ? Optional.empty() : Optional.of(REPLACED);
     }
 

@@ -15,6 +15,8 @@ import java.util.function.Supplier;
 import org.mfsha.agent.cluster.HealthTable;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.replication.UnmanagedMaster;
@@ -214,11 +216,12 @@ final class VirtualIpMonitor {
     }
 
     /** Returns a problem report if another cluster node has the virtual IP while this node is the leader. */
-    Optional<String> problem() {
+    Optional<Problem> problem() {
         return conflictingHost
                 .flatMap(this::nodeWith)
                 .map(name -> name + " has the virtual IP " + config.cidr()
-                        + " but is not the leader: start its agent, or remove the address from that host");
+                        + " but is not the leader: start its agent, or remove the address from that host")
+                .map(ProblemId.VIRTUAL_IP_CONFLICT::problem);
     }
 
     /** Returns the reason why this node cannot serve at the virtual IP; empty if it can. */

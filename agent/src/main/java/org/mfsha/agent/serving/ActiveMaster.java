@@ -16,6 +16,8 @@ import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.EventQueue;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.master.GuardedMaster;
@@ -306,17 +308,17 @@ public final class ActiveMaster implements AutoCloseable {
     }
 
     /** Returns the current problems that need an operator's attention. */
-    public List<String> problems() {
+    public List<Problem> problems() {
         return Stream.of(
-                        retries.problems(),
-                        recovery.problems(),
-                        leaderLog.problem().stream().toList(),
-                        reserve.problem().stream().toList(),
-                        master().problem().stream().toList(),
-                        health.problem().stream().toList(),
-                        connections.problem().stream().toList(),
-                        sync.problems())
-                .flatMap(List::stream)
+                        retries.problems().stream().map(ProblemId.LEADER_TASK_FAILED::problem),
+                        recovery.problems().stream(),
+                        leaderLog.problem().stream().map(ProblemId.LEADER_LOG_INCOMPLETE::problem),
+                        reserve.problem().stream().map(ProblemId.LEADER_DISK_FULL::problem),
+                        master().problem().stream().map(ProblemId.ADDRESS_MISSING::problem),
+                        health.problem().stream().map(ProblemId.MASTER_BUSY::problem),
+                        connections.problem().stream().map(ProblemId.LEADER_ISOLATED::problem),
+                        sync.problems().stream())
+                .flatMap(problems -> problems)
                 .toList();
     }
 

@@ -1,5 +1,7 @@
 package org.mfsha.agent.serving;
 
+import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.Problem;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -174,9 +176,11 @@ final class SyncController {
         }
     }
 
-    /** Returns the current problems that need an operator's attention. */
-    List<String> problems() {
-        return Stream.concat(syncProblem.stream(), syncReplication.flatMap(SyncReplication::problem).stream())
+    List<Problem> problems() {
+        return Stream.concat(
+                        syncProblem.stream().map(ProblemId.SYNCHRONOUS_FAILED::problem),
+                        syncReplication.flatMap(SyncReplication::problem).stream()
+                                .map(ProblemId.CLIENTS_BLOCKED::problem))
                 .toList();
     }
 

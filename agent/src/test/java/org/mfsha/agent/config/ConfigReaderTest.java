@@ -121,7 +121,7 @@ final class ConfigReaderTest {
         assertThatThrownBy(() -> new ConfigReader(host).reload(running))
                 .isInstanceOfSatisfying(
                         ConfigException.class,
-                        e -> assertThat(e.problems()).extracting(Problem::line).containsExactlyInAnyOrder(4, 6, 7))
+                        e -> assertThat(e.problems()).extracting(ConfigProblem::line).containsExactlyInAnyOrder(4, 6, 7))
                 .hasMessageContaining(
                         "LEASE_MILLIS has changed, but it cannot be changed while the agent is running; restart");
     }
@@ -371,7 +371,7 @@ final class ConfigReaderTest {
         assertThat(read(VALID_CONFIG.replace("WITNESSES = w1@10.77.0.21\n", "")).warnings())
                 .singleElement()
                 .satisfies(problem -> assertThat(problem.critical()).isTrue())
-                .extracting(Problem::message)
+                .extracting(ConfigProblem::message)
                 .asString()
                 .contains("cannot tolerate any failure");
     }
@@ -382,7 +382,7 @@ final class ConfigReaderTest {
         assertThat(read(VALID_CONFIG).warnings()).isEmpty();
         assertThat(read(VALID_CONFIG + "HOOKS_PATH = /etc/mfs/mfsha.d\n").warnings())
                 .singleElement()
-                .extracting(Problem::message)
+                .extracting(ConfigProblem::message)
                 .asString()
                 .contains("is not a directory, so no hooks will run");
     }
@@ -393,7 +393,7 @@ final class ConfigReaderTest {
                         .warnings())
                 .singleElement()
                 .satisfies(problem -> assertThat(problem.critical()).isFalse())
-                .extracting(Problem::message)
+                .extracting(ConfigProblem::message)
                 .asString()
                 .contains("4 voters tolerate no more failures than 3");
     }

@@ -41,7 +41,7 @@ final class InSyncWriterTest {
         Await.until(
                 "the blocked write is no longer reported",
                 () -> writer.problem()
-                        .filter(problem -> problem.contains("has been blocked"))
+                        .filter(problem -> problem.message().contains("has been blocked"))
                         .isEmpty());
     }
 }

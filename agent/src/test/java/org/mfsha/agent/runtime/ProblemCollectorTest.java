@@ -25,6 +25,8 @@ import org.mfsha.agent.cluster.crypto.DatagramSecurity;
 import org.mfsha.agent.cluster.crypto.DropReason;
 import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.NodeStatus;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.cluster.transport.DatagramTransport;
 import org.mfsha.agent.cluster.transport.RejectedPeer;
@@ -32,6 +34,7 @@ import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ArchiveConfig;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.ConfigProblem;
 import org.mfsha.agent.config.ElectionMode;
 import org.mfsha.agent.config.HooksConfig;
 import org.mfsha.agent.config.HttpConfig;
@@ -39,14 +42,13 @@ import org.mfsha.agent.config.LocalConfig;
 import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.NodeKind;
-import org.mfsha.agent.config.Problem;
 import org.mfsha.agent.config.TimingConfig;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.moosefs.config.MasterPorts;
 
 final class ProblemCollectorTest {
     private static final Path NOWHERE = Path.of("/nonexistent");
-    private static final Problem WARNING = new Problem(Path.of("mfsha.cfg"), 3, "odd value", "use another");
+    private static final ConfigProblem WARNING = new ConfigProblem(Path.of("mfsha.cfg"), 3, "odd value", "use another");
 
     @TempDir
     private Path directory;
@@ -88,7 +90,8 @@ final class ProblemCollectorTest {
     @Test
     void reportsMissingHotStandby() {
         assertThat(problems.list(List.of(leader("a"), unreachable("b"), witness("c")), List.of(), Optional.empty()))
-                .anyMatch(problem -> problem.startsWith("there is no hot standby"));
+                .extracting(Problem::id)
+                .contains(ProblemId.NO_HOT_STANDBY);
     }
 
     @Test
@@ -96,7 +99,7 @@ final class ProblemCollectorTest {
         NodeStatus cold = node("b", "rebuilding", true, false, Optional.of("loading metadata"), 5, 0, 0);
 
         assertThat(problems.list(List.of(leader("a"), cold), List.of(), Optional.empty()))
-                .contains("b is not a hot standby: loading metadata");
+                .contains(new Problem(ProblemId.STANDBY_NOT_READY, "b is not a hot standby: loading metadata"));
     }
 
     @Test
@@ -108,8 +111,8 @@ final class ProblemCollectorTest {
                         .flatMap(rejectedPeer ->
                                 ProblemCollector.rejectedPeers(List.of(rejectedPeer), cluster).stream()))
                 .satisfiesExactly(
-                        old -> assertThat(old).contains("an old copy of DATA_PATH"),
-                        other -> assertThat(other).contains("copy the cluster's key file"));
+                        old -> assertThat(old.message()).contains("an old copy of DATA_PATH"),
+                        other -> assertThat(other.message()).contains("copy the cluster's key file"));
     }
 
     @Test
@@ -128,6 +131,7 @@ final class ProblemCollectorTest {
     void reportsElectionSettingsMismatchWithKeysToCompare() {
         assertThat(problems.list(List.of(leader("a"), standby("b")), List.of("b"), Optional.empty()))
                 .singleElement()
+                .extracting(Problem::message)
                 .asString()
                 .startsWith("b ")
                 .contains("CANDIDATES", "WITNESSES", "LEASE_MILLIS");
@@ -135,7 +139,7 @@ final class ProblemCollectorTest {
 
     @Test
     void listsEachDegradationOfANode() {
-        var slow = new Degradation("w", Degradation.Cause.SLOW_DISK, "its disk is slow");
+        var slow = new Degradation("w", ProblemId.SLOW_DISK, "its disk is slow");
         var witness = new NodeStatus(
                 "w",
                 "witness",
@@ -152,7 +156,7 @@ final class ProblemCollectorTest {
                 List.of(slow));
 
         assertThat(problems.list(List.of(witness), List.of(), Optional.empty()))
-                .containsExactly("w is degraded: its disk is slow");
+                .containsExactly(ProblemId.SLOW_DISK.problem("w is degraded: its disk is slow"));
     }
 
     @Test
@@ -160,7 +164,7 @@ final class ProblemCollectorTest {
         NodeStatus slow = node("b", "standby", true, true, Optional.empty(), 5, 10_001, 0);
 
         assertThat(problems.list(List.of(leader("a"), slow), List.of(), Optional.empty()))
-                .containsExactly("b is 10001 changelog entries behind the leader");
+                .containsExactly(ProblemId.REPLICATION_LAG.problem("b is 10001 changelog entries behind the leader"));
     }
 
     private static TakeoverRecord takeoverWithLostChanges(Duration age) {
@@ -210,7 +214,7 @@ final class ProblemCollectorTest {
         var warned = new ProblemCollector(() -> config, transport::health, directory);
 
         assertThat(warned.list(List.of(leader("a"), standby("b")), List.of(), Optional.empty()))
-                .containsExactly(WARNING.toString());
+                .containsExactly(ProblemId.AGENT_CONFIG_PROBLEM.problem(WARNING.toString()));
     }
 
     @Test
@@ -311,7 +315,7 @@ final class ProblemCollectorTest {
         return new ClusterConfig(nodes.getFirst(), nodes, 9500, ElectionMode.MAJORITY, 1_200);
     }
 
-    private Config config(List<Problem> warnings) throws UnknownHostException {
+    private Config config(List<ConfigProblem> warnings) throws UnknownHostException {
         return new Config(
                 cluster(),
                 Optional.empty(),

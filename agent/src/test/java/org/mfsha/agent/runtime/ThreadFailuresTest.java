@@ -30,6 +30,6 @@ final class ThreadFailuresTest {
         fail(Thread.ofVirtual());
 
         assertThat(exits).hasValue(0);
-        assertThat(failures.problem().orElseThrow()).contains("health-check", "IllegalStateException");
+        assertThat(failures.problem().orElseThrow().message()).contains("health-check", "IllegalStateException");
     }
 }

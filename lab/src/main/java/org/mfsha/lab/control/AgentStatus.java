@@ -78,7 +78,9 @@ public record AgentStatus(
                 fields.number("leaseRemainingMillis"),
                 fields.text("virtualIpHolder"),
                 fields.objects("nodes").stream().map(AgentStatus::nodeFrom).toList(),
-                fields.texts("problems"),
+                fields.objects("problems").stream()
+                        .flatMap(problem -> problem.text("message").stream())
+                        .toList(),
                 fields.object("pause").text("phase"),
                 fields.object("synchronous").texts("standbys"),
                 new Recovery(

@@ -3,6 +3,8 @@ package org.mfsha.agent.admin.doctor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Status;
 
 /**
@@ -42,9 +44,9 @@ public record AgentCheck(Optional<Status> status, String error, boolean hasRunBe
                     reason,
                     ""));
         });
-        for (String problem : status.problems()) {
-            boolean critical = problem.equals(Status.NO_STANDBY);
-            findings.add(new Finding(critical ? Severity.CRITICAL : Severity.WARNING, problem, "", ""));
+        for (Problem problem : status.problems()) {
+            Severity severity = problem.id() == ProblemId.NO_HOT_STANDBY ? Severity.CRITICAL : Severity.WARNING;
+            findings.add(new Finding(severity, problem.message(), "", "", Optional.of(problem.id())));
         }
         return findings;
     }

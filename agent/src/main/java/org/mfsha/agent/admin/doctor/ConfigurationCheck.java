@@ -3,7 +3,7 @@ package org.mfsha.agent.admin.doctor;
 import java.util.List;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
-import org.mfsha.agent.config.Problem;
+import org.mfsha.agent.config.ConfigProblem;
 
 /**
  * Reports the errors and warnings found by validating {@code mfsha.cfg} against itself and against this host.
@@ -11,7 +11,7 @@ import org.mfsha.agent.config.Problem;
  * @param problems the errors, which prevent the agent from starting, and the warnings
  * @param electionSummary a description of the number of voters and of how many of them may fail
  */
-public record ConfigurationCheck(List<Problem> problems, String electionSummary) implements Check {
+public record ConfigurationCheck(List<ConfigProblem> problems, String electionSummary) implements Check {
     public ConfigurationCheck {
         problems = List.copyOf(problems);
     }

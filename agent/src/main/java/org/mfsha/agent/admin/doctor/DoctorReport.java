@@ -2,13 +2,11 @@ package org.mfsha.agent.admin.doctor;
 
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import org.mfsha.agent.cluster.status.RecordJson;
 
 /**
@@ -28,16 +26,16 @@ public record DoctorReport(List<Finding> findings, List<String> passed) {
 
     /** Evaluates the given checks and combines their findings. */
     public static DoctorReport of(List<Check> checks) {
-        List<Finding> findings = new ArrayList<>();
+        Map<String, Finding> byMessage = new LinkedHashMap<>();
         List<String> passed = new ArrayList<>();
-        Set<String> reported = new HashSet<>();
         for (Check check : checks) {
             List<Finding> found = check.findings();
             if (found.isEmpty() && !passed.contains(check.subject())) {
                 passed.add(check.subject());
             }
-            found.stream().filter(finding -> reported.add(finding.toMessage())).forEach(findings::add);
+            found.forEach(finding -> byMessage.merge(finding.toMessage(), finding, Finding::withIdOf));
         }
+        List<Finding> findings = new ArrayList<>(byMessage.values());
         findings.sort(Comparator.comparing(Finding::severity));
         return new DoctorReport(findings, passed);
     }
@@ -52,7 +50,7 @@ public record DoctorReport(List<Finding> findings, List<String> passed) {
         StringBuilder text = new StringBuilder();
         for (Finding finding : findings) {
             text.append(String.format(Locale.ROOT, "%-9s ", finding.severity()));
-            appendWrapped(text, finding.summary());
+            appendWrapped(text, finding.id().map(id -> "[" + id.label() + "] ").orElse("") + finding.summary());
             for (String line : finding.detail().lines().toList()) {
                 text.append(MARGIN);
                 appendWrapped(text, line);

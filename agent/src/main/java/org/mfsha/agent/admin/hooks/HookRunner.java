@@ -16,6 +16,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 
 /**
  * Runs the hooks of an event sequentially. A notification hook that fails is retried after one minute, and the delay
@@ -138,12 +140,15 @@ final class HookRunner {
      * Returns the problems to report in the cluster status: hooks whose last run failed, and rejected hook files. The
      * output of hooks is written only to the log, because problems are exposed over HTTP.
      */
-    List<String> problems() {
-        List<String> problems = new ArrayList<>(files.problems());
+    List<Problem> problems() {
+        List<Problem> problems = new ArrayList<>();
+        files.problems().forEach(message -> problems.add(new Problem(ProblemId.HOOK_IGNORED, message)));
         failures()
-                .forEach((hook, failure) -> problems.add("hook " + nameOf(hook) + " "
-                        + failure.event().type().argument() + " failed at " + failure.failedAt()
-                        + " and will be retried periodically; see `journalctl -u mfsha` for its output"));
+                .forEach((hook, failure) -> problems.add(new Problem(
+                        ProblemId.HOOK_FAILED,
+                        "hook " + nameOf(hook) + " " + failure.event().type().argument() + " failed at "
+                                + failure.failedAt()
+                                + " and will be retried periodically; see `journalctl -u mfsha` for its output")));
         return List.copyOf(problems);
     }
 

@@ -15,6 +15,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.core.election.Coordinator.View;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.ProcessProtection;
@@ -89,7 +90,7 @@ public final class HookService implements AutoCloseable {
 
     /** Starts dispatching events. The first event is {@code leader stop}, because this node is not serving yet. */
     public void start() {
-        problems().forEach(problem -> LOG.log(Level.WARNING, "hooks: {0}", problem));
+        problems().forEach(problem -> LOG.log(Level.WARNING, "hooks: {0}", problem.message()));
         var _ = executor.scheduleWithFixedDelay(this::poll, 0, POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
@@ -144,7 +145,7 @@ public final class HookService implements AutoCloseable {
     }
 
     /** Returns the hook problems to report in the cluster status. */
-    public List<String> problems() {
+    public List<Problem> problems() {
         return runner.problems();
     }
 

@@ -7,10 +7,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.PauseStatus;
-import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.SynchronousStatus;
 
 /**
@@ -37,10 +36,10 @@ final class ClusterMetrics {
             gauges(
                     "mfsha_degraded",
                     "1 if this node is degraded for the given cause, otherwise 0. A takeover by a degraded node, or one that needs its vote, would be slow or harm clients.",
-                    snapshot -> Stream.of(Degradation.Cause.values())
+                    snapshot -> ProblemId.degradations().stream()
                             .map(cause -> Sample.of(oneIf(snapshot.self().degradations().stream()
                                             .anyMatch(degradation -> degradation.cause() == cause)))
-                                    .withLabel("cause", RecordJson.label(cause)))
+                                    .withLabel("cause", cause.label()))
                             .toList()),
             gauges(
                     "mfsha_replication_lag_entries",
@@ -82,10 +81,12 @@ final class ClusterMetrics {
                     snapshot -> snapshot.status().synchronous().flatMap(SynchronousStatus::waitMicros).stream()
                             .map(micros -> Sample.of(micros / 1e6))
                             .toList()),
-            gauge(
+            gauges(
                     "mfsha_problems",
-                    "Number of problems that `mfsha status` reports on this node.",
-                    snapshot -> snapshot.status().problems().size()),
+                    "Number of problems with the given ID that `mfsha status` reports on this node.",
+                    snapshot -> Stream.of(ProblemId.values())
+                            .map(id -> Sample.of(countProblems(snapshot, id)).withLabel("id", id.label()))
+                            .toList()),
             gauges(
                     "mfsha_peer_reachable",
                     "1 if this node is receiving messages from the peer's agent, otherwise 0.",
@@ -103,6 +104,12 @@ final class ClusterMetrics {
                             .map(millis -> millis / Metrics.MILLIS_PER_SECOND))));
 
     private ClusterMetrics() {}
+
+    private static double countProblems(Snapshot snapshot, ProblemId id) {
+        return (double) snapshot.status().problems().stream()
+                .filter(problem -> problem.id() == id)
+                .count();
+    }
 
     private static double oneIf(boolean condition) {
         return condition ? 1 : 0;

@@ -29,6 +29,8 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.transport.ConnectionQuota;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ClusterConfig;
@@ -75,7 +77,7 @@ public final class WebServer implements AutoCloseable {
     private volatile Routes routes;
     private volatile ClusterConfig cluster;
     private volatile Optional<ServerSocket> listening = Optional.empty();
-    private volatile List<String> problems = List.of();
+    private volatile List<Problem> problems = List.of();
 
     /**
      * Creates the server, which does not listen until {@link #start} is called.
@@ -138,7 +140,7 @@ public final class WebServer implements AutoCloseable {
     }
 
     /** Returns the problems to report in the cluster status. */
-    public List<String> problems() {
+    public List<Problem> problems() {
         return problems;
     }
 
@@ -167,9 +169,11 @@ public final class WebServer implements AutoCloseable {
                 try {
                     listen(address);
                 } catch (IOException e) {
-                    problems = List.of("the HTTP server could not listen on "
-                            + host(config.address()) + ":" + config.port() + " ("
-                            + e.getMessage() + "): free the port, or change HTTP_PORT and restart this node's agent");
+                    problems = List.of(new Problem(
+                            ProblemId.HTTP_UNAVAILABLE,
+                            "the HTTP server could not listen on "
+                                    + host(config.address()) + ":" + config.port() + " ("
+                                    + e.getMessage() + "): free the port, or change HTTP_PORT and restart this node's agent"));
                 }
             } while (!closed.await(1, TimeUnit.SECONDS));
         } catch (InterruptedException e) {

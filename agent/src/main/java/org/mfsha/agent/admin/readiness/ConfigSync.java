@@ -24,6 +24,8 @@ import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.HealthTable;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.SettingsFile;
@@ -68,7 +70,7 @@ public final class ConfigSync {
     private final Object applyLock = new Object();
 
     private volatile State state;
-    private volatile Optional<String> problem = Optional.empty();
+    private volatile Optional<Problem> problem = Optional.empty();
     private Optional<Map<String, String>> accounts = Optional.empty();
     private boolean validated;
     private long nextHostCheck = BootClock.nanos();
@@ -99,7 +101,7 @@ public final class ConfigSync {
     }
 
     /** Returns a problem report if the operator's configuration files have edits that were not applied. */
-    public Optional<String> problem() {
+    public Optional<Problem> problem() {
         return problem;
     }
 
@@ -375,7 +377,8 @@ public final class ConfigSync {
                 problem = edited.stream()
                         .findFirst()
                         .map(file -> "this host's " + file.defaultName() + " differs from the active configuration:"
-                                + " run `mfsha apply` on this host, or revert the edit");
+                                + " run `mfsha apply` on this host, or revert the edit")
+                        .map(ProblemId.CONFIG_NOT_APPLIED::problem);
             }
         }
     }

@@ -21,6 +21,7 @@ import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Node;
@@ -153,7 +154,7 @@ public final class ReadinessMonitor implements AutoCloseable {
                 failedProbes.remove(standby);
                 unreachablePorts.remove(standby);
             } else if (failedProbes.merge(standby, 1, Integer::sum) >= FAILED_PROBE_THRESHOLD) {
-                unreachablePorts.put(standby, new Degradation(standby, Degradation.Cause.CLIENT_PATH, failure.get()));
+                unreachablePorts.put(standby, new Degradation(standby, ProblemId.CLIENT_PATH, failure.get()));
             } else {
                 nextProbes.put(standby, after(INTERVAL));
             }

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.status.Degradation;
-import org.mfsha.agent.cluster.status.Degradation.Cause;
+import org.mfsha.agent.cluster.status.ProblemId;
 
 /** Pure functions that turn measurements into degradations, and into reasons why a node must not take over. */
 final class ReadinessRules {
@@ -23,7 +23,7 @@ final class ReadinessRules {
                 ? Optional.empty()
                 : Optional.of(new Degradation(
                         node,
-                        Cause.SLOW_DISK,
+                        ProblemId.SLOW_DISK,
                         "writing a vote takes " + voteWrite.toMillis() + " ms, more than half the election timeout of "
                                 + electionTimeout.toMillis() + " ms, so an election needs several attempts. Put"
                                 + " DATA_PATH on a faster or less busy disk"));
@@ -35,7 +35,7 @@ final class ReadinessRules {
                 ? Optional.empty()
                 : Optional.of(new Degradation(
                         node,
-                        Cause.CLOCK_OFFSET,
+                        ProblemId.CLOCK_OFFSET,
                         describe(leader, offset) + ", and MooseFS's locks and trash expire by the master's clock."
                                 + " Synchronize both hosts with NTP"));
     }
@@ -62,7 +62,7 @@ final class ReadinessRules {
                 .map(
                         first -> new Degradation(
                                 node,
-                                Cause.CONFIG_WARNING,
+                                ProblemId.CONFIG_WARNING,
                                 "its mfsmaster warns \"" + first + "\""
                                         + (warnings.size() > 1 ? " and " + (warnings.size() - 1) + " more" : "")
                                         + ". Create the missing account on that node, or correct the file and run `mfsha apply`"));
@@ -80,7 +80,7 @@ final class ReadinessRules {
             return Optional.of(
                     new Degradation(
                             node,
-                            Cause.CONFIG_DRIFT,
+                            ProblemId.CONFIG_DRIFT,
                             "its MooseFS configuration differs from that of " + leader
                                     + ". `mfsha doctor` shows the differences; run `mfsha apply` on the node that has the correct configuration"));
         }
@@ -88,7 +88,7 @@ final class ReadinessRules {
         return resolved && local.accountsDigest() != leaderReport.accountsDigest()
                 ? Optional.of(new Degradation(
                         node,
-                        Cause.CONFIG_DRIFT,
+                        ProblemId.CONFIG_DRIFT,
                         "a user or group in mfsexports.cfg has a different ID than on " + leader
                                 + ". Make the IDs equal, or use numeric UID:GID pairs in the exports"))
                 : Optional.empty();

@@ -18,6 +18,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.status.ArchiveStatus;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ArchiveConfig;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.linux.BootClock;
@@ -58,9 +60,9 @@ public final class ArchiveService implements AutoCloseable {
     private Optional<Branch> branch = Optional.empty(); // the cluster's branch, as last known to this node
     private long lastCompleteSeconds; // when the archive last contained every entry, in seconds since 1970
     private Optional<Long> prunedAt = Optional.empty(); // on the monotonic clock
-    private List<String> prunerProblems = List.of();
+    private List<Problem> prunerProblems = List.of();
     private volatile ArchiveConfig config;
-    private volatile List<String> problems = List.of();
+    private volatile List<Problem> problems = List.of();
     private volatile Optional<ArchiveStatus> status = Optional.empty();
 
     /** Provides access to the data on this node that is to be archived. */
@@ -129,7 +131,7 @@ public final class ArchiveService implements AutoCloseable {
     }
 
     /** Returns the current problems that need the operator's attention. */
-    public List<String> problems() {
+    public List<Problem> problems() {
         return problems;
     }
 
@@ -156,12 +158,14 @@ public final class ArchiveService implements AutoCloseable {
         } catch (IOException | RuntimeException e) {
             if (!executor.isShutdown()) {
                 LOG.log(Level.WARNING, "could not update the archive", e);
-                problems = List.of("could not update the archive in " + archive.root() + ": " + e.getMessage());
+                problems = List.of(new Problem(
+                        ProblemId.ARCHIVE_FAILED,
+                        "could not update the archive in " + archive.root() + ": " + e.getMessage()));
             }
         }
     }
 
-    private List<String> maintain(ActiveFiles active, MetadataFile checkpoint, ArchiveConfig settings)
+    private List<Problem> maintain(ActiveFiles active, MetadataFile checkpoint, ArchiveConfig settings)
             throws IOException {
         branch = Optional.of(new Branch(checkpoint.metadataId(), active.lineage()));
         prune(settings);
@@ -191,7 +195,8 @@ public final class ArchiveService implements AutoCloseable {
                 checkpoint.metadataId(),
                 active.changelogs().stream().map(ChangelogFile::file).toList());
         status = Optional.of(new ArchiveStatus(catalogue.archived().size(), catalogue.archivedBytes(), clock.millis()));
-        return Stream.concat(catalogue.problems().stream(), prunerProblems.stream())
+        return Stream.concat(
+                        catalogue.problems().stream().map(ProblemId.ARCHIVE_CORRUPT::problem), prunerProblems.stream())
                 .toList();
     }
 

@@ -14,6 +14,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ArchiveConfig;
 
 /**
@@ -51,7 +53,7 @@ final class Pruner {
      * @param branch the cluster's current branch
      * @return the problems that need the operator's attention
      */
-    List<String> prune(Branch branch, ArchiveConfig config) throws IOException {
+    List<Problem> prune(Branch branch, ArchiveConfig config) throws IOException {
         archive.removeEmpty();
         Timeline timeline = archive.read().timelineOf(branch);
         List<Retention.Item> items = quarantine.retainedItems();
@@ -73,17 +75,21 @@ final class Pruner {
                 }
             });
         }
-        List<String> problems = new ArrayList<>();
+        List<Problem> problems = new ArrayList<>();
         if (decision.remainingBytes() > config.maxBytes()) {
-            problems.add("the archive uses " + decision.remainingBytes() / (1 << 20)
-                    + " MiB, which exceeds ARCHIVE_MAX_SIZE;"
-                    + " nothing more can be deleted, because only the newest restorable metadata and lost changes"
-                    + " newer than ARCHIVE_KEEP_DAYS remain");
+            problems.add(new Problem(
+                    ProblemId.ARCHIVE_TOO_LARGE,
+                    "the archive uses " + decision.remainingBytes() / (1 << 20)
+                            + " MiB, which exceeds ARCHIVE_MAX_SIZE;"
+                            + " nothing more can be deleted, because only the newest restorable metadata and lost changes"
+                            + " newer than ARCHIVE_KEEP_DAYS remain"));
         }
         for (Path quarantined : Archive.list(archive.root())) {
             if (quarantined.toString().endsWith(CORRUPT_LABEL)) {
-                problems.add("a corrupt archive file was quarantined in " + quarantined + " and is no longer used;"
-                        + " inspect the directory, then delete it");
+                problems.add(new Problem(
+                        ProblemId.ARCHIVE_CORRUPT,
+                        "a corrupt archive file was quarantined in " + quarantined + " and is no longer used;"
+                                + " inspect the directory, then delete it"));
             }
         }
         return problems;

@@ -17,6 +17,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Verification;
 import org.mfsha.agent.storage.progress.Progress;
 import org.mfsha.linux.ProcessProtection;
@@ -148,22 +150,25 @@ public final class VerifyService implements AutoCloseable {
     }
 
     /** Returns the current problems that need the operator's attention. */
-    public List<String> problems() {
-        List<String> problems = new ArrayList<>();
+    public List<Problem> problems() {
+        List<Problem> problems = new ArrayList<>();
         log.last().ifPresent(last -> {
             switch (last.result()) {
                 case DIFFERENT ->
-                    problems.add(
+                    problems.add(new Problem(
+                            ProblemId.REPLICA_DIFFERS,
                             "this node's " + last.text() + "; " + sections(last)
                                     + ". The replica was quarantined and a new one is being built. `mfsha history` shows the differences. Check"
-                                    + " this host for disk or memory faults, and run `mfsha verify` after the leader's next save");
+                                    + " this host for disk or memory faults, and run `mfsha verify` after the leader's next save"));
                 case FAILED ->
-                    problems.add("could not verify this node's replica: " + last.text()
-                            + ". Fix the cause, then run `mfsha verify`");
+                    problems.add(new Problem(
+                            ProblemId.VERIFICATION_FAILED,
+                            "could not verify this node's replica: " + last.text()
+                                    + ". Fix the cause, then run `mfsha verify`"));
                 default -> {}
             }
         });
-        overdueProblem().ifPresent(problems::add);
+        overdueProblem().map(ProblemId.VERIFICATION_OVERDUE::problem).ifPresent(problems::add);
         return List.copyOf(problems);
     }
 

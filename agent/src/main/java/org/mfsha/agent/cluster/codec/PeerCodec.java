@@ -20,6 +20,7 @@ import org.mfsha.agent.cluster.codec.PeerMessage.Heartbeat;
 import org.mfsha.agent.cluster.codec.PeerMessage.PauseUpdate;
 import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
 import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.PauseView;
@@ -187,7 +188,7 @@ public final class PeerCodec {
         }
         List<Degradation> degradations = new ArrayList<>();
         for (int remaining = in.readUnsignedByte(); remaining > 0; remaining--) {
-            degradations.add(new Degradation(in.readUTF(), Degradation.Cause.valueOf(in.readUTF()), in.readUTF()));
+            degradations.add(new Degradation(in.readUTF(), ProblemId.valueOf(in.readUTF()), in.readUTF()));
         }
         return new HealthReport(
                 knownConfigVersion, configVersion, configDigest, accountsDigest, addresses, degradations, in.readUTF());

@@ -47,7 +47,9 @@ public final class StatusText {
         if (!status.problems().isEmpty()) {
             lines.add("");
             lines.add(style.title("Problems:"));
-            status.problems().forEach(problem -> lines.add("  - " + problem));
+            for (Problem problem : status.problems()) {
+                lines.add("  - [" + problem.id().label() + "] " + problem.message());
+            }
         }
         return lines;
     }

@@ -15,6 +15,8 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.codec.ClientConnection;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.cluster.status.RecoveryStatus.Phase;
 import org.mfsha.agent.config.MasterConfig;
@@ -264,16 +266,18 @@ public final class Recovery implements AutoCloseable {
      * Returns the problems to show to the operator. A failure of the proxy is listed for as long as this node is
      * serving.
      */
-    public List<String> problems() {
+    public List<Problem> problems() {
         return Stream.concat(
                         proxyFailure
                                 .map(
                                         reason -> "the recovery proxy failed during this node's takeover (" + reason
                                                 + "): clients may have stalled, and concurrent appends may have overwritten each other; run `mfsha doctor` on this host")
+                                .map(ProblemId.RECOVERY_PROXY_FAILED::problem)
                                 .stream(),
                         Stream.concat(
-                                running.flatMap(current -> current.monitor().problem()).stream(),
-                                absentPeers.problem().stream()))
+                                running.flatMap(current -> current.monitor().problem()).stream()
+                                        .map(ProblemId.RECOVERY_MONITOR_FAILED::problem),
+                                absentPeers.problem().stream().map(ProblemId.HOSTS_NOT_RECONNECTED::problem)))
                 .toList();
     }
 

@@ -232,7 +232,8 @@ function recoveryOutcome(recovery) {
 
 function renderProblems(problems) {
   $("#problems").hidden = !problems.length;
-  updateChildren($("#problems ul"), problems, all => all.map(text => element("li", {}, ...withCommands(toSentence(text)))));
+  updateChildren($("#problems ul"), problems, all => all.map(({ id, message }) =>
+    element("li", { title: id }, ...withCommands(toSentence(message)))));
 }
 
 // ---------------------------------------------------------------- Cluster diagram

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.config.Problem;
+import org.mfsha.agent.config.ConfigProblem;
 
 /** Tests the configuration check, and that every doctor check has examples for the reference documentation. */
 final class ChecksTest {
@@ -42,9 +42,9 @@ final class ChecksTest {
 
         @Test
         void mapsConfigurationProblemsToCriticalOrWarningFindings() {
-            var critical = new Problem(
+            var critical = new ConfigProblem(
                     FILE, 7, "a cluster with 2 voter(s) cannot tolerate any failure", "add a witness", true);
-            var warning = new Problem(FILE, 0, "4 voters tolerate no more failures than 3", "add a witness", false);
+            var warning = new ConfigProblem(FILE, 0, "4 voters tolerate no more failures than 3", "add a witness", false);
             assertThat(new ConfigurationCheck(List.of(critical, warning), "").findings())
                     .extracting(Finding::severity)
                     .containsExactly(Severity.CRITICAL, Severity.WARNING);

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.StatusExamples;
 
@@ -14,7 +16,7 @@ final class DoctorReportTest {
     private static final Finding SLOW = Finding.warning("it is slow", "clients wait", "");
     private static final Finding BROKEN = Finding.critical("it is broken", "nothing works", "fix it");
 
-    private static Status status(Optional<String> leader, long epoch, List<String> problems) {
+    private static Status status(Optional<String> leader, long epoch, List<Problem> problems) {
         return StatusExamples.of("m1", leader, "no hot standby", epoch, List.of(), problems);
     }
 
@@ -42,12 +44,14 @@ final class DoctorReportTest {
     }
 
     @Test
-    void omitsAgentProblemThatDuplicatesAnotherFinding() {
-        var agent = new AgentCheck(Optional.of(status(Optional.of("m1"), 1, List.of(SLOW.toMessage()))), "", true);
+    void mergesAgentProblemIntoEqualFindingAndShowsItsId() {
+        var problem = new Problem(ProblemId.SLOW_DISK, SLOW.toMessage());
+        var agent = new AgentCheck(Optional.of(status(Optional.of("m1"), 1, List.of(problem))), "", true);
 
-        assertThat(DoctorReport.of(List.of(new StubCheck("speed", List.of(SLOW)), agent))
-                        .findings())
-                .containsExactly(SLOW);
+        DoctorReport report = DoctorReport.of(List.of(new StubCheck("speed", List.of(SLOW)), agent));
+
+        assertThat(report.findings()).singleElement().returns(SLOW.detail(), Finding::detail);
+        assertThat(report.text()).startsWith("WARNING   [slow-disk] it is slow\n");
     }
 
     @Test
@@ -68,8 +72,8 @@ final class DoctorReportTest {
         assertThat(new AgentCheck(Optional.of(status(Optional.empty(), 0, List.of())), "", true).findings())
                 .singleElement()
                 .returns(Severity.WARNING, Finding::severity);
-        assertThat(new AgentCheck(Optional.of(status(Optional.of("m1"), 3, List.of(Status.NO_STANDBY))), "", true)
-                        .findings())
+        var noStandby = new Problem(ProblemId.NO_HOT_STANDBY, "there is no hot standby");
+        assertThat(new AgentCheck(Optional.of(status(Optional.of("m1"), 3, List.of(noStandby))), "", true).findings())
                 .singleElement()
                 .returns(Severity.CRITICAL, Finding::severity);
     }

@@ -12,6 +12,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.linux.ProcessProtection;
 
 @Timeout(60)
@@ -81,6 +83,8 @@ final class HookRunnerTest {
         assertThat(scripts.lines("good")).hasSize(1);
         assertThat(runner.problems())
                 .singleElement()
+                .returns(ProblemId.HOOK_FAILED, Problem::id)
+                .extracting(Problem::message)
                 .asString()
                 .startsWith("hook leader/10-bad start failed at ")
                 .contains("journalctl")

@@ -29,6 +29,12 @@ final class MetricsTest {
     }
 
     @Test
+    void countsProblemsForEachId() {
+        assertThat(text("m1"))
+                .contains("mfsha_problems{id=\"changes-lost\"} 1\n", "mfsha_problems{id=\"slow-disk\"} 0\n");
+    }
+
+    @Test
     void exportsTakeoverCounterForEveryReasonBeforeFirstOccurrence() {
         assertThat(Stream.of(EpochRecord.Reason.values())
                         .filter(reason -> reason != EpochRecord.Reason.EPOCH_BUMP) // an epoch bump is not a takeover

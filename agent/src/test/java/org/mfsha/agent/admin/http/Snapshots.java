@@ -7,6 +7,8 @@ import java.util.Optional;
 import org.mfsha.agent.cluster.crypto.DropReason;
 import org.mfsha.agent.cluster.status.ArchiveStatus;
 import org.mfsha.agent.cluster.status.NodeStatus;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
@@ -108,7 +110,7 @@ final class Snapshots {
                                 4,
                                 leaseMillis,
                                 List.of(nodes),
-                                List.of("7 changes were lost"))
+                                List.of(new Problem(ProblemId.CHANGES_LOST, "7 changes were lost")))
                         .withLastTakeover(Optional.of(TAKEOVER)),
                 120,
                 leader.map(_ -> leaseMillis),

@@ -32,13 +32,14 @@ import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.rpc.OperationTable;
 import org.mfsha.agent.cluster.rpc.Wire;
 import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator.LeaderStage;
 
 /** Tests refused and failed switchovers, including vetoes by hooks. Successful switchovers are tested in the lab. */
 final class SwitchoverOperationTest {
-    private static final Degradation SLOW = new Degradation("m3", Degradation.Cause.SLOW_DISK, "its disk is slow");
+    private static final Degradation SLOW = new Degradation("m3", ProblemId.SLOW_DISK, "its disk is slow");
 
     @TempDir
     private Path root;

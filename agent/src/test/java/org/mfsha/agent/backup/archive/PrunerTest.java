@@ -12,6 +12,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.config.ArchiveConfig;
 import org.mfsha.agent.storage.Ownership;
 import org.mfsha.agent.storage.ReplicaDirStore;
@@ -50,7 +51,7 @@ class PrunerTest {
 
     @Test
     void deletesOldestFilesOverSizeLimitButKeepsNewestSetAndReportsExcess() throws IOException {
-        List<String> problems = pruner().prune(BRANCH, SMALL);
+        List<Problem> problems = pruner().prune(BRANCH, SMALL);
 
         assertThat(isRestorable(99)).isFalse();
         assertThat(isRestorable(100)).isTrue();
@@ -66,7 +67,7 @@ class PrunerTest {
         content[content.length / 2] ^= 4;
         Files.write(last, content);
 
-        List<String> problems = pruner().prune(BRANCH, SMALL);
+        List<Problem> problems = pruner().prune(BRANCH, SMALL);
 
         assertThat(problems)
                 .last()

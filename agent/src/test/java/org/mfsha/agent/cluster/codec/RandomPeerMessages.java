@@ -13,6 +13,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.MemberSet.Member;
@@ -53,7 +54,7 @@ final class RandomPeerMessages {
                 Collections.nCopies(PeerMessage.HealthReport.MAX_ADDRESSES, "02:00:00:00:00:fe"),
                 Collections.nCopies(
                         PeerMessage.HealthReport.MAX_DEGRADATIONS,
-                        new Degradation("n".repeat(32), Degradation.Cause.CONFIG_WARNING, "m".repeat(225))),
+                        new Degradation("n".repeat(32), ProblemId.CONFIG_WARNING, "m".repeat(225))),
                 "t".repeat(225)));
         all.add(heartbeat());
         all.add(connections());

@@ -23,7 +23,7 @@ public final class StatusExamples {
             String noLeaderReason,
             long epoch,
             List<NodeStatus> nodes,
-            List<String> problems) {
+            List<Problem> problems) {
         return of(node, leader, noLeaderReason, epoch, 412, nodes, problems);
     }
 
@@ -35,7 +35,7 @@ public final class StatusExamples {
             long epoch,
             long leaseMillis,
             List<NodeStatus> nodes,
-            List<String> problems) {
+            List<Problem> problems) {
         return new Status(
                 node,
                 leader,

@@ -61,7 +61,7 @@ final class StatusTest {
                         "only 1 of 3 nodes are reachable",
                         4,
                         List.of(LEADER, STANDBY),
-                        List.of("mfsexports.cfg differs between m1 and m2"))
+                        List.of(new Problem(ProblemId.CONFIG_DRIFT, "mfsexports.cfg differs between m1 and m2")))
                 .withLastTakeover(Optional.of(TAKEOVER));
     }
 
@@ -101,8 +101,14 @@ final class StatusTest {
                 Last takeover: epoch 4, m1 from m2, lease lost, 2026-01-01T00:00:00Z; serving after 81.0 ms; 1 changes were LOST
 
                 Problems:
-                  - mfsexports.cfg differs between m1 and m2
+                  - [config-drift] mfsexports.cfg differs between m1 and m2
                 """);
+    }
+
+    @Test
+    void jsonContainsIdAndMessageOfEachProblem() {
+        assertThat(JSON.std.asString(RecordJson.toMap(status(Optional.of("m1")))))
+                .contains("\"problems\":[{\"id\":\"config-drift\",\"message\":\"mfsexports.cfg differs");
     }
 
     @Test

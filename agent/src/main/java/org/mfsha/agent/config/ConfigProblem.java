@@ -11,15 +11,15 @@ import java.nio.file.Path;
  * @param remedy the action that the operator should take
  * @param critical whether the problem prevents failover; always true if it prevents the agent from starting
  */
-public record Problem(Path file, int line, String message, String remedy, boolean critical) {
+public record ConfigProblem(Path file, int line, String message, String remedy, boolean critical) {
     /** Creates a critical problem. */
-    public Problem(Path file, int line, String message, String remedy) {
+    public ConfigProblem(Path file, int line, String message, String remedy) {
         this(file, line, message, remedy, true);
     }
 
     /** Returns a copy that is only a warning. */
-    Problem asWarning() {
-        return new Problem(file, line, message, remedy, false);
+    ConfigProblem asWarning() {
+        return new ConfigProblem(file, line, message, remedy, false);
     }
 
     /** Returns the file and, if known, the line number: {@code /etc/mfs/mfsha.cfg:7}. */
