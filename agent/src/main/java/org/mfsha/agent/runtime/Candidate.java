@@ -1,16 +1,22 @@
 package org.mfsha.agent.runtime;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
+import org.mfsha.agent.admin.hooks.HookService;
+import org.mfsha.agent.admin.hooks.HookVariable;
+import org.mfsha.agent.admin.operations.AdoptOperation;
+import org.mfsha.agent.admin.operations.FailoverManagerOperations;
 import org.mfsha.agent.admin.operations.Maintenance;
+import org.mfsha.agent.admin.operations.SkipEntryOperation;
+import org.mfsha.agent.admin.readiness.ClientPathProbe;
 import org.mfsha.agent.admin.readiness.ConfigSync;
 import org.mfsha.agent.admin.readiness.ReadinessMonitor;
 import org.mfsha.agent.backup.archive.ArchiveService;
@@ -18,8 +24,21 @@ import org.mfsha.agent.backup.verify.VerificationLog;
 import org.mfsha.agent.backup.verify.Verifier;
 import org.mfsha.agent.backup.verify.VerifyService;
 import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.KnownConnections;
+import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
+import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
+import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.agent.cluster.crypto.ClusterKey;
+import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.cluster.rpc.OperationTable;
+import org.mfsha.agent.cluster.status.ArchiveStatus;
 import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.transport.RejectedPeer;
+import org.mfsha.agent.cluster.transport.StreamHandler;
+import org.mfsha.agent.cluster.transport.StreamLimits;
+import org.mfsha.agent.cluster.transport.StreamServer;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.VirtualIpConfig;
@@ -29,11 +48,18 @@ import org.mfsha.agent.replication.UnmanagedMaster;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.storage.progress.Progress;
+import org.mfsha.core.election.Coordinator;
+import org.mfsha.core.protocol.Event;
+import org.mfsha.core.replica.SynchronousStandbys;
 
-/** Groups the components that exist on a candidate but not on a witness: the metadata, mfsmaster and the virtual IP. */
-final class Candidate implements AutoCloseable {
+/** A node that can become the leader. Groups its metadata, mfsmaster, the virtual IP and the operator's hooks. */
+final class Candidate implements LocalNode {
     private static final Logger LOG = System.getLogger(Candidate.class.getName());
+    private static final Duration VIRTUAL_IP_CHECK_INTERVAL = Duration.ofSeconds(3);
 
+    private final Config config;
+    private final Cluster cluster;
+    private final ReadinessMonitor readiness;
     private final VirtualIp virtualIp;
     private final UnmanagedMaster unmanagedMaster;
     private final VirtualIpMonitor virtualIpMonitor;
@@ -43,6 +69,9 @@ final class Candidate implements AutoCloseable {
     private final VerificationLog verifications;
     private final VerifyService verifyService;
     private final ArchiveService archiveService;
+    private final HookService hooks;
+    private final HeartbeatBuilder heartbeat;
+    private volatile List<StreamServer> requestServers = List.of();
 
     /**
      * Creates the components without starting them, and cleans up after the previous agent process.
@@ -53,6 +82,9 @@ final class Candidate implements AutoCloseable {
     Candidate(
             Config config, Cluster cluster, KnownConnections connections, ReadinessMonitor readiness, boolean newMember)
             throws IOException {
+        this.config = config;
+        this.cluster = cluster;
+        this.readiness = readiness;
         Path dataPath = config.local().dataPath();
         VirtualIpConfig virtualIpConfig = config.virtualIp().orElseThrow();
         this.virtualIp = VirtualIp.open(virtualIpConfig, config.master().ports(), connections);
@@ -98,23 +130,26 @@ final class Candidate implements AutoCloseable {
                 Duration.ofHours(config.master().verifyHours()),
                 progress);
         this.archiveService = new ArchiveService(replicaManager(), store, config.archive());
-    }
-
-    /** Returns whether another host has a connection to the virtual IP on this node. */
-    boolean hasClients() {
-        try {
-            return virtualIp.established().stream()
-                    .anyMatch(connection ->
-                            !Host.local().hasAddress(connection.client().getAddress()));
-        } catch (IOException e) {
-            LOG.log(Level.WARNING, "could not list the TCP connections of this host: {0}", e.getMessage());
-            return true; // Assume there are clients, so that no action is triggered.
-        }
-    }
-
-    /** Announces the virtual IP again, because it may only now have become reachable for clients. */
-    void announce() {
-        virtualIp.announce();
+        this.hooks = new HookService(
+                config.hooks().path(),
+                Duration.ofSeconds(config.hooks().timeoutSeconds()),
+                Map.of(
+                        HookVariable.MFSHA_NODE,
+                        config.cluster().self().name(),
+                        HookVariable.MFSHA_VIRTUAL_IP,
+                        virtualIpConfig.address().getHostAddress(),
+                        HookVariable.MFSHA_INTERFACE,
+                        virtualIpConfig.interfaceName()),
+                new ClusterHookContext());
+        this.heartbeat = new HeartbeatBuilder(
+                cluster.view(),
+                config.cluster().self().name(),
+                config.master().ports(),
+                /* candidate= */ true,
+                Optional.of(replicaManager()),
+                Optional.of(virtualIpMonitor),
+                Optional.of(maintenance),
+                cluster.history());
     }
 
     /**
@@ -148,63 +183,111 @@ final class Candidate implements AutoCloseable {
         }
     }
 
-    /** Starts the components. Returns when the state of the local metadata is known. */
-    void start() throws IOException {
+    @Override
+    public void start(ClusterKey key, StreamHandler operations) throws IOException {
         replicaManager().start();
         verifyService.start();
         archiveService.start();
+        requestServers = cluster.network().listenAddresses().stream()
+                .map(local -> new StreamServer(
+                        local,
+                        config.cluster().self().name(),
+                        key,
+                        StreamLimits.DEFAULT,
+                        source -> cluster.members().cluster().hasNodeAt(source),
+                        (request, body, response) -> handlerOf(request, operations)
+                                .handle(request, body, response)))
+                .toList();
     }
 
-    /** Returns whether {@link #handle} handles the named request from another agent. */
-    boolean canHandle(String request) {
-        return replica.canHandle(request) || ConfigSync.REQUESTS.contains(request);
-    }
-
-    /** Handles a request from another agent. */
-    void handle(String request, InputStream body, OutputStream response) throws IOException {
+    /** Returns the handler of the named request from another agent. */
+    private StreamHandler handlerOf(String request, StreamHandler operations) {
+        if (request.equals(ClientPathProbe.REQUEST)) {
+            return (_, _, response) -> readiness.respondToProbe(response);
+        }
         if (replica.canHandle(request)) {
-            replica.handle(request, body, response);
-        } else {
-            configSync.handle(request, body, response);
+            return replica::handle;
+        }
+        return ConfigSync.REQUESTS.contains(request) ? configSync::handle : operations;
+    }
+
+    @Override
+    public void startBackgroundTasks() {
+        hooks.start();
+        readiness.start(Optional.of(configSync));
+        Thread.ofPlatform().daemon().name("virtual-ip-monitor").start(this::monitorVirtualIp);
+    }
+
+    private void monitorVirtualIp() {
+        try {
+            while (cluster.failed().getCount() > 0) {
+                virtualIpMonitor.check(cluster.failed());
+                cluster.events().selfChanged();
+                virtualIpMonitor.listen(VIRTUAL_IP_CHECK_INTERVAL, cluster.failed());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         }
     }
 
-    ConfigSync configSync() {
-        return configSync;
+    @Override
+    public void addOperations(OperationTable operations, FailoverManagerOperations failoverManager) {
+        operations.add(
+                Api.ADOPT,
+                new AdoptOperation(
+                        config, cluster, unmanagedMaster, this::notReadyReason, configSync, failoverManager));
+        operations.add(Api.APPLY, (_, _) -> applyConfig());
+        operations.add(Api.SKIP_ENTRY, new SkipEntryOperation(replicaManager().rejectedEntries()));
     }
 
-    void reconfigure(Config changed) {
+    private String applyConfig() throws OperationException {
+        try {
+            return configSync.apply();
+        } catch (IOException e) {
+            throw new OperationException(String.valueOf(e.getMessage()));
+        } catch (InterruptedException e) {
+            throw CoreClient.interrupted();
+        }
+    }
+
+    @Override
+    public PeerStatus heartbeat() {
+        return heartbeat.build();
+    }
+
+    @Override
+    public HealthReport healthReport() {
+        return readiness.report(
+                Optional.of(configSync),
+                virtualIpMonitor.hardwareAddresses(),
+                replicaManager().recentTermination().orElse(""));
+    }
+
+    @Override
+    public void observe(Coordinator.View view) {
+        hooks.observe(view);
+    }
+
+    @Override
+    public void pollVirtualIp() {
+        cluster.events().post(new Event.VirtualIpObserved(virtualIpMonitor.isAssigned()));
+    }
+
+    @Override
+    public void reconfigure(Config changed) {
         replicaManager().reconfigure(changed);
         verifyService.reconfigure(Duration.ofHours(changed.master().verifyHours()));
         archiveService.reconfigure(changed.archive());
+        hooks.reconfigure(Duration.ofSeconds(changed.hooks().timeoutSeconds()));
+    }
+
+    @Override
+    public void membersChanged(Config changed) {
+        replicaManager().reconfigure(changed);
     }
 
     ReplicaController replicaManager() {
         return replica;
-    }
-
-    VerifyService verifyService() {
-        return verifyService;
-    }
-
-    /** Returns the problems with this node's data or the virtual IP that need the operator's attention. */
-    List<Problem> problems() {
-        return Stream.of(
-                        virtualIpMonitor.problem().stream().toList(),
-                        configSync.problem().stream().toList(),
-                        replicaManager().problems(),
-                        verifyService.problems(),
-                        archiveService.problems())
-                .flatMap(List::stream)
-                .toList();
-    }
-
-    ArchiveService archiveService() {
-        return archiveService;
-    }
-
-    VerificationLog verifications() {
-        return verifications;
     }
 
     /** Returns the unmanaged mfsmaster, which served on this host before mfsha was set up. */
@@ -212,19 +295,115 @@ final class Candidate implements AutoCloseable {
         return unmanagedMaster;
     }
 
-    VirtualIpMonitor virtualIpMonitor() {
-        return virtualIpMonitor;
-    }
-
-    Maintenance maintenance() {
-        return maintenance;
+    @Override
+    public List<Problem> problems() {
+        List<RejectedPeer> rejected = requestServers.stream()
+                .flatMap(server -> server.rejectedPeers().stream())
+                .toList();
+        return Stream.of(
+                        virtualIpMonitor.problem().stream().toList(),
+                        configSync.problem().stream().toList(),
+                        replicaManager().problems(),
+                        verifyService.problems(),
+                        archiveService.problems(),
+                        ProblemCollector.rejectedPeers(
+                                rejected, cluster.members().cluster()),
+                        hooks.problems())
+                .flatMap(List::stream)
+                .toList();
     }
 
     @Override
+    public String notReadyReason() {
+        return replicaManager().notReadyReason();
+    }
+
+    @Override
+    public boolean hasUnmanagedMaster() {
+        return unmanagedMaster.isRunning();
+    }
+
+    @Override
+    public OptionalLong lastEntryTimeSeconds() {
+        return replicaManager().lastEntryTimeSeconds();
+    }
+
+    @Override
+    public Optional<RecoveryReport> recovery() {
+        return replicaManager().recovery();
+    }
+
+    @Override
+    public Optional<Long> meanReplyWaitMicros() {
+        return replicaManager().meanReplyWaitMicros();
+    }
+
+    @Override
+    public Optional<ArchiveStatus> archiveStatus() {
+        return archiveService.status();
+    }
+
+    @Override
+    public Optional<VerificationLog> verifications() {
+        return Optional.of(verifications);
+    }
+
+    @Override
+    public Optional<VerifyService> verifyService() {
+        return Optional.of(verifyService);
+    }
+
+    @Override
+    public Optional<Maintenance> maintenance() {
+        return Optional.of(maintenance);
+    }
+
+    @Override
+    public Optional<HookService> hooks() {
+        return Optional.of(hooks);
+    }
+
+    /** Kills mfsmaster and releases the virtual IP. The operator's hooks are notified last. */
+    @Override
     public void close() throws IOException {
+        requestServers.forEach(StreamServer::close);
         verifyService.close();
         archiveService.close();
         replicaManager().close();
         virtualIp.close();
+        hooks.close();
+    }
+
+    /** Gives the hook service access to the state of this node and the cluster. */
+    private final class ClusterHookContext implements HookService.HookContext {
+        @Override
+        public boolean hasHotStandby() {
+            return cluster.peers().hasHotStandby();
+        }
+
+        @Override
+        public Optional<Boolean> isSynchronous() {
+            boolean enabled = cluster.members().config().master().synchronous() != SynchronousStandbys.Mode.OFF;
+            return enabled && !cluster.isPaused()
+                    ? Optional.of(!cluster.view().synchronousNodes().isEmpty())
+                    : Optional.empty();
+        }
+
+        @Override
+        public boolean hasClients() {
+            try {
+                return virtualIp.established().stream()
+                        .anyMatch(connection ->
+                                !Host.local().hasAddress(connection.client().getAddress()));
+            } catch (IOException e) {
+                LOG.log(Level.WARNING, "could not list the TCP connections of this host: {0}", e.getMessage());
+                return true; // Assume there are clients, so that no action is triggered.
+            }
+        }
+
+        @Override
+        public void onStartHooksFinished() {
+            virtualIp.announce(); // It may only now have become reachable for clients.
+        }
     }
 }

@@ -3,9 +3,18 @@ package org.mfsha.agent.runtime;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.mfsha.agent.admin.doctor.Finding;
+import org.mfsha.agent.admin.doctor.KernelCheck;
+import org.mfsha.agent.admin.doctor.MasterConfigCheck;
+import org.mfsha.agent.admin.doctor.Severity;
 import org.mfsha.agent.cli.Daemon;
 import org.mfsha.agent.cli.ExitStatus;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.NodeKind;
+import org.mfsha.linux.ProcessProtection;
 
 /** Runs an agent until the process receives a termination signal or a fatal error occurs. */
 public final class DaemonProcess implements Daemon {
@@ -37,7 +46,30 @@ public final class DaemonProcess implements Daemon {
 
     private Agent startAgent(Config config) throws IOException {
         runWarmup(STARTUP_ELECTIONS);
+        for (String failure : ProcessProtection.apply()) {
+            LOG.log(Level.WARNING, "continuing without full process protection: {0}", failure);
+        }
+        checkHost(config);
         return Agent.start(config);
+    }
+
+    /** Fails if the kernel of a candidate lacks a required feature, and logs the other findings about the host. */
+    private static void checkHost(Config config) throws IOException {
+        if (config.cluster().self().kind() == NodeKind.CANDIDATE) {
+            List<Finding> findings = new ArrayList<>(
+                    KernelCheck.ofThisHost(config.local().dataPath()).findings());
+            String blockers = findings.stream()
+                    .filter(finding -> finding.severity() == Severity.CRITICAL)
+                    .map(Finding::toMessage)
+                    .collect(Collectors.joining("\n"));
+            if (!blockers.isEmpty()) {
+                throw new IOException(blockers);
+            }
+            findings.addAll(MasterConfigCheck.of(
+                            config.master(), config.cluster().self().masterAddress())
+                    .findings());
+            findings.forEach(finding -> LOG.log(Level.WARNING, finding.toMessage()));
+        }
     }
 
     @Override

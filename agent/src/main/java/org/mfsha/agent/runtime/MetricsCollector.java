@@ -1,8 +1,8 @@
 package org.mfsha.agent.runtime;
 
-import java.util.Optional;
 import org.mfsha.agent.admin.http.ProcessStats;
 import org.mfsha.agent.admin.http.Snapshot;
+import org.mfsha.agent.backup.verify.VerificationLog;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.Status;
@@ -12,14 +12,13 @@ import org.mfsha.core.NodeId;
 final class MetricsCollector {
     private final StatusCollector status;
     private final Cluster cluster;
-    private final Optional<Candidate> candidate;
+    private final LocalNode node;
     private final InSyncWriter inSyncWriter;
 
-    MetricsCollector(
-            StatusCollector status, Cluster cluster, Optional<Candidate> candidate, InSyncWriter inSyncWriter) {
+    MetricsCollector(StatusCollector status, Cluster cluster, LocalNode node, InSyncWriter inSyncWriter) {
         this.status = status;
         this.cluster = cluster;
-        this.candidate = candidate;
+        this.node = node;
         this.inSyncWriter = inSyncWriter;
     }
 
@@ -32,8 +31,8 @@ final class MetricsCollector {
                 current.leader().map(leader -> remainingLeaseMillis(leader, current)),
                 cluster.history().all(),
                 cluster.network().health(),
-                candidate.flatMap(local -> local.archiveService().status()),
-                candidate.flatMap(local -> local.verifications().last()),
+                node.archiveStatus(),
+                node.verifications().flatMap(VerificationLog::last),
                 inSyncWriter.problem().map(Problem::message),
                 ProcessStats::ofThisProcess);
     }

@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CurrentView;
@@ -14,8 +13,10 @@ import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.PauseTracker;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
+import org.mfsha.agent.cluster.RecoveryTracker;
 import org.mfsha.agent.cluster.Role;
 import org.mfsha.agent.cluster.TakeoverHistory;
+import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.PauseStatus;
@@ -46,43 +47,36 @@ final class StatusCollector {
     private final Members members;
     private final PeerTable peers;
     private final HealthTable health;
-    private final HeartbeatBuilder heartbeat;
+    private final LocalNode localNode;
     private final CurrentView view;
     private final ProblemCollector problems;
     private final TakeoverHistory history;
     private final PauseTracker pauses;
     private final Supplier<List<Problem>> localProblems;
-    private final Supplier<Optional<Long>> waitMicros;
-    private final Function<String, Optional<RecoveryStatus>> recovery;
+    private final RecoveryTracker recoveries;
 
-    /**
-     * @param localProblems supplies the problems that this agent's components report
-     * @param waitMicros supplies how long this node's clients wait for synchronous standbys
-     * @param recovery returns the state of a leader's recovery, given the leader's name
-     */
+    /** @param localProblems supplies the problems that this agent's components report */
     StatusCollector(
             Cluster cluster,
-            HeartbeatBuilder heartbeat,
+            LocalNode localNode,
             PauseTracker pauses,
-            Supplier<List<Problem>> localProblems,
-            Supplier<Optional<Long>> waitMicros,
-            Function<String, Optional<RecoveryStatus>> recovery) {
+            RecoveryTracker recoveries,
+            Supplier<List<Problem>> localProblems) {
         this.members = cluster.members();
         this.peers = cluster.peers();
         this.health = cluster.health();
-        this.heartbeat = heartbeat;
+        this.localNode = localNode;
         this.view = cluster.view();
         this.problems = new ProblemCollector(members::config, cluster.network()::health, Path.of("/"));
         this.history = cluster.history();
         this.pauses = pauses;
         this.localProblems = localProblems;
-        this.waitMicros = waitMicros;
-        this.recovery = recovery;
+        this.recoveries = recoveries;
     }
 
     Status collect() {
         Coordinator.View current = view.get();
-        PeerStatus local = heartbeat.build();
+        PeerStatus local = localNode.heartbeat();
         List<NodeStatus> nodes = new ArrayList<>();
         Optional<Position> leaderPosition = leaderPosition(local);
         for (Node node : members.cluster().nodes()) {
@@ -110,7 +104,17 @@ final class StatusCollector {
                 allProblems(nodes, pause, leader.flatMap(_ -> synchronous)),
                 pause,
                 synchronous,
-                leader.flatMap(recovery));
+                leader.flatMap(this::recovery));
+    }
+
+    /** Returns the local recovery state if this node is the leader, otherwise the leader's latest report. */
+    private Optional<RecoveryStatus> recovery(String leader) {
+        if (leader.equals(members.cluster().self().name())) {
+            return localNode.recovery().map(RecoveryReport::status);
+        }
+        return history.last()
+                .filter(takeover -> takeover.leader().equals(leader))
+                .flatMap(takeover -> recoveries.of(takeover.epoch()));
     }
 
     /**
@@ -125,7 +129,7 @@ final class StatusCollector {
         if (standbys.isEmpty() && mode() == SynchronousStandbys.Mode.OFF) {
             return Optional.empty();
         }
-        return Optional.of(new SynchronousStatus(standbys, view.synchronousSince(), waitMicros.get()));
+        return Optional.of(new SynchronousStatus(standbys, view.synchronousSince(), localNode.meanReplyWaitMicros()));
     }
 
     private SynchronousStandbys.Mode mode() {

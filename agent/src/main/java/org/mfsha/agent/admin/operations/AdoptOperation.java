@@ -7,8 +7,13 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.mfsha.agent.admin.doctor.Finding;
 import org.mfsha.agent.admin.doctor.StrandedPeersCheck;
+import org.mfsha.agent.admin.readiness.ConfigSync;
+import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.PeerTable;
+import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.rpc.Caller;
+import org.mfsha.agent.cluster.rpc.Operation;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
@@ -21,7 +26,11 @@ import org.mfsha.core.election.Coordinator.View;
  * Implements {@code mfsha adopt}, which permits this node to take over from the unmanaged mfsmaster on its host. The
  * permission is valid for one attempt, so that mfsmaster is never stopped at a time that the operator did not choose.
  */
-public final class AdoptOperation {
+public final class AdoptOperation implements Operation<Api.Adopt, String> {
+    /** The error message on a host that has no mfsmaster to adopt. */
+    public static final String NO_UNMANAGED_MASTER =
+            "no unmanaged mfsmaster is running on this host: run this command on the host of the existing master. If that master has been stopped, its files are adopted automatically";
+
     /** Covers an election with all nodes reachable, and the adoption itself. */
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
@@ -29,44 +38,72 @@ public final class AdoptOperation {
     private final ClusterConfig cluster;
     private final CoreClient core;
     private final PeerTable peers;
-    private final Optional<UnmanagedMaster> unmanagedMaster;
+    private final UnmanagedMaster master;
     private final Supplier<String> notReadyReason;
+    private final ConfigSync configSync;
+    private final FailoverManagerOperations failoverManager;
 
     /**
-     * @param unmanagedMaster empty on a witness
+     * Creates the operation for a candidate.
+     *
      * @param notReadyReason supplies the reason why this node cannot serve immediately; an empty string if it can
+     * @param failoverManager performs the adoption with external election
      */
     public AdoptOperation(
             Config config,
-            CoreClient core,
-            PeerTable peers,
-            Optional<UnmanagedMaster> unmanagedMaster,
-            Supplier<String> notReadyReason) {
+            Cluster shared,
+            UnmanagedMaster master,
+            Supplier<String> notReadyReason,
+            ConfigSync configSync,
+            FailoverManagerOperations failoverManager) {
         this.config = config;
         this.cluster = config.cluster();
-        this.core = core;
-        this.peers = peers;
-        this.unmanagedMaster = unmanagedMaster;
+        this.core = shared.core();
+        this.peers = shared.peers();
+        this.master = master;
         this.notReadyReason = notReadyReason;
+        this.configSync = configSync;
+        this.failoverManager = failoverManager;
+    }
+
+    /** Adopts the unmanaged mfsmaster. Returns when this node is serving. */
+    @Override
+    public String run(Api.Adopt request, Caller caller) throws OperationException {
+        requireUneditedConfig();
+        if (!cluster.isExternal()) {
+            return adoptByElection(request.force());
+        }
+        if (!request.force() && master.isRunning()) {
+            requireNoStrandedPeers();
+        }
+        return failoverManager.promote();
     }
 
     /**
-     * Adopts the unmanaged mfsmaster. Returns when this node is serving.
-     *
-     * @param force whether to adopt even if that disconnects clients or chunkservers
+     * Fails if the MooseFS configuration files were edited after this agent read them, because the unmanaged mfsmaster
+     * may have reloaded them.
      */
-    public String run(boolean force) throws OperationException {
+    private void requireUneditedConfig() throws OperationException {
+        try {
+            if (configSync.hasUnappliedEdits()) {
+                throw new OperationException(
+                        "could not adopt mfsmaster: the MooseFS configuration files were edited after this agent started; run `mfsha apply` first");
+            }
+        } catch (IOException e) {
+            throw new OperationException("could not adopt mfsmaster: " + e.getMessage());
+        }
+    }
+
+    private String adoptByElection(boolean force) throws OperationException {
         View before = core.view();
         if (CoreClient.isServing(before)) {
             return "this node is already the leader in epoch " + before.leaderEpoch();
         }
-        UnmanagedMaster master = unmanagedMaster
-                .filter(UnmanagedMaster::isRunning)
-                .orElseThrow(
-                        () -> new OperationException(
-                                "no unmanaged mfsmaster is running on this host: run this command on the host of the existing master. If that master has been stopped, its files are adopted automatically"));
+        if (!master.isRunning()) {
+            throw new OperationException(NO_UNMANAGED_MASTER);
+        }
         requireEveryNode();
-        requireReady(master);
+        requireReady();
         if (!force) {
             requireNoStrandedPeers();
         }
@@ -107,7 +144,7 @@ public final class AdoptOperation {
     }
 
     /** Fails with a list of the clients and chunkservers that the adoption would disconnect, if there are any. */
-    public void requireNoStrandedPeers() throws OperationException {
+    private void requireNoStrandedPeers() throws OperationException {
         try {
             List<Finding> findings = StrandedPeersCheck.of(
                             config.master().ports(),
@@ -123,7 +160,7 @@ public final class AdoptOperation {
         }
     }
 
-    private void requireReady(UnmanagedMaster master) throws OperationException {
+    private void requireReady() throws OperationException {
         String reason = notReadyReason.get();
         if (!reason.isEmpty() && !master.blocker().equals(Optional.of(reason))) {
             throw new OperationException("this node is not ready to take over yet: " + reason);

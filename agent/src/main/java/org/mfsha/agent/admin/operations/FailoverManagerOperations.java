@@ -47,7 +47,7 @@ public final class FailoverManagerOperations {
     }
 
     /** Promotes this node. Returns when it is serving, and throws if the promotion fails. */
-    public String promote() throws OperationException {
+    String promote() throws OperationException {
         pollVirtualIp.run(); // The virtual IP was added only a moment ago.
         core.submitOrThrow(new Event.PromoteRequested(unmanagedMasterServes.getAsBoolean()), "");
         core.await(

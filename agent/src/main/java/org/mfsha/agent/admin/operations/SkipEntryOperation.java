@@ -1,22 +1,16 @@
 package org.mfsha.agent.admin.operations;
 
 import java.io.IOException;
-import java.util.Optional;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.Operation;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.storage.RejectedEntries;
 
-/**
- * Implements {@code mfsha skip-entry}.
- *
- * @param entries empty on a witness
- */
-public record SkipEntryOperation(Optional<RejectedEntries> entries) implements Operation<Api.SkipEntry, String> {
+/** Implements {@code mfsha skip-entry}. */
+public record SkipEntryOperation(RejectedEntries rejected) implements Operation<Api.SkipEntry, String> {
     @Override
     public String run(Api.SkipEntry request, Caller caller) throws OperationException {
-        RejectedEntries rejected = entries.orElseThrow(() -> new OperationException("a witness has no changelog"));
         try {
             return rejected.skip(request.version()).describe()
                     + ". It is skipped from now on, and the standby is being rebuilt.";

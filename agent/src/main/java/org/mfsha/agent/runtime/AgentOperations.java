@@ -1,0 +1,143 @@
+package org.mfsha.agent.runtime;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import org.mfsha.agent.admin.operations.FailoverManagerOperations;
+import org.mfsha.agent.admin.operations.FailoverOperation;
+import org.mfsha.agent.admin.operations.LostChangesOperation;
+import org.mfsha.agent.admin.operations.MaintenanceOperation;
+import org.mfsha.agent.admin.operations.MemberOperation;
+import org.mfsha.agent.admin.operations.OperationRouter;
+import org.mfsha.agent.admin.operations.PauseOperation;
+import org.mfsha.agent.admin.operations.ReloadOperation;
+import org.mfsha.agent.admin.operations.RestartPermitOperation;
+import org.mfsha.agent.admin.operations.RestartPermits;
+import org.mfsha.agent.admin.operations.ResumeOperation;
+import org.mfsha.agent.admin.operations.SettingsOperation;
+import org.mfsha.agent.admin.operations.SwitchoverOperation;
+import org.mfsha.agent.admin.operations.VerifyOperation;
+import org.mfsha.agent.backup.verify.VerificationLog;
+import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.CoreClient;
+import org.mfsha.agent.cluster.Members;
+import org.mfsha.agent.cluster.PauseTracker;
+import org.mfsha.agent.cluster.PeerFilter;
+import org.mfsha.agent.cluster.PeerTable;
+import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.cluster.rpc.OperationTable;
+import org.mfsha.agent.config.Config;
+import org.mfsha.core.NodeId;
+
+/** Creates the operations that this agent offers to its clients and to other nodes. Thread-safe. */
+final class AgentOperations {
+    private static final Logger LOG = System.getLogger(AgentOperations.class.getName());
+
+    private final NodeId self;
+    private final boolean externalElection;
+    private final Cluster cluster;
+    private final LocalNode node;
+    private final OperationTable table = new OperationTable();
+    private final OperationRouter router;
+    private final SwitchoverOperation switchover;
+    private final FailoverManagerOperations failoverManager;
+    private final ReloadOperation reload;
+
+    /**
+     * Creates the operations that this node executes itself.
+     *
+     * @param reconfigure passes a reloaded configuration to all components
+     */
+    AgentOperations(
+            Config config, Cluster cluster, LocalNode node, StatusCollector status, Consumer<Config> reconfigure) {
+        this.self = new NodeId(config.cluster().self().name());
+        this.externalElection = config.cluster().isExternal();
+        this.cluster = cluster;
+        this.node = node;
+        this.router = new OperationRouter(self, cluster.network()::request, table);
+        this.switchover = new SwitchoverOperation(
+                self, cluster.core(), node.hooks(), cluster.history(), cluster.health()::degradationsOf);
+        long promotionMillis = config.cluster().settleMillis() + config.master().startTimeoutMillis();
+        this.failoverManager = new FailoverManagerOperations(
+                cluster.core(), node::pollVirtualIp, node::hasUnmanagedMaster, Duration.ofMillis(promotionMillis));
+        this.reload = new ReloadOperation(cluster.members()::config, reconfigure);
+        var failover = new FailoverOperation(self, cluster.core(), node::lastEntryTimeSeconds);
+
+        table.add(Api.STATUS, (_, _) -> status.collect());
+        table.add(Api.HISTORY, (_, _) -> cluster.history().all());
+        table.add(
+                Api.VERIFICATIONS,
+                (_, _) -> node.verifications().map(VerificationLog::all).orElse(List.of()));
+        table.add(Api.LOST, new LostChangesOperation(self.name(), cluster.history()));
+        table.add(Api.FAILOVER_PREVIEW, (_, _) -> failover.preview());
+        table.add(Api.FAILOVER, failover);
+        table.add(Api.RELOAD, reload);
+        failoverManager.addTo(table);
+        node.addOperations(table, failoverManager);
+    }
+
+    /**
+     * Adds the operations that can be requested on any node and are routed to the node that executes them.
+     *
+     * @param nonMembers the nodes that send heartbeats but are not cluster members
+     */
+    void addRouted(PauseTracker pauses, PeerFilter peerFilter, PeerTable nonMembers) {
+        CoreClient core = cluster.core();
+        Members members = cluster.members();
+        PeerTable peers = cluster.peers();
+        router.add(Api.SWITCHOVER, switchover);
+        router.add(Api.PAUSE, new PauseOperation(self, core));
+        router.add(Api.RESUME, new ResumeOperation(self, core, pauses));
+        router.add(
+                Api.MAINTENANCE,
+                new MaintenanceOperation(
+                        members::cluster, node.maintenance(), core, switchover, node.hooks(), peers::hasHotStandby));
+        var member = new MemberOperation(members, peerFilter, peers, nonMembers, core);
+        router.add(Api.MEMBER_ADD, member);
+        router.add(Api.MEMBER_REMOVE, member);
+        var permits = new RestartPermits(members::cluster, peers);
+        router.add(Api.RESTART_PERMIT, new RestartPermitOperation(self, cluster.view(), permits));
+        router.add(Api.VERIFY, new VerifyOperation(members::cluster, node.verifyService(), node::notReadyReason));
+        router.add(Api.SETTINGS, new SettingsOperation(members::config));
+    }
+
+    /** Returns the operations of the control socket. */
+    OperationTable table() {
+        return table;
+    }
+
+    /** Executes an operation that another node has forwarded. */
+    void handleForwarded(String request, InputStream body, OutputStream response) throws IOException {
+        router.handle(request, body, response);
+    }
+
+    /** Reloads the configuration on SIGHUP. */
+    void reloadOnSignal() {
+        reload.onSignal();
+    }
+
+    /**
+     * Gives up the leadership during an orderly shutdown, so that clients do not have to wait for the lease to expire.
+     */
+    void resignBeforeShutdown() {
+        try {
+            if (externalElection) {
+                failoverManager.demoteBeforeShutdown();
+            } else if (cluster.view().get().leading().isPresent() && !switchover.switchOverBeforeShutdown()) {
+                LOG.log(
+                        Level.WARNING,
+                        cluster.isPaused()
+                                ? "shutting down during a pause: mfsmaster stops too, and no node will take over; start this agent again, then run `mfsha resume` to end the pause"
+                                : "shutting down without a new leader: no standby could take over");
+            }
+        } catch (OperationException e) {
+            LOG.log(Level.WARNING, "shutting down although mfsmaster may still be serving: {0}", e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,113 @@
+package org.mfsha.agent.runtime;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.mfsha.agent.admin.hooks.HookService;
+import org.mfsha.agent.admin.operations.FailoverManagerOperations;
+import org.mfsha.agent.admin.operations.Maintenance;
+import org.mfsha.agent.backup.verify.VerificationLog;
+import org.mfsha.agent.backup.verify.VerifyService;
+import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
+import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
+import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.agent.cluster.crypto.ClusterKey;
+import org.mfsha.agent.cluster.rpc.OperationTable;
+import org.mfsha.agent.cluster.status.ArchiveStatus;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.transport.StreamHandler;
+import org.mfsha.agent.config.Config;
+import org.mfsha.core.election.Coordinator;
+
+/**
+ * The part of the agent that differs between a candidate and a witness. The default methods describe a node without
+ * metadata, mfsmaster, virtual IP or hooks. Apart from starting and closing, the methods may be called from any thread.
+ */
+sealed interface LocalNode extends Closeable permits Candidate, Witness {
+    /**
+     * Starts the components that must run before the node votes. Returns when the local log position is known: a vote
+     * without it could elect a leader that lacks this node's entries.
+     *
+     * @param operations handles the operations that other nodes forward
+     */
+    default void start(ClusterKey key, StreamHandler operations) throws IOException {}
+
+    /** Starts the readiness checks and the other background tasks. Called when the core is running. */
+    void startBackgroundTasks();
+
+    /** Adds the operations that depend on local data. */
+    void addOperations(OperationTable operations, FailoverManagerOperations failoverManager);
+
+    /** Builds the status that this node sends in heartbeats. */
+    PeerStatus heartbeat();
+
+    /** Builds and stores this node's health report. */
+    HealthReport healthReport();
+
+    /** Receives the core's view after every event, on the core thread. Does not block. */
+    default void observe(Coordinator.View view) {}
+
+    /** Reports to the core whether this host has the virtual IP. */
+    default void pollVirtualIp() {}
+
+    /** Applies a reloaded configuration. */
+    default void reconfigure(Config changed) {}
+
+    /** Applies a membership change. */
+    default void membersChanged(Config changed) {}
+
+    /** Returns the problems of this node's own components. */
+    default List<Problem> problems() {
+        return List.of();
+    }
+
+    /** Returns the reason why this node's replica cannot serve immediately; an empty string if there is none. */
+    default String notReadyReason() {
+        return "";
+    }
+
+    /** Returns whether an unmanaged mfsmaster is running on this host. */
+    default boolean hasUnmanagedMaster() {
+        return false;
+    }
+
+    /** Returns the timestamp of this node's last changelog entry, in seconds since 1970. */
+    default OptionalLong lastEntryTimeSeconds() {
+        return OptionalLong.empty();
+    }
+
+    /** Returns the state of the recovery after this node's takeover. */
+    default Optional<RecoveryReport> recovery() {
+        return Optional.empty();
+    }
+
+    /** Returns how long this node's clients wait for synchronous standbys. */
+    default Optional<Long> meanReplyWaitMicros() {
+        return Optional.empty();
+    }
+
+    default Optional<ArchiveStatus> archiveStatus() {
+        return Optional.empty();
+    }
+
+    default Optional<VerificationLog> verifications() {
+        return Optional.empty();
+    }
+
+    default Optional<VerifyService> verifyService() {
+        return Optional.empty();
+    }
+
+    default Optional<Maintenance> maintenance() {
+        return Optional.empty();
+    }
+
+    default Optional<HookService> hooks() {
+        return Optional.empty();
+    }
+
+    @Override
+    default void close() throws IOException {}
+}

@@ -1,0 +1,62 @@
+package org.mfsha.agent.runtime;
+
+import java.util.List;
+import java.util.Optional;
+import org.mfsha.agent.admin.operations.AdoptOperation;
+import org.mfsha.agent.admin.operations.FailoverManagerOperations;
+import org.mfsha.agent.admin.readiness.ReadinessMonitor;
+import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
+import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.rpc.Operation;
+import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.cluster.rpc.OperationTable;
+import org.mfsha.agent.config.Config;
+
+/** A node that only votes. It has no metadata, and accepts no requests from other nodes. */
+final class Witness implements LocalNode {
+    private final ReadinessMonitor readiness;
+    private final HeartbeatBuilder heartbeat;
+
+    Witness(Config config, Cluster cluster, ReadinessMonitor readiness) {
+        this.readiness = readiness;
+        this.heartbeat = new HeartbeatBuilder(
+                cluster.view(),
+                config.cluster().self().name(),
+                config.master().ports(),
+                /* candidate= */ false,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                cluster.history());
+    }
+
+    @Override
+    public void startBackgroundTasks() {
+        readiness.start(Optional.empty());
+    }
+
+    @Override
+    public void addOperations(OperationTable operations, FailoverManagerOperations failoverManager) {
+        operations.add(Api.ADOPT, refusal(AdoptOperation.NO_UNMANAGED_MASTER));
+        operations.add(Api.APPLY, refusal("a witness has no MooseFS configuration: run this command on a candidate"));
+        operations.add(Api.SKIP_ENTRY, refusal("a witness has no changelog"));
+    }
+
+    private static Operation<Record, String> refusal(String reason) {
+        return (_, _) -> {
+            throw new OperationException(reason);
+        };
+    }
+
+    @Override
+    public PeerStatus heartbeat() {
+        return heartbeat.build();
+    }
+
+    @Override
+    public HealthReport healthReport() {
+        return readiness.report(Optional.empty(), List.of(), "");
+    }
+}
