@@ -8,7 +8,7 @@
  *   <li>Entry points: {@code cli}, {@code runtime}.
  *   <li>Administration: {@code admin}.
  *   <li>Services: {@code replication}, {@code serving}, {@code backup}.
- *   <li>Infrastructure: {@code cluster}, {@code master}, {@code storage}, {@code config}.
+ *   <li>Infrastructure: {@code cluster}, {@code master}, {@code storage}, {@code config}, {@code workers}.
  * </ol>
  */
 package org.mfsha.agent;

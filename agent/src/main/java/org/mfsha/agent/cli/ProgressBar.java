@@ -2,10 +2,10 @@ package org.mfsha.agent.cli;
 
 import java.io.PrintWriter;
 import java.util.Optional;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.Terminal;
 import picocli.CommandLine;
 
@@ -22,8 +22,7 @@ final class ProgressBar implements AutoCloseable {
     private final PrintWriter err;
     private final Supplier<Optional<Terminal>> terminal;
     private final Supplier<Optional<String>> progress;
-    private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor(
-            task -> Thread.ofPlatform().daemon().name("progress-bar").unstarted(task));
+    private final ScheduledExecutorService scheduler = Workers.scheduler("progress-bar");
     private boolean drawn;
 
     /** Creates an instance that draws only when {@link #draw} is called. */

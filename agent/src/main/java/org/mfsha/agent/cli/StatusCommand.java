@@ -12,6 +12,7 @@ import org.mfsha.agent.cluster.status.AnsiStyle;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.StatusText;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.Terminal;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -74,7 +75,7 @@ final class StatusCommand implements Callable<Integer> {
         var view = new LiveView(out, Terminal::ofOutput);
         var watched = new WatchedStatus(
                 this::status, () -> LocalTime.now(ZoneId.systemDefault()).truncatedTo(ChronoUnit.SECONDS), style);
-        Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(view::stop));
+        Runtime.getRuntime().addShutdownHook(Workers.unstarted("shutdown", view::stop));
         view.run(watched::render);
         return ExitStatus.OK;
     }

@@ -23,6 +23,7 @@ import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.ConfigSource;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.NodeKind;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.MemberSet.Member;
 import org.mfsha.core.NodeId;
@@ -93,7 +94,7 @@ public final class Members {
                         cluster().nodes());
             }
             listener.accept(config);
-            Thread.ofVirtual().name("mfsha-members").start(this::updateConfigFile);
+            Workers.startVirtual("mfsha-members", this::updateConfigFile);
         }
     }
 

@@ -20,6 +20,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.ProcessExit;
 import org.mfsha.moosefs.takeover.RejectedEntry;
 
@@ -97,11 +98,8 @@ public final class GuardedMaster implements AutoCloseable {
     /** Takes control of a guard, with a custom timeout for {@link #suspend}. */
     static GuardedMaster attach(Process guard, Path log, VirtualIpRemover virtualIpRemover, Duration suspendTimeout) {
         var master = new GuardedMaster(guard, virtualIpRemover, suspendTimeout);
-        Thread.ofPlatform().daemon().name("guard-events").start(master::readEvents);
-        Thread.ofPlatform()
-                .daemon()
-                .name("mfsmaster-log")
-                .start(() -> master.readLog(new MasterLog(log, MAX_LOG_BYTES)));
+        Workers.start("guard-events", master::readEvents);
+        Workers.start("mfsmaster-log", () -> master.readLog(new MasterLog(log, MAX_LOG_BYTES)));
         return master;
     }
 

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -44,6 +43,7 @@ import org.mfsha.agent.storage.ElectionSettings;
 import org.mfsha.agent.storage.ElectionSettingsFile;
 import org.mfsha.agent.storage.SessionNumber;
 import org.mfsha.agent.storage.VoterStateFile;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.Timing;
@@ -88,8 +88,7 @@ public final class Agent implements AutoCloseable {
     private final AgentOperations operations;
     private final WebServer web;
     private Optional<ControlServer> control = Optional.empty();
-    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(
-            task -> Thread.ofPlatform().daemon().name("timer").unstarted(task));
+    private final ScheduledExecutorService timer = Workers.scheduler("timer");
 
     private Agent(Config config, ClusterKey key, InstanceLock lock) throws IOException {
         this.config = config;
@@ -240,13 +239,13 @@ public final class Agent implements AutoCloseable {
             cluster.events().post(received);
         });
         node.startBackgroundTasks();
-        schedule(HEARTBEAT_MILLIS, heartbeats::send);
-        schedule(TRIM_MILLIS, HeapTrimmer.ofThisProcess()::collectIfNeeded);
+        Workers.repeat(timer, HEARTBEAT_MILLIS, heartbeats::send);
+        Workers.repeat(timer, TRIM_MILLIS, HeapTrimmer.ofThisProcess()::collectIfNeeded);
         if (cluster.network().listenAddresses().size() > 1) {
-            schedule(PING_MILLIS, cluster.network()::ping);
+            Workers.repeat(timer, PING_MILLIS, cluster.network()::ping);
         }
         if (config.cluster().isExternal()) {
-            schedule(VIRTUAL_IP_POLL_MILLIS, node::pollVirtualIp);
+            Workers.repeat(timer, VIRTUAL_IP_POLL_MILLIS, node::pollVirtualIp);
         }
         control = Optional.of(new ControlServer(config.local().controlSocket(), operations.table(), OPERATION_TIMEOUT));
         web.start();
@@ -258,18 +257,6 @@ public final class Agent implements AutoCloseable {
                 self(),
                 config.cluster().self().kind().name().toLowerCase(Locale.ROOT),
                 config.cluster().nodes());
-    }
-
-    /** Runs a task periodically and reports its exceptions, on which the executor would silently cancel the task. */
-    private void schedule(long intervalMillis, Runnable task) {
-        Runnable reported = () -> {
-            try {
-                task.run();
-            } catch (RuntimeException | Error e) {
-                failures.uncaughtException(Thread.currentThread(), e);
-            }
-        };
-        var _ = timer.scheduleWithFixedDelay(reported, 0, intervalMillis, TimeUnit.MILLISECONDS);
     }
 
     /** Applies a reloaded configuration. */

@@ -48,6 +48,7 @@ import org.mfsha.agent.replication.UnmanagedMaster;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.storage.progress.Progress;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.replica.SynchronousStandbys;
@@ -215,7 +216,7 @@ final class Candidate implements LocalNode {
     public void startBackgroundTasks() {
         hooks.start();
         readiness.start(Optional.of(configSync));
-        Thread.ofPlatform().daemon().name("virtual-ip-monitor").start(this::monitorVirtualIp);
+        Workers.start("virtual-ip-monitor", this::monitorVirtualIp);
     }
 
     private void monitorVirtualIp() {

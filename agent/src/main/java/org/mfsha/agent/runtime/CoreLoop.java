@@ -10,6 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.EventQueue;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.election.ElectionStateMachine;
 import org.mfsha.core.protocol.Action;
@@ -33,7 +34,7 @@ final class CoreLoop {
     private final ActionRunner runner;
     private final Consumer<Coordinator.View> onView;
     private final Runnable onFailure;
-    private final Thread thread = Thread.ofPlatform().name("core").unstarted(this::run);
+    private final Thread thread = Workers.unstarted("core", this::run);
     private volatile boolean running = true;
 
     /**

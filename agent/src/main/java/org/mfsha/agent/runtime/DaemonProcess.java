@@ -14,6 +14,7 @@ import org.mfsha.agent.cli.Daemon;
 import org.mfsha.agent.cli.ExitStatus;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.NodeKind;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.ProcessProtection;
 
 /** Runs an agent until the process receives a termination signal or a fatal error occurs. */
@@ -30,7 +31,7 @@ public final class DaemonProcess implements Daemon {
     public int run(Config config) {
         Logging.install(config.local().logLevel());
         try (Agent agent = startAgent(config)) {
-            Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> close(agent)));
+            Runtime.getRuntime().addShutdownHook(Workers.unstarted("shutdown", () -> close(agent)));
             agent.awaitFailure();
             // After a fatal error, exit without an orderly shutdown; the guard stops mfsmaster.
             Runtime.getRuntime().halt(ExitStatus.FAILED);

@@ -18,6 +18,7 @@ import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ByteSize;
 import org.mfsha.agent.storage.InSyncFile;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.protocol.InSyncSet;
 
@@ -81,7 +82,7 @@ final class InSyncWriter {
     }
 
     void start() {
-        Thread.ofPlatform().daemon().name("in-sync-writer").start(this::run);
+        Workers.start("in-sync-writer", this::run);
     }
 
     /** Schedules a write if the in-sync set has changed. Called by the core thread after each event. */

@@ -10,6 +10,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import java.util.Random;
+import java.util.concurrent.Executors;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.Main;
@@ -95,7 +96,12 @@ final class ArchitectureTest {
                 .layer("services")
                 .definedBy("..agent.serving..", "..agent.replication..", "..agent.backup..")
                 .layer("infrastructure")
-                .definedBy("..agent.cluster..", "..agent.master..", "..agent.storage..", "..agent.config..")
+                .definedBy(
+                        "..agent.cluster..",
+                        "..agent.master..",
+                        "..agent.storage..",
+                        "..agent.config..",
+                        "..agent.workers")
                 .whereLayer("entry points")
                 .mayNotBeAccessedByAnyLayer()
                 .whereLayer("administration")
@@ -141,6 +147,30 @@ final class ArchitectureTest {
                         "..agent.cluster.codec",
                         "..agent.master..",
                         "..agent.storage")
+                .check(ALL);
+    }
+
+    @Test
+    void onlyWorkersCreatesThreads() {
+        noClasses()
+                .that()
+                .resideInAPackage("org.mfsha.agent..")
+                .and()
+                .resideOutsideOfPackage("..agent.workers")
+                .and()
+                // These packages still create their own threads.
+                .resideOutsideOfPackages("..agent.serving..", "..agent.replication..", "..agent.master.standby")
+                .should()
+                .callMethod(Thread.class, "ofPlatform")
+                .orShould()
+                .callMethod(Thread.class, "ofVirtual")
+                .orShould()
+                .callMethod(Thread.class, "startVirtualThread", Runnable.class)
+                .orShould()
+                .callConstructor(Thread.class, Runnable.class)
+                .orShould()
+                .dependOnClassesThat()
+                .belongToAnyOf(Executors.class)
                 .check(ALL);
     }
 

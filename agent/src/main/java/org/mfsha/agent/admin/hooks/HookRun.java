@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.ProcessGroup;
 
 /**
@@ -69,8 +70,7 @@ final class HookRun {
         var output = new HookOutput(name);
         try {
             Process process = start(hook, argument, variables);
-            Thread reader =
-                    Thread.ofPlatform().daemon().name("hook-output").start(() -> output.read(process.getInputStream()));
+            Thread reader = Workers.start("hook-output", () -> output.read(process.getInputStream()));
             boolean inTime = await(process, timeout, cancelled);
             reader.join(OUTPUT_TIMEOUT);
             if (!inTime && cancelled.isDone()) {

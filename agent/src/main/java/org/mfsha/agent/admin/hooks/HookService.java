@@ -16,9 +16,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.election.Coordinator.View;
 import org.mfsha.linux.BootClock;
-import org.mfsha.linux.ProcessProtection;
 
 /**
  * Runs the operator's hooks when the state of this node changes, one hook at a time on a dedicated thread. Hooks run
@@ -41,16 +41,8 @@ public final class HookService implements AutoCloseable {
      * task.
      */
     private final AtomicBoolean dispatchQueued = new AtomicBoolean();
-    /** Discards tasks submitted after shutdown, so that the core thread does not get an exception. */
-    private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(
-            1,
-            task -> Thread.ofPlatform().daemon().name("hooks").unstarted(() -> {
-                ProcessProtection.resetThreadPriority()
-                        .ifPresent(error ->
-                                LOG.log(Level.WARNING, "could not lower the scheduling priority of hooks: {0}", error));
-                task.run();
-            }),
-            new ThreadPoolExecutor.DiscardPolicy());
+
+    private final ScheduledThreadPoolExecutor executor = Workers.scheduler("hooks", Workers.Priority.NORMAL);
 
     /**
      * Completes when this node is no longer allowed to serve, after which no hook may act on behalf of the leader.
@@ -86,6 +78,8 @@ public final class HookService implements AutoCloseable {
     public HookService(Path path, Duration timeout, Map<HookVariable, String> nodeVariables, HookContext context) {
         this.runner = new HookRunner(new HookFiles(path), nodeVariables, timeout);
         this.context = context;
+        // Discard tasks submitted after shutdown, so that the core thread does not get an exception.
+        executor.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
     }
 
     /** Starts dispatching events. The first event is {@code leader stop}, because this node is not serving yet. */

@@ -20,7 +20,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -37,7 +36,7 @@ import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.HttpConfig;
 import org.mfsha.agent.config.Node;
-import org.mfsha.linux.ProcessProtection;
+import org.mfsha.agent.workers.Workers;
 
 /**
  * Serves HTTP on threads with normal scheduling priority, one request per connection. Thread-safe.
@@ -66,10 +65,8 @@ public final class WebServer implements AutoCloseable {
     private final Supplier<Snapshot> source;
     private final StatusHistory statusHistory = new StatusHistory();
     private final Supplier<Optional<Snapshot>> snapshots;
-    private final ScheduledExecutorService collector = Executors.newSingleThreadScheduledExecutor(
-            task -> Thread.ofPlatform().daemon().name("http-collector").unstarted(task));
-    private final ScheduledThreadPoolExecutor timeouts = new ScheduledThreadPoolExecutor(
-            1, task -> Thread.ofPlatform().daemon().name("http-timeouts").unstarted(task));
+    private final ScheduledExecutorService collector = Workers.scheduler("http-collector");
+    private final ScheduledThreadPoolExecutor timeouts = Workers.scheduler("http-timeouts");
     private final CountDownLatch closed = new CountDownLatch(1);
     private final ConnectionQuota quota = new ConnectionQuota(MAX_CONNECTIONS, this::isNode);
     private final Set<Socket> admitted = new HashSet<>();
@@ -87,7 +84,6 @@ public final class WebServer implements AutoCloseable {
     public WebServer(Config config, Supplier<Snapshot> source) {
         this.config = config.http();
         this.source = source;
-        timeouts.setRemoveOnCancelPolicy(true);
         this.snapshots = new SnapshotCache(source::get, collector, System::nanoTime)::get;
         this.routes = routes(config);
         this.cluster = config.cluster();
@@ -135,7 +131,7 @@ public final class WebServer implements AutoCloseable {
         if (config.isEnabled()) {
             var _ = collector.scheduleWithFixedDelay(
                     this::recordHistory, 0, HISTORY_INTERVAL_SECONDS, TimeUnit.SECONDS);
-            Thread.ofPlatform().daemon().name("http-accept").start(this::listen);
+            Workers.start("http-accept", Workers.Priority.NORMAL, this::listen);
         }
     }
 
@@ -160,9 +156,6 @@ public final class WebServer implements AutoCloseable {
 
     /** Runs the accept thread. The worker threads are created from this thread and inherit its scheduling priority. */
     private void listen() {
-        ProcessProtection.resetThreadPriority()
-                .ifPresent(error -> LOG.log(
-                        Level.WARNING, "could not lower the scheduling priority of the HTTP threads: {0}", error));
         var address = new InetSocketAddress(config.address(), config.port());
         try {
             do {
@@ -189,7 +182,7 @@ public final class WebServer implements AutoCloseable {
                         THREAD_KEEP_ALIVE_SECONDS,
                         TimeUnit.SECONDS,
                         new SynchronousQueue<>(),
-                        task -> Thread.ofPlatform().daemon().name("http").unstarted(task))) {
+                        Workers.factory("http", Workers.Priority.INHERITED))) {
             problems = List.of();
             listening = Optional.of(server);
             while (closed.getCount() > 0) {

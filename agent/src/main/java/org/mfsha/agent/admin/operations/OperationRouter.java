@@ -15,6 +15,7 @@ import org.mfsha.agent.cluster.rpc.OperationType;
 import org.mfsha.agent.cluster.rpc.Wire;
 import org.mfsha.agent.cluster.transport.RemoteException;
 import org.mfsha.agent.replication.LogFetchClient;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 
 /**
@@ -82,7 +83,7 @@ public final class OperationRouter {
         }
         String line = new String(body.readAllBytes(), StandardCharsets.UTF_8);
         var interim = new InterimOutput(response);
-        Thread.ofVirtual().name("operation-keep-alive").start(interim::sendKeepAlives);
+        Workers.startVirtual("operation-keep-alive", interim::sendKeepAlives);
         byte[] reply;
         try {
             reply = forwarded.execute(line, interim::send);

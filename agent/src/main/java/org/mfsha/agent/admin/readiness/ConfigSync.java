@@ -33,6 +33,7 @@ import org.mfsha.agent.config.SharedConfig;
 import org.mfsha.agent.master.ConfigStore;
 import org.mfsha.agent.master.ExportAccounts;
 import org.mfsha.agent.master.MasterLauncher;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 import org.mfsha.linux.BootClock;
 
@@ -264,7 +265,7 @@ public final class ConfigSync {
      */
     private static List<String> withKeepAlive(Callable<List<String>> work, OutputStream response) throws IOException {
         var task = new FutureTask<>(work);
-        Thread.ofVirtual().name("config-request").start(task);
+        Workers.startVirtual("config-request", task);
         for (long seconds = 0; seconds < TIMEOUT.toSeconds(); seconds++) {
             try {
                 return task.get(1, TimeUnit.SECONDS);

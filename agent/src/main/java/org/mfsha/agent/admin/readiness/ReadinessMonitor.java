@@ -26,6 +26,7 @@ import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.storage.DurableFile;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.config.MasterPorts;
@@ -91,7 +92,7 @@ public final class ReadinessMonitor implements AutoCloseable {
     }
 
     private void repeat(String name, Check check) {
-        Thread.ofPlatform().daemon().name(name).start(() -> {
+        Workers.start(name, () -> {
             String lastFailure = "";
             try {
                 do {

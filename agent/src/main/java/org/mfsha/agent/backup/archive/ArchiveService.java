@@ -12,7 +12,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -22,8 +21,8 @@ import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ArchiveConfig;
 import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
-import org.mfsha.linux.ProcessProtection;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ReplicaDir;
@@ -49,13 +48,7 @@ public final class ArchiveService implements AutoCloseable {
     private final Quarantine quarantine;
     private final Pruner pruner;
     private final CountDownLatch closed = new CountDownLatch(1);
-    private final ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor(task ->
-            Thread.ofPlatform().daemon().name("archive").unstarted(() -> {
-                ProcessProtection.lowerThreadPriority()
-                        .ifPresent(error -> LOG.log(
-                                Level.WARNING, "could not lower the priority of the archive thread: {0}", error));
-                task.run();
-            }));
+    private final ScheduledExecutorService executor = Workers.scheduler("archive", Workers.Priority.LOWEST);
     private Optional<PolledPosition> previousPosition = Optional.empty();
     private Optional<Branch> branch = Optional.empty(); // the cluster's branch, as last known to this node
     private long lastCompleteSeconds; // when the archive last contained every entry, in seconds since 1970

@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -21,7 +20,7 @@ import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Verification;
 import org.mfsha.agent.storage.progress.Progress;
-import org.mfsha.linux.ProcessProtection;
+import org.mfsha.agent.workers.Workers;
 
 /**
  * Runs replica verifications periodically and on demand, one at a time, on a thread with the lowest CPU priority.
@@ -38,13 +37,7 @@ public final class VerifyService implements AutoCloseable {
     private final VerificationLog log;
     private final Progress progress;
     private volatile long intervalMillis;
-    private final ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor(task ->
-            Thread.ofPlatform().daemon().name("verify").unstarted(() -> {
-                ProcessProtection.lowerThreadPriority()
-                        .ifPresent(error -> LOG.log(
-                                Level.WARNING, "could not lower the priority of the verification thread: {0}", error));
-                task.run();
-            }));
+    private final ScheduledExecutorService executor = Workers.scheduler("verify", Workers.Priority.LOWEST);
 
     private Run current = new Run(0, new CompletableFuture<>());
     /** Retained because a caller may still poll for its result after the next run has started. */

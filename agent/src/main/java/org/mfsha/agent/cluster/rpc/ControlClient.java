@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.mfsha.agent.cluster.rpc.ControlException.Kind;
+import org.mfsha.agent.workers.Workers;
 
 /** Sends requests to the local agent through its control socket. Thread-safe. */
 public final class ControlClient {
@@ -39,7 +40,7 @@ public final class ControlClient {
      */
     public <Q extends Record, R> R request(OperationType<Q, R> type, Q request, Caller caller) throws ControlException {
         try (SocketChannel channel = connect()) {
-            Thread timeoutThread = Thread.ofVirtual().start(() -> closeAfterTimeout(channel));
+            Thread timeoutThread = Workers.startVirtual("control-timeout", () -> closeAfterTimeout(channel));
             try {
                 Channels.newOutputStream(channel).write(Wire.request(type, request, caller));
                 return Wire.readReply(type, Channels.newInputStream(channel), caller);

@@ -15,6 +15,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.mfsha.agent.workers.Workers;
 
 /**
  * Serves CLI requests on a Unix domain socket until closed. Handles at most 16 connections concurrently, each with a
@@ -46,14 +47,8 @@ public final class ControlServer implements AutoCloseable {
         this.operations = operations;
         this.operationTimeout = operationTimeout;
         this.listener = ControlSocket.bind(path);
-        this.timer = new ScheduledThreadPoolExecutor(
-                1,
-                task -> Thread.ofPlatform()
-                        .name("mfsha-control-deadlines")
-                        .daemon()
-                        .unstarted(task));
-        timer.setRemoveOnCancelPolicy(true);
-        Thread.ofPlatform().name("mfsha-control").daemon().start(this::accept);
+        this.timer = Workers.scheduler("mfsha-control-deadlines");
+        Workers.start("mfsha-control", this::accept);
     }
 
     @Override
@@ -68,7 +63,7 @@ public final class ControlServer implements AutoCloseable {
             try {
                 SocketChannel connection = listener.accept();
                 if (slots.tryAcquire()) {
-                    Thread.ofVirtual().name("mfsha-command").start(() -> serve(connection));
+                    Workers.startVirtual("mfsha-command", () -> serve(connection));
                 } else {
                     connection.close();
                 }

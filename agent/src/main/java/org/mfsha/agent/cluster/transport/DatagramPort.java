@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import org.mfsha.agent.cluster.crypto.DatagramSecurity;
+import org.mfsha.agent.workers.Workers;
 
 /**
  * The UDP socket at one of this node's addresses, and its receiving thread. If the socket fails or the address is not
@@ -28,8 +29,7 @@ final class DatagramPort implements AutoCloseable {
     private final Runnable onOpen;
     private final Receiver receiver;
     private final CountDownLatch closed = new CountDownLatch(1);
-    private final Thread thread =
-            Thread.ofPlatform().name("mfsha-datagrams").daemon().unstarted(this::run);
+    private final Thread thread = Workers.unstarted("mfsha-datagrams", this::run);
     private volatile Optional<DatagramChannel> channel = Optional.empty();
     private volatile Optional<Selector> selector = Optional.empty();
     private volatile Optional<String> socketError = Optional.of("not opened yet");

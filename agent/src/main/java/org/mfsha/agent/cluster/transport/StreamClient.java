@@ -9,12 +9,13 @@ import java.net.SocketTimeoutException;
 import java.security.SecureRandom;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import org.mfsha.agent.cluster.crypto.ClusterKey;
+import org.mfsha.agent.workers.Workers;
 
 /** Sends requests to other agents over TCP, with one connection per request. Thread-safe. */
 public final class StreamClient implements AutoCloseable {
     private final Handshake handshake;
     private final StreamLimits limits;
-    private final ScheduledThreadPoolExecutor timer = Timers.create("mfsha-request-deadlines");
+    private final ScheduledThreadPoolExecutor timer = Workers.scheduler("mfsha-request-deadlines");
 
     /** @param self this node's name */
     public StreamClient(String self, ClusterKey key, StreamLimits limits) {

@@ -19,6 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.mfsha.agent.cluster.crypto.ClusterKey;
 import org.mfsha.agent.cluster.crypto.DropReason;
+import org.mfsha.agent.workers.Workers;
 
 /**
  * Serves requests from other agents over TCP. Each connection runs on its own virtual thread. The listening socket is
@@ -68,8 +69,8 @@ public final class StreamServer implements AutoCloseable {
         this.isNode = isNode;
         this.quota = new ConnectionQuota(limits.maxUnauthenticated(), isNode);
         this.requestPermits = new Semaphore(limits.maxConnections());
-        this.timer = Timers.create("mfsha-stream-deadlines");
-        this.acceptor = Thread.ofPlatform().name("mfsha-streams").daemon().unstarted(this::run);
+        this.timer = Workers.scheduler("mfsha-stream-deadlines");
+        this.acceptor = Workers.unstarted("mfsha-streams", this::run);
         acceptor.start();
     }
 
@@ -138,7 +139,7 @@ public final class StreamServer implements AutoCloseable {
             return;
         }
         connections.add(socket);
-        Thread.ofVirtual().name("mfsha-stream").start(() -> serve(socket));
+        Workers.startVirtual("mfsha-stream", () -> serve(socket));
     }
 
     private void serve(Socket socket) {

@@ -1,0 +1,111 @@
+package org.mfsha.agent.workers;
+
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.Optional;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import org.mfsha.linux.ProcessProtection;
+
+/**
+ * Creates the agent's threads. Every thread has a name, and none keeps the process alive. Thread-safe.
+ *
+ * <p>An uncaught exception goes to the default handler, which in the daemon is {@code runtime.ThreadFailures}. The
+ * choice of thread determines the consequence:
+ *
+ * <ul>
+ *   <li>A platform thread runs a task that the agent depends on. Its failure terminates the agent.
+ *   <li>A virtual thread runs a single piece of work, such as a request. Its failure is reported as a problem.
+ * </ul>
+ *
+ * <p>An executor stores the exception of a task in its future instead. A task whose future is not read must therefore
+ * handle its exceptions, or be started with {@link #repeat}.
+ */
+public final class Workers {
+    private static final Logger LOG = System.getLogger(Workers.class.getName());
+
+    /** The scheduling priority of a platform thread, and of the threads and processes that it starts. */
+    public enum Priority {
+        /** The priority of the starting thread, which is usually the raised priority of the daemon. */
+        INHERITED,
+        /** The priority of ordinary processes, for work that clients or the operator's programs cause. */
+        NORMAL,
+        /** The lowest priority, for work that must not slow down mfsmaster. */
+        LOWEST
+    }
+
+    private Workers() {}
+
+    /** Starts a platform thread. */
+    public static Thread start(String name, Runnable task) {
+        return start(name, Priority.INHERITED, task);
+    }
+
+    /** Starts a platform thread with the given priority. */
+    public static Thread start(String name, Priority priority, Runnable task) {
+        Thread thread = factory(name, priority).newThread(task);
+        thread.start();
+        return thread;
+    }
+
+    /** Creates a platform thread without starting it. */
+    public static Thread unstarted(String name, Runnable task) {
+        return factory(name, Priority.INHERITED).newThread(task);
+    }
+
+    /** Starts a virtual thread. */
+    public static Thread startVirtual(String name, Runnable task) {
+        return Thread.ofVirtual().name(name).start(task);
+    }
+
+    /** Returns a factory of platform threads. A thread that cannot change its priority logs a warning and runs. */
+    public static ThreadFactory factory(String name, Priority priority) {
+        return task -> Thread.ofPlatform().daemon().name(name).unstarted(() -> {
+            setPriority(priority)
+                    .ifPresent(error ->
+                            LOG.log(Level.WARNING, "could not lower the priority of thread {0}: {1}", name, error));
+            task.run();
+        });
+    }
+
+    /** Changes the priority of the calling thread, and returns the error if that fails. */
+    private static Optional<String> setPriority(Priority priority) {
+        return switch (priority) {
+            case INHERITED -> Optional.empty();
+            case NORMAL -> ProcessProtection.resetThreadPriority();
+            case LOWEST -> ProcessProtection.lowerThreadPriority();
+        };
+    }
+
+    /** Creates an executor with one platform thread, which starts when the first task is scheduled. */
+    public static ScheduledThreadPoolExecutor scheduler(String name) {
+        return scheduler(name, Priority.INHERITED);
+    }
+
+    /** Creates an executor with one platform thread of the given priority. */
+    public static ScheduledThreadPoolExecutor scheduler(String name, Priority priority) {
+        var executor = new ScheduledThreadPoolExecutor(1, factory(name, priority));
+        executor.setRemoveOnCancelPolicy(true); // Most timeouts are cancelled long before they are due.
+        return executor;
+    }
+
+    /**
+     * Runs a task now and then periodically, until the executor is shut down. An exception of the task counts as an
+     * uncaught exception of the executor's thread; otherwise the executor would silently cancel the task.
+     *
+     * @param intervalMillis the time between the end of one run and the start of the next
+     */
+    public static void repeat(ScheduledExecutorService executor, long intervalMillis, Runnable task) {
+        Runnable reported = () -> {
+            try {
+                task.run();
+            } catch (RuntimeException | Error e) {
+                Thread thread = Thread.currentThread();
+                thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
+            }
+        };
+        var _ = executor.scheduleWithFixedDelay(reported, 0, intervalMillis, TimeUnit.MILLISECONDS);
+    }
+}
