@@ -130,7 +130,8 @@ $(HOME_DIR)/mfsha.aot: $(HOME_DIR)/classpath bin/mfsha
 	@MFSHA_JAVA_OPTIONS="-XX:AOTCacheOutput=$(CURDIR)/$@" bin/mfsha warm-up >build/aot.log 2>&1 \
 	    || { cat build/aot.log >&2; echo "make: could not create the AOT cache; mfsha will start more slowly" >&2; }
 
-$(DEB): $(HOME_DIR)/classpath bin/mfsha $(wildcard guard/*.* guard/*/*) README.md $(shell find docs packaging -type f)
+$(DEB): $(HOME_DIR)/classpath bin/mfsha $(wildcard guard/*.* guard/*/*) README.md $(shell find docs packaging -type f) \
+        $(wildcard agent/src/test/java/org/mfsha/agent/cli/manual/*)
 	@echo "make: packaging"
 	@COMPRESSION=$(COMPRESSION) packaging/build deb
 	@touch $@

@@ -69,8 +69,8 @@ public final class Cli {
         return command.getClass().getAnnotation(Command.class).name();
     }
 
-    /** Returns the command line model with all subcommands registered. */
-    static CommandLine withAllCommands(Daemon daemon) {
+    /** Returns the command line model with all subcommands registered, for generating the manual pages. */
+    public static CommandLine withAllCommands(Daemon daemon) {
         return commandLine(commands(daemon));
     }
 
@@ -105,8 +105,7 @@ public final class Cli {
                 new RestoreCommand(),
                 new KeygenCommand(),
                 new VersionCommand(),
-                new WarmUpCommand(daemon),
-                new ManualCommand(() -> withAllCommands(daemon)));
+                new WarmUpCommand(daemon));
     }
 
     private static int reportFailure(Exception e, CommandLine command) {

@@ -128,7 +128,6 @@ final class ArchitectureTest {
                 .that()
                 .resideInAnyPackage(
                         "..agent.cli",
-                        "..agent.cli.manual",
                         "..agent.config",
                         "..agent.admin.http",
                         "..agent.cluster.rpc",

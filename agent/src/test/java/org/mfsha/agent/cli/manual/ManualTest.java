@@ -1,10 +1,8 @@
-package org.mfsha.agent.cli;
+package org.mfsha.agent.cli.manual;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,19 +22,8 @@ final class ManualTest {
     private Path directory;
 
     @BeforeEach
-    void generateFiles() {
-        var err = new StringWriter();
-        int exit = Cli.run(
-                _ -> ExitStatus.OK,
-                new PrintWriter(new StringWriter()),
-                new PrintWriter(err, true),
-                "manual",
-                "--config",
-                EXAMPLE.toString(),
-                "--date",
-                "2026-11-26",
-                directory.toString());
-        assertThat(exit).as(err.toString()).isZero();
+    void generateFiles() throws IOException {
+        ManualPages.write(EXAMPLE, new ManFooter("1.0", "2026-11-26"), directory);
     }
 
     private String output(String... command) throws IOException {
@@ -65,7 +52,7 @@ final class ManualTest {
                 .contains(
                         "mfsha archive list ", "mfsha restore ", "--into DIR", "(default: 1h)", "mfsha external-check")
                 .contains("the cluster has no leader")
-                .doesNotContain("warm-up", "mfsha manual", "[-h]");
+                .doesNotContain("warm-up", "[-h]");
     }
 
     @Test
