@@ -1,10 +1,78 @@
 package org.mfsha.agent.cli;
 
+import java.util.concurrent.Callable;
+import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.config.Node;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 @Command(
         name = "member",
         description = "Add or remove a node without interrupting the service.",
         synopsisSubcommandLabel = "COMMAND",
-        subcommands = {MemberAddCommand.class, MemberRemoveCommand.class})
-final class MemberCommand {}
+        subcommands = {MemberCommand.Add.class, MemberCommand.Remove.class})
+final class MemberCommand {
+    @Command(
+            name = "add",
+            description =
+                    "Add a node to the cluster. Its agent must already be running; set up the host with `mfsha invite --for NAME=ADDRESS | ssh root@HOST mfsha join`. Clients are not affected. mfsha.cfg is updated on every node. If the command fails, it is safe to run it again. The same command adds or removes additional addresses of an existing node.")
+    static final class Add implements Callable<Integer> {
+        @Mixin
+        private AgentOptions agent;
+
+        @Mixin
+        private MemberOptions memberOptions;
+
+        @Parameters(
+                paramLabel = "NAME=ADDRESS",
+                description =
+                        "name and address of the new node (NAME@ADDRESS is also accepted); separate multiple addresses with +")
+        private String node;
+
+        @Option(
+                names = "--witness",
+                description = "add the node as a witness, which only votes, instead of as a candidate")
+        private boolean witness;
+
+        @Spec
+        private CommandSpec spec;
+
+        @Override
+        public Integer call() throws CommandException {
+            Node added = MemberOptions.parseNode(spec, node, witness);
+            var request =
+                    new Api.AddMember(added.name(), added.addresses().toString(), witness, memberOptions.dryRun());
+            agent.executeWithProgress(spec.commandLine().getOut(), Api.MEMBER_ADD, request, MemberOptions.TIMEOUT);
+            return ExitStatus.OK;
+        }
+    }
+
+    @Command(
+            name = "remove",
+            description =
+                    "Remove a node from the cluster. The node may be running or permanently lost. To remove the leader, run `mfsha switchover` first. Clients are not affected. If the command fails, it is safe to run it again.")
+    static final class Remove implements Callable<Integer> {
+        @Mixin
+        private AgentOptions agent;
+
+        @Mixin
+        private MemberOptions memberOptions;
+
+        @Parameters(paramLabel = "NAME", description = "name of the node to remove")
+        private String node;
+
+        @Spec
+        private CommandSpec spec;
+
+        @Override
+        public Integer call() throws CommandException {
+            var request = new Api.RemoveMember(node, memberOptions.dryRun());
+            agent.executeWithProgress(spec.commandLine().getOut(), Api.MEMBER_REMOVE, request, MemberOptions.TIMEOUT);
+            return ExitStatus.OK;
+        }
+    }
+}

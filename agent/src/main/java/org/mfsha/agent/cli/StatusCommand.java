@@ -52,7 +52,7 @@ final class StatusCommand implements Callable<Integer> {
     public Integer call() throws CommandException, InterruptedException {
         PrintWriter out = spec.commandLine().getOut();
         Optional<Terminal> terminal = Terminal.ofOutput();
-        AnsiStyle style = ColorSupport.detect(terminal.isPresent(), System.getenv());
+        AnsiStyle style = AnsiStyle.detect(terminal.isPresent(), System.getenv());
         if (watch) {
             return watch(out, terminal, style);
         }

@@ -2,9 +2,11 @@ package org.mfsha.agent.cli;
 
 import java.io.PrintWriter;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
@@ -26,6 +28,12 @@ final class StepDownCommand implements Callable<Integer> {
 
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
+    /**
+     * The roles in which a node only follows the leader. In every other role its mfsmaster is serving, is about to
+     * serve, or may resume serving.
+     */
+    private static final List<String> PASSIVE_ROLES = List.of("standby", "rebuilding", "maintenance", "witness");
+
     @Mixin
     private AgentOptions agent;
 
@@ -45,7 +53,7 @@ final class StepDownCommand implements Callable<Integer> {
             awaitRestartPermit(out, deadline); // The new leader has to grant the permit again.
             status = status();
         }
-        Optional<String> blocker = StepDownCheck.blocker(status);
+        Optional<String> blocker = blocker(status);
         if (blocker.isPresent()) {
             throw new CommandException(ExitStatus.FAILED, blocker.get());
         }
@@ -96,5 +104,28 @@ final class StepDownCommand implements Callable<Integer> {
 
     private Status status() throws CommandException {
         return agent.request(Api.STATUS, Api.EMPTY, STATUS_TIMEOUT);
+    }
+
+    /**
+     * Returns the reason why the agent must not be stopped now. It can be stopped if its node is not serving and is not
+     * needed for an imminent takeover.
+     */
+    private static Optional<String> blocker(Status status) {
+        NodeStatus self = status.nodes().stream()
+                .filter(node -> node.name().equals(status.node()))
+                .findFirst()
+                .orElseThrow(
+                        () -> new IllegalArgumentException("the status reply does not include the node that sent it"));
+        if (status.pause().isPresent()) {
+            return Optional.of(
+                    "failover is paused, so no agent should be restarted; run `mfsha resume` to end the pause");
+        }
+        if (!PASSIVE_ROLES.contains(self.role())) {
+            return Optional.of(self.name() + " cannot be restarted safely while its role is " + self.role());
+        }
+        return status.leader().isEmpty() && self.hot()
+                ? Optional.of("the cluster has no leader, and " + self.name()
+                        + " is a hot standby that may have to take over")
+                : Optional.empty();
     }
 }

@@ -84,11 +84,11 @@ final class LiveViewTest {
     @Test
     void usesColorsOnlyOnCapableTerminalWithoutNoColor() {
         Map<String, String> environment = Map.of("TERM", "xterm");
-        assertThat(ColorSupport.detect(true, environment)).isEqualTo(AnsiStyle.COLORED);
-        assertThat(ColorSupport.detect(false, environment)).isEqualTo(AnsiStyle.PLAIN);
-        assertThat(ColorSupport.detect(true, Map.of("TERM", "xterm", "NO_COLOR", "1")))
+        assertThat(AnsiStyle.detect(true, environment)).isEqualTo(AnsiStyle.COLORED);
+        assertThat(AnsiStyle.detect(false, environment)).isEqualTo(AnsiStyle.PLAIN);
+        assertThat(AnsiStyle.detect(true, Map.of("TERM", "xterm", "NO_COLOR", "1")))
                 .isEqualTo(AnsiStyle.PLAIN);
-        assertThat(ColorSupport.detect(true, Map.of("TERM", "dumb"))).isEqualTo(AnsiStyle.PLAIN);
+        assertThat(AnsiStyle.detect(true, Map.of("TERM", "dumb"))).isEqualTo(AnsiStyle.PLAIN);
     }
 
     private static Status status() {

@@ -14,19 +14,35 @@ final class Health {
 
     private static final String CANDIDATE = "candidate";
 
+    /**
+     * The result of a health check.
+     *
+     * @param passed whether the node passed the check
+     * @param message a one-sentence explanation, sent as the response body
+     */
+    record Result(boolean passed, String message) {
+        static Result pass(String message) {
+            return new Result(true, message);
+        }
+
+        static Result fail(String message) {
+            return new Result(false, message);
+        }
+    }
+
     private Health() {}
 
     /** Checks that this node is the leader and its mfsmaster is serving. */
-    static HealthResult leader(Snapshot snapshot) {
+    static Result leader(Snapshot snapshot) {
         Status status = snapshot.status();
         if (snapshot.isServing()) {
-            return HealthResult.pass(status.node() + " is the leader and is serving, epoch " + status.epoch());
+            return Result.pass(status.node() + " is the leader and is serving, epoch " + status.epoch());
         }
         if (snapshot.isLeader()) {
-            return HealthResult.fail(
+            return Result.fail(
                     status.node() + " is the leader, but is not serving because its lease has expired");
         }
-        return HealthResult.fail(status.node() + " is not serving; "
+        return Result.fail(status.node() + " is not serving; "
                 + status.leader()
                         .map(leader -> "the leader is " + leader)
                         .orElseGet(() -> "the cluster has no leader: "
@@ -38,50 +54,50 @@ final class Health {
      *
      * @param maxLag the maximum allowed lag in changelog entries; empty for no maximum
      */
-    static HealthResult standby(Snapshot snapshot, Optional<Long> maxLag) {
+    static Result standby(Snapshot snapshot, Optional<Long> maxLag) {
         NodeStatus self = snapshot.self();
         if (!self.kind().equals(CANDIDATE)) {
-            return HealthResult.fail(self.name() + " is a witness");
+            return Result.fail(self.name() + " is a witness");
         }
         if (snapshot.isLeader()) {
-            return HealthResult.fail(self.name() + " is the leader");
+            return Result.fail(self.name() + " is the leader");
         }
         if (!snapshot.isHotStandby()) {
-            return HealthResult.fail(self.name() + " is not ready to take over: "
+            return Result.fail(self.name() + " is not ready to take over: "
                     + self.notReadyReason().orElse("its role is " + self.role()));
         }
         if (maxLag.isEmpty()) {
-            return HealthResult.pass(self.name() + " is a hot standby");
+            return Result.pass(self.name() + " is a hot standby");
         }
         if (self.lagEntries().isEmpty()) {
-            return HealthResult.fail(
+            return Result.fail(
                     self.name() + " is a hot standby, but its lag is unknown because no leader is reachable");
         }
         long lag = self.lagEntries().get();
-        return new HealthResult(
+        return new Result(
                 lag <= maxLag.get(),
                 self.name() + " is a hot standby with a lag of " + lag + " changelog entries; the maximum is "
                         + maxLag.get());
     }
 
     /** Checks that this node is a witness and can reach a quorum. */
-    static HealthResult witness(Snapshot snapshot) {
+    static Result witness(Snapshot snapshot) {
         NodeStatus self = snapshot.self();
         if (self.kind().equals(CANDIDATE)) {
-            return HealthResult.fail(self.name() + " is a candidate");
+            return Result.fail(self.name() + " is a candidate");
         }
         int nodes = snapshot.status().nodes().size();
         long reachable =
                 snapshot.status().nodes().stream().filter(NodeStatus::reachable).count();
-        return new HealthResult(
+        return new Result(
                 reachable > nodes / 2,
                 self.name() + " is a witness and can reach " + reachable + " of " + nodes + " nodes");
     }
 
     /** Checks that this node can persist votes and is fulfilling its role as leader, hot standby or witness. */
-    static HealthResult ready(Snapshot snapshot, Optional<Long> maxLag) {
+    static Result ready(Snapshot snapshot, Optional<Long> maxLag) {
         if (snapshot.diskProblem().isPresent()) {
-            return HealthResult.fail(snapshot.diskProblem().get());
+            return Result.fail(snapshot.diskProblem().get());
         }
         if (!snapshot.self().kind().equals(CANDIDATE)) {
             return witness(snapshot);
@@ -90,10 +106,10 @@ final class Health {
     }
 
     /** Checks that the agent's core thread is running, regardless of the state of the cluster. */
-    static HealthResult alive(Snapshot snapshot) {
+    static Result alive(Snapshot snapshot) {
         return snapshot.coreIdleMillis() < STALL_TIMEOUT_MILLIS
-                ? HealthResult.pass("the agent on " + snapshot.status().node() + " is running")
-                : HealthResult.fail(
+                ? Result.pass("the agent on " + snapshot.status().node() + " is running")
+                : Result.fail(
                         "the core thread of the agent on " + snapshot.status().node() + " has been stalled for "
                                 + snapshot.coreIdleMillis() / 1_000 + " s; check the disk and the agent's log");
     }

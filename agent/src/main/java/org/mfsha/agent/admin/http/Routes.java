@@ -59,9 +59,9 @@ final class Routes {
         };
     }
 
-    private Response check(Function<Snapshot, HealthResult> health) {
+    private Response check(Function<Snapshot, Health.Result> health) {
         return withSnapshot(snapshot -> {
-            HealthResult result = health.apply(snapshot);
+            Health.Result result = health.apply(snapshot);
             return Response.text(result.passed() ? Response.OK : Response.UNAVAILABLE, result.message());
         });
     }

@@ -1,5 +1,6 @@
 package org.mfsha.agent.cluster.status;
 
+import java.util.Map;
 import java.util.regex.Pattern;
 
 /** Highlights terminal output with ANSI escape sequences. Color is never the only carrier of information. */
@@ -42,5 +43,12 @@ public enum AnsiStyle {
     /** Returns the display width of the text in columns, ignoring escape sequences. */
     public static int width(String text) {
         return ESCAPE_SEQUENCES.matcher(text).replaceAll("").length();
+    }
+
+    /** Enables colors if the output is a terminal that supports them and {@code NO_COLOR} is not set (no-color.org). */
+    public static AnsiStyle detect(boolean terminal, Map<String, String> environment) {
+        boolean disabled = !environment.getOrDefault("NO_COLOR", "").isEmpty()
+                || environment.getOrDefault("TERM", "dumb").equals("dumb");
+        return terminal && !disabled ? COLORED : PLAIN;
     }
 }

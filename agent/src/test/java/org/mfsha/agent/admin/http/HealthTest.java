@@ -8,12 +8,12 @@ import org.junit.jupiter.api.Test;
 final class HealthTest {
     private static final Optional<Long> NO_LAG_LIMIT = Optional.empty();
 
-    private static void assertHealthy(HealthResult result, String reason) {
-        assertThat(result).isEqualTo(HealthResult.pass(reason));
+    private static void assertHealthy(Health.Result result, String reason) {
+        assertThat(result).isEqualTo(Health.Result.pass(reason));
     }
 
-    private static void assertUnhealthy(HealthResult result, String reason) {
-        assertThat(result).isEqualTo(HealthResult.fail(reason));
+    private static void assertUnhealthy(Health.Result result, String reason) {
+        assertThat(result).isEqualTo(Health.Result.fail(reason));
     }
 
     @Test
