@@ -28,6 +28,9 @@ final class ArchiveListCommand implements Callable<Integer> {
     @Mixin
     private ArchiveOptions archiveOptions;
 
+    @Mixin
+    private EpochOption epochOption;
+
     @Option(names = "--json", description = "print the output as JSON")
     private boolean json;
 
@@ -40,7 +43,7 @@ final class ArchiveListCommand implements Callable<Integer> {
     }
 
     private int list(Catalogue catalogue) throws IOException {
-        Timeline timeline = catalogue.timelineEndingAt(archiveOptions.epoch());
+        Timeline timeline = epochOption.timelineOf(catalogue);
         PrintWriter out = spec.commandLine().getOut();
         if (json) {
             out.println(JSON.std.with(JSON.Feature.PRETTY_PRINT_OUTPUT).asString(toJson(catalogue, timeline)));

@@ -32,20 +32,9 @@ final class ArchiveOptions {
             description = "read from a copy of an archive or of an entire DATA_PATH (default: this node's DATA_PATH)")
     private Optional<Path> from = Optional.empty();
 
-    @Option(
-            names = "--epoch",
-            paramLabel = "EPOCH",
-            description =
-                    "use the history that ends with this epoch, including all entries written by its leader, even those lost in a takeover (default: the latest epoch)")
-    private Optional<Long> epoch = Optional.empty();
-
     /** An action that reads the archive through its catalogue. */
     interface CatalogueAction<T> {
         T apply(Catalogue catalogue) throws IOException, InterruptedException;
-    }
-
-    Optional<Long> epoch() {
-        return epoch;
     }
 
     /**

@@ -50,6 +50,9 @@ final class RestoreCommand implements Callable<Integer> {
     @Mixin
     private ArchiveOptions archiveOptions;
 
+    @Mixin
+    private EpochOption epochOption;
+
     @Option(
             names = "--into",
             required = true,
@@ -77,7 +80,7 @@ final class RestoreCommand implements Callable<Integer> {
         spec.commandLine().getErr().flush();
         var progress = new Progress();
         try (ProgressBar progressBar = ProgressBar.start(spec.commandLine(), progress::format)) {
-            Timeline timeline = catalogue.timelineEndingAt(archiveOptions.epoch());
+            Timeline timeline = epochOption.timelineOf(catalogue);
             printNextSteps(
                     new Restorer(master, progressBar::println, progress)
                             .skipping(skipped)
