@@ -97,9 +97,8 @@ final class InheritedLocks {
             var lock = new Lock(write, possibleOwners, now + writerNanos, now);
             byChunk.put(write.chunkId(), lock);
             if (write.isLocated()) {
-                bySlot.put(
-                        lock.slot(),
-                        lock); // If two locks have the same position, the later one is for the file's current chunk.
+                // If two locks have the same position, the later one is for the file's current chunk.
+                bySlot.put(lock.slot(), lock);
             }
         }
     }
@@ -195,6 +194,7 @@ final class InheritedLocks {
 
     /**
      * Drops the possible owners and the locks that have timed out.
+     *
      * @param registration the progress of chunk registration. Until it has finished, a lock is kept unless it blocks a request:
      *     the master deletes a new chunk that is unlocked and unregistered (chunks.c, chunk_fileloop_task), although
      *     its owner may request it again
@@ -226,8 +226,7 @@ final class InheritedLocks {
     boolean affects(long inode) {
         return stalled.affects(inode)
                 || byChunk.values().stream()
-                        .anyMatch(lock -> !lock.possibleOwners.isEmpty()
-                                && (!lock.write.isLocated() || lock.write.inode() == inode));
+                        .anyMatch(lock -> !lock.possibleOwners.isEmpty() && lock.write.mayAffect(inode));
     }
 
     Stream<String> describe() {

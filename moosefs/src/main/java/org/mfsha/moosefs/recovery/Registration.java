@@ -47,6 +47,7 @@ public final class Registration {
 
     /**
      * The state of registration. Immutable. The flags from {@code writable} on never return to false.
+     *
      * @param chunkserverAbsent whether any known chunkserver is disconnected, even one that is not awaited because it is
      *     in maintenance or its host was lost
      * @param copiesRegistered the chunk copies registered with the master, counted up to each chunk's goal

@@ -74,7 +74,7 @@ final class StalledWriters {
 
     /** Returns whether a stalled client may have unwritten data for the file. */
     boolean affects(long inode) {
-        return writes.stream().anyMatch(stalled -> !stalled.write.isLocated() || stalled.write.inode() == inode);
+        return writes.stream().anyMatch(stalled -> stalled.write.mayAffect(inode));
     }
 
     Stream<String> describe() {

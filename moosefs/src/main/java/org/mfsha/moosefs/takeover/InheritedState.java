@@ -31,6 +31,11 @@ public final class InheritedState {
         public boolean isLocated() {
             return inode != 0;
         }
+
+        /** Returns whether this may be a write to the given file. */
+        public boolean mayAffect(long file) {
+            return !isLocated() || inode == file;
+        }
     }
 
     /**
