@@ -35,7 +35,16 @@ public final class ReadGate implements Gate {
      * @throws org.mfsha.linux.LinuxException if the kernel refuses, for example with EPERM
      */
     public static ReadGate open(Path path) throws IOException {
-        Fanotify events = Fanotify.watch(path); // Most likely to fail, so done first: nothing to clean up yet.
+        Fanotify events = Fanotify.watch(path);
+        try {
+            return start(path, events);
+        } catch (IOException | RuntimeException e) {
+            events.close(); // Otherwise reads of the file would stay blocked.
+            throw e;
+        }
+    }
+
+    private static ReadGate start(Path path, Fanotify events) throws IOException {
         FileChannel file = FileChannel.open(path, StandardOpenOption.READ);
         EventDescriptor wakeup = EventDescriptor.open();
         GateState state = new GateState();
