@@ -18,9 +18,12 @@ import org.mfsha.moosefs.config.MasterPorts;
 
 /** Builds the status that this node sends to its peers in heartbeats. Thread-safe. */
 final class HeartbeatBuilder {
+    /** Reported between the moment at which the replica becomes ready and the core's next sample of its status. */
+    private static final String BECOMING_READY = "the standby is becoming ready";
+
     private final CurrentView view;
     private final boolean candidate;
-    private final Optional<ReplicaController> replicaManager;
+    private final Optional<ReplicaController> replica;
     private final Optional<VirtualIpMonitor> virtualIpMonitor;
     private final Optional<Maintenance> maintenance;
     private final TakeoverHistory history;
@@ -40,7 +43,7 @@ final class HeartbeatBuilder {
             String self,
             MasterPorts ports,
             boolean candidate,
-            Optional<ReplicaController> replicaManager,
+            Optional<ReplicaController> replica,
             Optional<VirtualIpMonitor> virtualIpMonitor,
             Optional<Maintenance> maintenance,
             TakeoverHistory history) {
@@ -48,7 +51,7 @@ final class HeartbeatBuilder {
         this.self = self;
         this.ports = ports;
         this.candidate = candidate;
-        this.replicaManager = replicaManager;
+        this.replica = replica;
         this.virtualIpMonitor = virtualIpMonitor;
         this.maintenance = maintenance;
         this.history = history;
@@ -61,18 +64,23 @@ final class HeartbeatBuilder {
         boolean inMaintenance =
                 maintenanceReason.isPresent() && current.leading().isEmpty();
         Optional<String> ineligible = ineligibleReason(current);
+        boolean hot = current.localStatus().hot() && ineligible.isEmpty();
+        String notReadyReason = notReadyReason(maintenanceReason, ineligible);
+        if (candidate && !hot && notReadyReason.isEmpty() && current.leading().isEmpty()) {
+            notReadyReason = BECOMING_READY;
+        }
         return new PeerStatus(
                 (inMaintenance ? Role.MAINTENANCE : Role.of(current, candidate)).label(),
                 current.leader().isPresent() ? current.leaderEpoch() : 0,
                 current.localStatus().position(),
                 current.localStatus().metadataId(),
                 current.voterState().accepted().records().isEmpty()
-                        && replicaManager.map(ReplicaController::isBlank).orElse(true),
-                current.localStatus().hot() && ineligible.isEmpty(),
-                notReadyReason(maintenanceReason, ineligible),
+                        && replica.map(ReplicaController::isBlank).orElse(true),
+                hot,
+                notReadyReason,
                 virtualIpMonitor.map(VirtualIpMonitor::isAssignedWithLink).orElse(false),
                 virtualIpMonitor.map(VirtualIpMonitor::hardwareAddress).orElse(""),
-                replicaManager.map(ReplicaController::masterVersion).orElse(""),
+                replica.map(ReplicaController::masterVersion).orElse(""),
                 ports,
                 System.currentTimeMillis(),
                 current.leaseUntil()
@@ -85,8 +93,7 @@ final class HeartbeatBuilder {
      * Returns all reasons why this node cannot take over. For example, a node in maintenance mode may also be lagging.
      */
     private String notReadyReason(Optional<String> maintenanceReason, Optional<String> ineligible) {
-        Optional<String> dataReason = replicaManager
-                .map(ReplicaController::notReadyReason)
+        Optional<String> dataReason = replica.map(ReplicaController::notReadyReason)
                 .filter(reason -> !reason.isEmpty() && !maintenanceReason.equals(Optional.of(reason)))
                 .or(() -> ineligible);
         return Stream.of(maintenanceReason, dataReason)

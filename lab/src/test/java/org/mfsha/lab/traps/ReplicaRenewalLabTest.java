@@ -56,10 +56,11 @@ class ReplicaRenewalLabTest {
         Await.until("new replicas on " + standbys, Cluster.TIMEOUT, () -> {
             AgentStatus now = cluster.lab().agent(before.node()).status();
             // Until the leader's next heartbeat, a standby mistakes the step of all clocks for an offset of its own
-            // clock. The reason for that is cleared a moment before the standby is reported as hot again.
+            // clock.
             if (now.nodes().stream()
-                    .noneMatch(node ->
-                            node.hot() || node.notReadyReason().matches("|its clock .*|the node is degraded.*"))) {
+                    .noneMatch(node -> node.hot()
+                            || node.notReadyReason()
+                                    .matches("its clock .*|the node is degraded.*|.* becoming ready"))) {
                 statusesWithoutHotStandby.add(now.toString());
             }
             List<String> currentReplicas = replicasInUse(standbys);
