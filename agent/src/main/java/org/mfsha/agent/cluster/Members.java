@@ -175,8 +175,8 @@ public final class Members {
                 LOG.log(Level.ERROR, "could not write the new membership to the configuration file", e);
                 writeFailure = Optional.of(new Problem(
                         ProblemId.MEMBERSHIP_NOT_SAVED,
-                        file + " has an outdated membership and could not be updated ("
-                                + e.getMessage() + "): set " + configValues(current) + " in that file"));
+                        file + " has an outdated membership and could not be updated (" + e.getMessage() + "): set "
+                                + configValues(current) + " in that file"));
             }
         }
     }

@@ -173,10 +173,11 @@ public final class Network implements AutoCloseable {
         List<Problem> problems = new ArrayList<>();
         ClusterConfig cluster = members.cluster();
         if (!listenAddresses.equals(cluster.agentAddresses(cluster.self()))) {
-            problems.add(new Problem(
-                    ProblemId.ADDRESSES_CHANGED,
-                    "this node's addresses changed to " + cluster.self()
-                            + ", but its agent still listens on the old ones: run `mfsha step-down && systemctl restart mfsha`"));
+            problems.add(
+                    new Problem(
+                            ProblemId.ADDRESSES_CHANGED,
+                            "this node's addresses changed to " + cluster.self()
+                                    + ", but its agent still listens on the old ones: run `mfsha step-down && systemctl restart mfsha`"));
         }
         new TreeMap<>(transport.links()).forEach((name, links) -> {
             for (Link link : links.failed()) {

@@ -43,7 +43,8 @@ final class ConfigParser {
         return entries;
     }
 
-    private static void parseLine(Path file, int number, String line, Map<Key, Entry> entries, List<ConfigProblem> problems) {
+    private static void parseLine(
+            Path file, int number, String line, Map<Key, Entry> entries, List<ConfigProblem> problems) {
         Matcher matcher = DEFINITION.matcher(line);
         if (!matcher.matches()) {
             problems.add(new ConfigProblem(

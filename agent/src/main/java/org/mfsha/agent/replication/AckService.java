@@ -15,7 +15,7 @@ import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.transport.Link;
 import org.mfsha.agent.serving.AckSubscription;
 import org.mfsha.core.NodeId;
-import org.mfsha.core.replica.Leader;
+import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.linux.net.AckKey;
 import org.mfsha.linux.net.AckSender;
 
@@ -29,7 +29,7 @@ final class AckService {
 
     private final Network network;
     private final AckSender ackSender = new AckSender();
-    private Optional<Leader> followedLeader = Optional.empty();
+    private Optional<KnownLeader> followedLeader = Optional.empty();
     private Optional<CountDownLatch> subscription = Optional.empty();
 
     AckService(Network network) {
@@ -45,7 +45,7 @@ final class AckService {
      * Sets the leader that this standby follows, or none. Resets the acknowledged version, which is not valid for any
      * other leader.
      */
-    synchronized void follow(Optional<Leader> leader) {
+    synchronized void follow(Optional<KnownLeader> leader) {
         followedLeader = leader;
         cancelSubscription();
         ackSender.setStoredVersion(0);

@@ -10,7 +10,7 @@ import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.master.standby.Standby;
-import org.mfsha.core.replica.Leader;
+import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.core.replica.ReplicaCoordinator;
 import org.mfsha.core.replica.ReplicaInputs;
 
@@ -36,7 +36,7 @@ final class AgentReplicaInputs implements ReplicaInputs {
     }
 
     @Override
-    public boolean isServing(Leader leader) {
+    public boolean isServing(KnownLeader leader) {
         // A leader reports its log position as soon as it is serving. Before that, it rejects replication.
         return cluster.peers()
                 .leaderPosition()
@@ -45,7 +45,7 @@ final class AgentReplicaInputs implements ReplicaInputs {
     }
 
     @Override
-    public boolean hasServed(Leader leader) {
+    public boolean hasServed(KnownLeader leader) {
         return cluster.peers().latestServedEpoch() >= leader.epoch();
     }
 

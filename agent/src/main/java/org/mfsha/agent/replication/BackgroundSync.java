@@ -5,6 +5,7 @@ import java.nio.channels.ClosedChannelException;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.moosefs.files.ChangelogFile;
 
 /**
@@ -25,7 +26,7 @@ final class BackgroundSync {
      */
     void fsync(ChangelogFile changelog, Consumer<String> onFailure) {
         if (failedChangelog.filter(changelog::equals).isEmpty() && busy.compareAndSet(false, true)) {
-            Thread.ofVirtual().name("fsync").start(() -> runFsync(changelog, onFailure));
+            Workers.startVirtual("fsync", () -> runFsync(changelog, onFailure));
         }
     }
 

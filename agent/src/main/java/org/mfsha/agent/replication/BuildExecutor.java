@@ -7,6 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.ReplicaThread;
+import org.mfsha.agent.workers.Workers;
 
 /**
  * Runs replica builds in the background, one at a time. Used only on the {@link ReplicaThread}, to which the listener
@@ -60,7 +61,7 @@ final class BuildExecutor {
         busy = true;
         long buildId = ++currentBuildId;
         LOG.log(Level.INFO, "building a replica {0}", description);
-        Thread.ofVirtual().name("replica-builder").start(() -> runBuild(buildId, description, build));
+        Workers.startVirtual("replica-builder", () -> runBuild(buildId, description, build));
         return true;
     }
 

@@ -1,7 +1,7 @@
 package org.mfsha.agent.replication;
 
 import java.net.InetSocketAddress;
-import org.mfsha.core.replica.Leader;
+import org.mfsha.core.replica.KnownLeader;
 
 /**
  * The leader that this node follows, and the address to replicate from.
@@ -11,4 +11,4 @@ import org.mfsha.core.replica.Leader;
  *     link
  * @param usesSecondaryAddress whether that address is not the leader's primary address, in which case mfsmaster may not listen on it
  */
-record FollowedLeader(Leader leader, InetSocketAddress master, boolean usesSecondaryAddress) {}
+record FollowedLeader(KnownLeader leader, InetSocketAddress master, boolean usesSecondaryAddress) {}

@@ -18,7 +18,7 @@ import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.storage.progress.FileReadTracker;
 import org.mfsha.agent.storage.progress.Progress;
 import org.mfsha.core.history.Lineage;
-import org.mfsha.core.replica.Leader;
+import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.files.ReplicaDirAssembler;
@@ -103,7 +103,7 @@ final class ReplicaBuilder {
      * served a later log during it.
      */
     Standby fromLeader(FollowedLeader followedLeader) throws IOException, InterruptedException {
-        Leader leader = followedLeader.leader();
+        KnownLeader leader = followedLeader.leader();
         Path download = store.runDirectory().resolve("download");
         clearDirectory(download);
         peers.requireServingLogOf(leader.id(), leader.epoch());

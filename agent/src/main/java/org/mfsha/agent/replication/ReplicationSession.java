@@ -13,7 +13,7 @@ import org.mfsha.agent.master.standby.ChangelogStream;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.Adoption;
 import org.mfsha.core.history.Lineage;
-import org.mfsha.core.replica.Leader;
+import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.linux.net.AckSender;
 import org.mfsha.linux.net.ChangelogReceiver;
 import org.mfsha.moosefs.files.ChangelogEntry;
@@ -142,7 +142,7 @@ final class ReplicationSession implements Adoption.ReplicationSource {
      * serving in exactly that epoch.
      */
     private record LeaderAgentGapFiller(
-            Leader leader,
+            KnownLeader leader,
             boolean fetchesBeforeConnect,
             Standby standby,
             LogFetchClient logFetchClient,

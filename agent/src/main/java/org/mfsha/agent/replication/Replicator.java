@@ -9,7 +9,7 @@ import org.mfsha.agent.cluster.transport.Link;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.ReplicaThread;
-import org.mfsha.core.replica.Leader;
+import org.mfsha.core.replica.KnownLeader;
 
 /**
  * Keeps at most one {@link ReplicationSession} open, and ensures that entries are acknowledged only to the leader of
@@ -82,7 +82,7 @@ final class Replicator {
     }
 
     /** Resolves the currently best address of the leader's metalogger port. */
-    FollowedLeader locate(Leader leader) throws IOException {
+    FollowedLeader locate(KnownLeader leader) throws IOException {
         Link link = cluster.network().linkTo(leader.id());
         int port = cluster.peers()
                 .of(leader.id())

@@ -18,12 +18,13 @@ import org.mfsha.agent.serving.ActiveMaster;
 import org.mfsha.agent.serving.ReplicaThread;
 import org.mfsha.agent.storage.QuarantineMarker;
 import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.ReplicaStatus;
-import org.mfsha.core.replica.Leader;
+import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.core.replica.LocalData;
 import org.mfsha.core.replica.ReplicaCoordinator;
 import org.mfsha.core.replica.ReplicaInputs;
@@ -103,7 +104,7 @@ final class StandbyController {
         LOG.log(Level.INFO, "{0} is the leader in epoch {1}", leader, String.valueOf(lineage.epoch()));
         abandonFetch();
         thread.run("follow " + leader, () -> {
-            shared.followedLeader = Optional.of(replicator.locate(new Leader(leader, lineage)));
+            shared.followedLeader = Optional.of(replicator.locate(new KnownLeader(leader, lineage)));
             Optional<MasterProcess> unmanaged = unmanagedMaster.disableAdoption();
             if (unmanaged.isPresent()) {
                 LOG.log(
@@ -321,7 +322,7 @@ final class StandbyController {
         if (shared.state instanceof ReplicaState.Hot) {
             replicator.stop();
         }
-        Optional<Leader> leader = shared.followedLeader.map(FollowedLeader::leader);
+        Optional<KnownLeader> leader = shared.followedLeader.map(FollowedLeader::leader);
         if (!StandbySwap.copyLocalEntries(shared.state, standby, leader, inputs)) {
             StandbySwap.discard(standby, store, "it is missing changelog entries that this node already has");
             buildExecutor.backOff();
@@ -344,7 +345,7 @@ final class StandbyController {
         var _ = standby.exited()
                 .thenAccept(reason ->
                         thread.run("handle the exit of the standby mfsmaster", () -> onStandbyFailed(standby, reason)));
-        Thread.ofVirtual().name("quarantine").start(() -> {
+        Workers.startVirtual("quarantine", () -> {
             if (unreportedLoss.isPresent() && before instanceof ReplicaState.OnDisk(DiskData data)) {
                 sources.tryReportLostChanges(data, unreportedLoss.get());
             }
@@ -405,7 +406,7 @@ final class StandbyController {
      */
     void check() throws IOException {
         rollback.writePending();
-        Optional<Leader> leader = shared.followedLeader
+        Optional<KnownLeader> leader = shared.followedLeader
                 .map(FollowedLeader::leader)
                 .filter(known -> config.get().cluster().node(known.id().name()).isPresent());
         if (leader.isPresent()) {

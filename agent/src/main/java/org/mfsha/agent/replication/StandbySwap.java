@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.core.history.Lineage;
-import org.mfsha.core.replica.Leader;
+import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.core.replica.ReplicaCoordinator;
 import org.mfsha.core.replica.ReplicaInputs;
 import org.mfsha.moosefs.files.ChangelogEntry;
@@ -37,7 +37,7 @@ final class StandbySwap {
      * replace the current data.
      */
     static boolean copyLocalEntries(
-            ReplicaState current, Standby newStandby, Optional<Leader> leader, ReplicaInputs inputs) {
+            ReplicaState current, Standby newStandby, Optional<KnownLeader> leader, ReplicaInputs inputs) {
         try {
             return switch (current) {
                 case ReplicaState.Hot(Standby oldStandby) ->

@@ -25,7 +25,7 @@ final class ActionRunner {
 
     private final VoterStateStore voterStateStore;
     private final BiConsumer<NodeId, Message> network;
-    private final Optional<ReplicaController> replicaManager;
+    private final Optional<ReplicaController> localReplica;
     private final TakeoverTimer takeoverTimer;
     private Optional<CompletableFuture<Action.CommandResult>> pendingResult = Optional.empty();
     private String lastLogged = "";
@@ -35,15 +35,15 @@ final class ActionRunner {
         void save(Action.VoterState voterState) throws IOException;
     }
 
-    /** @param replicaManager manages this node's metadata; empty on a witness */
+    /** @param localReplica manages this node's metadata; empty on a witness */
     ActionRunner(
             VoterStateStore voterStateStore,
             BiConsumer<NodeId, Message> network,
-            Optional<ReplicaController> replicaManager,
+            Optional<ReplicaController> localReplica,
             TakeoverTimer takeoverTimer) {
         this.voterStateStore = voterStateStore;
         this.network = network;
-        this.replicaManager = replicaManager;
+        this.localReplica = localReplica;
         this.takeoverTimer = takeoverTimer;
     }
 
@@ -60,12 +60,12 @@ final class ActionRunner {
     void execute(Action action) throws IOException {
         switch (action) {
             case Action.Send(NodeId to, Message message)
-            when message.announcesResignation() && replicaManager.isPresent() ->
-                replicaManager.get().leader().runWhenStopped(() -> network.accept(to, message));
+            when message.announcesResignation() && localReplica.isPresent() ->
+                localReplica.get().leader().runWhenStopped(() -> network.accept(to, message));
             case Action.Send(NodeId to, Message message) -> network.accept(to, message);
             case Action.Persist(Action.VoterState voterState, boolean fsyncLogFirst) -> {
-                if (fsyncLogFirst && replicaManager.isPresent()) {
-                    replicaManager.get().fsync();
+                if (fsyncLogFirst && localReplica.isPresent()) {
+                    localReplica.get().fsync();
                 }
                 voterStateStore.save(voterState);
             }
@@ -98,7 +98,7 @@ final class ActionRunner {
     /** Executes an action on this node's replica. A witness ignores it. */
     private void onReplica(Consumer<ReplicaController> action) {
         lastLogged = "";
-        replicaManager.ifPresent(action);
+        localReplica.ifPresent(action);
     }
 
     private void onLeader(Consumer<LeaderController> action) {

@@ -134,7 +134,7 @@ public final class Agent implements AutoCloseable {
                         voterState.accepted().records().isEmpty()))
                 : Optional.empty();
         this.node = candidate.isPresent() ? candidate.get() : new Witness(config, cluster, readiness);
-        Optional<ReplicaController> replica = candidate.map(Candidate::replicaManager);
+        Optional<ReplicaController> replica = candidate.map(Candidate::replica);
         this.systemd = new SystemdNotifier(ServiceManager.fromEnvironment(System.getenv()), isCandidate);
         var takeoverTimer = new TakeoverTimer();
         this.core = new CoreLoop(
@@ -143,7 +143,7 @@ public final class Agent implements AutoCloseable {
                         .map(local -> (ElectionStateMachine) new UnmanagedMasterVeto(
                                 stateMachine,
                                 local.unmanagedMaster()::isRunning,
-                                local.replicaManager()::isImportingInstallation))
+                                local.replica()::isImportingInstallation))
                         .orElse(stateMachine),
                 () -> replica.map(ReplicaController::status).orElse(ReplicaStatus.EMPTY),
                 new ActionRunner(

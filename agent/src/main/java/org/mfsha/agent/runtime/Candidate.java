@@ -119,18 +119,18 @@ final class Candidate implements LocalNode {
                         .or(virtualIpMonitor::blocker)
                         .or(() -> isolationReason(cluster))
                         .or(readiness::blocker));
-        this.configSync = new ConfigSync(cluster, launcher, replicaManager()::reloadMaster);
+        this.configSync = new ConfigSync(cluster, launcher, replica::reloadMaster);
         this.verifications = VerificationLog.open(dataPath.resolve("verifications.jsonl"));
         var progress = new Progress();
         var verifier = new Verifier(store, launcher, progress);
         verifier.deleteStaleWorkDirs();
         this.verifyService = new VerifyService(
-                replicaManager(),
+                replica,
                 verifier::verify,
                 verifications,
                 Duration.ofHours(config.master().verifyHours()),
                 progress);
-        this.archiveService = new ArchiveService(replicaManager(), store, config.archive());
+        this.archiveService = new ArchiveService(replica, store, config.archive());
         this.hooks = new HookService(
                 config.hooks().path(),
                 Duration.ofSeconds(config.hooks().timeoutSeconds()),
@@ -147,7 +147,7 @@ final class Candidate implements LocalNode {
                 config.cluster().self().name(),
                 config.master().ports(),
                 /* candidate= */ true,
-                Optional.of(replicaManager()),
+                Optional.of(replica),
                 Optional.of(virtualIpMonitor),
                 Optional.of(maintenance),
                 cluster.history());
@@ -186,7 +186,7 @@ final class Candidate implements LocalNode {
 
     @Override
     public void start(ClusterKey key, StreamHandler operations) throws IOException {
-        replicaManager().start();
+        replica.start();
         verifyService.start();
         archiveService.start();
         requestServers = cluster.network().listenAddresses().stream()
@@ -196,8 +196,8 @@ final class Candidate implements LocalNode {
                         key,
                         StreamLimits.DEFAULT,
                         source -> cluster.members().cluster().hasNodeAt(source),
-                        (request, body, response) -> handlerOf(request, operations)
-                                .handle(request, body, response)))
+                        (request, body, response) ->
+                                handlerOf(request, operations).handle(request, body, response)))
                 .toList();
     }
 
@@ -238,7 +238,7 @@ final class Candidate implements LocalNode {
                 new AdoptOperation(
                         config, cluster, unmanagedMaster, this::notReadyReason, configSync, failoverManager));
         operations.add(Api.APPLY, (_, _) -> applyConfig());
-        operations.add(Api.SKIP_ENTRY, new SkipEntryOperation(replicaManager().rejectedEntries()));
+        operations.add(Api.SKIP_ENTRY, new SkipEntryOperation(replica.rejectedEntries()));
     }
 
     private String applyConfig() throws OperationException {
@@ -261,7 +261,7 @@ final class Candidate implements LocalNode {
         return readiness.report(
                 Optional.of(configSync),
                 virtualIpMonitor.hardwareAddresses(),
-                replicaManager().recentTermination().orElse(""));
+                replica.recentTermination().orElse(""));
     }
 
     @Override
@@ -276,7 +276,7 @@ final class Candidate implements LocalNode {
 
     @Override
     public void reconfigure(Config changed) {
-        replicaManager().reconfigure(changed);
+        replica.reconfigure(changed);
         verifyService.reconfigure(Duration.ofHours(changed.master().verifyHours()));
         archiveService.reconfigure(changed.archive());
         hooks.reconfigure(Duration.ofSeconds(changed.hooks().timeoutSeconds()));
@@ -284,10 +284,10 @@ final class Candidate implements LocalNode {
 
     @Override
     public void membersChanged(Config changed) {
-        replicaManager().reconfigure(changed);
+        replica.reconfigure(changed);
     }
 
-    ReplicaController replicaManager() {
+    ReplicaController replica() {
         return replica;
     }
 
@@ -304,7 +304,7 @@ final class Candidate implements LocalNode {
         return Stream.of(
                         virtualIpMonitor.problem().stream().toList(),
                         configSync.problem().stream().toList(),
-                        replicaManager().problems(),
+                        replica.problems(),
                         verifyService.problems(),
                         archiveService.problems(),
                         ProblemCollector.rejectedPeers(
@@ -316,7 +316,7 @@ final class Candidate implements LocalNode {
 
     @Override
     public String notReadyReason() {
-        return replicaManager().notReadyReason();
+        return replica.notReadyReason();
     }
 
     @Override
@@ -326,17 +326,17 @@ final class Candidate implements LocalNode {
 
     @Override
     public OptionalLong lastEntryTimeSeconds() {
-        return replicaManager().lastEntryTimeSeconds();
+        return replica.lastEntryTimeSeconds();
     }
 
     @Override
     public Optional<RecoveryReport> recovery() {
-        return replicaManager().recovery();
+        return replica.recovery();
     }
 
     @Override
     public Optional<Long> meanReplyWaitMicros() {
-        return replicaManager().meanReplyWaitMicros();
+        return replica.meanReplyWaitMicros();
     }
 
     @Override
@@ -370,7 +370,7 @@ final class Candidate implements LocalNode {
         requestServers.forEach(StreamServer::close);
         verifyService.close();
         archiveService.close();
-        replicaManager().close();
+        replica.close();
         virtualIp.close();
         hooks.close();
     }

@@ -86,15 +86,16 @@ final class ProblemCollector {
         Config config = currentConfig.get();
         List<Problem> problems = new ArrayList<>();
         for (String peer : mismatchedPeers) {
-            problems.add(new Problem(
-                    ProblemId.ELECTION_SETTINGS_MISMATCH,
-                    peer
-                            + " and this node ignore each other in elections because their CANDIDATES, WITNESSES or LEASE_MILLIS differ: make the settings identical and restart that node's agent"));
+            problems.add(
+                    new Problem(
+                            ProblemId.ELECTION_SETTINGS_MISMATCH,
+                            peer
+                                    + " and this node ignore each other in elections because their CANDIDATES, WITNESSES or LEASE_MILLIS differ: make the settings identical and restart that node's agent"));
         }
         warnings.get().forEach(warning -> problems.add(ProblemId.AGENT_CONFIG_PROBLEM.problem(warning.toString())));
         if (config.cluster().self().kind() == NodeKind.CANDIDATE) {
-            Check masterConfig =
-                    MasterConfigCheck.of(config.master(), config.cluster().self().masterAddress());
+            Check masterConfig = MasterConfigCheck.of(
+                    config.master(), config.cluster().self().masterAddress());
             addFindings(ProblemId.MASTER_CONFIG_PROBLEM, masterConfig, problems);
             addFindings(ProblemId.EMERGENCY_METADATA, emergencySaves.get(), problems);
         }
@@ -107,9 +108,10 @@ final class ProblemCollector {
                 .ifPresent(problems::add);
         if (nodes.stream().noneMatch(NodeStatus::hot)
                 && nodes.stream().anyMatch(node -> node.role().equals(Role.LEADER.label()))) {
-            problems.add(new Problem(
-                    ProblemId.NO_HOT_STANDBY,
-                    "there is no hot standby: if the leader fails now, no node can take over until a standby is ready"));
+            problems.add(
+                    new Problem(
+                            ProblemId.NO_HOT_STANDBY,
+                            "there is no hot standby: if the leader fails now, no node can take over until a standby is ready"));
         }
         rejectedPeers(transport.get().rejectedPeers(), config.cluster()).forEach(problems::add);
         lastTakeover
@@ -121,7 +123,8 @@ final class ProblemCollector {
                         takeover.lostCount()
                                 + (takeover.lostCount() == 1 ? " changelog entry was" : " changelog entries were")
                                 + " lost in the takeover of epoch "
-                                + takeover.epoch() + ": run `mfsha history --lost " + takeover.epoch() + "` for details")));
+                                + takeover.epoch() + ": run `mfsha history --lost " + takeover.epoch()
+                                + "` for details")));
         return List.copyOf(problems);
     }
 
@@ -159,10 +162,11 @@ final class ProblemCollector {
 
     private static void addNodeProblems(NodeStatus node, List<Problem> problems) {
         if (!node.reachable()) {
-            problems.add(new Problem(
-                    ProblemId.NODE_UNREACHABLE,
-                    node.name()
-                            + " is not reachable: check that its agent is running (`systemctl status mfsha` on that node), that its network is up, and that AGENT_PORT is open in all firewalls"));
+            problems.add(
+                    new Problem(
+                            ProblemId.NODE_UNREACHABLE,
+                            node.name()
+                                    + " is not reachable: check that its agent is running (`systemctl status mfsha` on that node), that its network is up, and that AGENT_PORT is open in all firewalls"));
         }
         for (Degradation degradation : node.degradations()) {
             problems.add(new Problem(degradation.cause(), node.name() + " is degraded: " + degradation.message()));

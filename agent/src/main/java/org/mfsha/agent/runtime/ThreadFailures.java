@@ -31,7 +31,8 @@ final class ThreadFailures implements Thread.UncaughtExceptionHandler {
             problem = Optional.of(new Problem(
                     ProblemId.INTERNAL_ERROR,
                     "internal error in thread " + thread.getName() + " ("
-                            + failure.getClass().getSimpleName() + "): report it with this agent's log, and restart the agent"));
+                            + failure.getClass().getSimpleName()
+                            + "): report it with this agent's log, and restart the agent"));
             LOG.log(
                     Level.ERROR,
                     "internal error in thread " + thread.getName() + (fatal ? "; the agent exits" : ""),

@@ -24,6 +24,7 @@ import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.proxy.Recovery;
 import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
@@ -124,7 +125,7 @@ public final class ActiveMaster implements AutoCloseable {
                 List.of(promoted.replica()::changelog, () -> logSegments.last().file()),
                 tailer::isFileIncomplete,
                 this::requestSwitchover);
-        Thread.ofPlatform().daemon().name("disk-reserve").start(() -> reserve.runUntil(closed));
+        Workers.start("disk-reserve", () -> reserve.runUntil(closed));
         this.health = new HealthCheck(
                 virtualIp.clientEndpoint(),
                 master()::cpuTime,
@@ -143,7 +144,7 @@ public final class ActiveMaster implements AutoCloseable {
     /** Starts the broadcast of client connections and synchronous replication. */
     void start(SynchronousStandbys.Mode syncMode) {
         undrain(); // The takeover tried to unblock clients only once; this retries.
-        Thread.ofPlatform().daemon().name("broadcast-connections").start(() -> connections.runUntil(closed));
+        Workers.start("broadcast-connections", () -> connections.runUntil(closed));
         sync.setMode(syncMode);
     }
 

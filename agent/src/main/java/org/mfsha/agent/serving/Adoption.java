@@ -10,6 +10,7 @@ import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.master.standby.ChangelogStream;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.Firewall;
 
@@ -115,7 +116,7 @@ public final class Adoption {
         phases.endPhase("kill-unmanaged-master");
         LOG.log(Level.INFO, "killed the unmanaged mfsmaster (pid {0}) to take over from it", master.pid());
         // Use a platform thread: waiting for a process would pin the carrier of a virtual thread.
-        Thread.ofPlatform().daemon().name("unmanaged-master-exit").start(this::awaitExit);
+        Workers.start("unmanaged-master-exit", this::awaitExit);
         return blockedThroughout;
     }
 

@@ -13,6 +13,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.mfsha.agent.master.standby.ChangelogStream;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFollower;
@@ -66,7 +67,7 @@ final class ChangelogTailer implements AutoCloseable {
      */
     static ChangelogTailer start(Path directory, InetSocketAddress master, LeaderLog leaderLog, Runnable onAdvanced) {
         var tailer = new ChangelogTailer(directory, master, leaderLog, onAdvanced);
-        Thread.ofPlatform().daemon().name("changelog-tailer").start(tailer::run);
+        Workers.start("changelog-tailer", tailer::run);
         return tailer;
     }
 

@@ -10,6 +10,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.wire.MasterProbe;
 
@@ -71,7 +72,7 @@ final class HealthCheck implements AutoCloseable {
         this.repliesHeld = repliesHeld;
         this.onVersion = onVersion;
         // A platform thread: on a virtual thread, each probe would wake three other threads.
-        this.thread = Thread.ofPlatform().daemon().name("health-check").start(this::run);
+        this.thread = Workers.start("health-check", this::run);
     }
 
     /**

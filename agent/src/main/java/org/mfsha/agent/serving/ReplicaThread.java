@@ -6,10 +6,10 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.mfsha.agent.workers.Workers;
 
 /**
  * The single thread that changes this node's replica and role. Submitting a task does not block. Thread-safe.
@@ -22,8 +22,7 @@ public final class ReplicaThread {
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
     private final Runnable exitAgent;
-    private final ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor(
-            task -> Thread.ofPlatform().name("replica-controller").unstarted(task));
+    private final ScheduledExecutorService executor = Workers.scheduler("replica-controller");
 
     /** The body of a task. */
     public interface Work {
@@ -93,7 +92,10 @@ public final class ReplicaThread {
     /** Runs a task periodically, with a fixed delay between runs. */
     public void repeat(Duration interval, String description, Work work) {
         var _ = executor.scheduleWithFixedDelay(
-                () -> execute(description, work, false), interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
+                () -> execute(description, work, false),
+                interval.toMillis(),
+                interval.toMillis(),
+                TimeUnit.MILLISECONDS);
     }
 
     /** Runs a task once, after a delay. */

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.mfsha.agent.workers.Workers;
 
 /**
  * Retries operations that a leader must complete but that can fail temporarily, for example because the disk is full or
@@ -55,7 +56,7 @@ final class RetryUntilDone {
 
     /** Like {@link #run}, but in the background and after a delay. */
     void runAfter(Duration delay, String problem, Attempt attempt) {
-        Thread.ofVirtual().name("retry").start(() -> {
+        Workers.startVirtual("retry", () -> {
             try {
                 if (!stopped.await(delay.toMillis(), TimeUnit.MILLISECONDS)) {
                     run(problem, attempt);

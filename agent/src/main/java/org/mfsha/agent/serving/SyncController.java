@@ -1,7 +1,5 @@
 package org.mfsha.agent.serving;
 
-import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.cluster.status.Problem;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -13,7 +11,10 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.replica.SynchronousStandbys;
 
@@ -153,7 +154,7 @@ final class SyncController {
      */
     private void stopSyncIfFinished(SyncReplication sync) {
         if (sync.isFinished()) {
-            Thread.ofVirtual().name("reply-queue-close").start(() -> {
+            Workers.startVirtual("reply-queue-close", () -> {
                 try {
                     stopSync(sync);
                 } catch (IOException e) {

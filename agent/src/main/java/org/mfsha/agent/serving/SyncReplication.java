@@ -21,6 +21,7 @@ import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.replica.SynchronousStandbys;
@@ -103,8 +104,8 @@ final class SyncReplication implements AutoCloseable {
                     mode, ACK_TIMEOUT.toNanos(), firstUnackedVersion.orElse(lock.nextVersion()));
         }
         withQueueLocked(_ -> true);
-        Thread.ofPlatform().daemon().name("sync-replication").start(() -> repeat(this::checkStandbys));
-        Thread.ofPlatform().daemon().name("firewall-check").start(() -> repeat(this::restoreFirewallRules));
+        Workers.start("sync-replication", () -> repeat(this::checkStandbys));
+        Workers.start("firewall-check", () -> repeat(this::restoreFirewallRules));
     }
 
     private void repeat(Runnable work) {
@@ -284,7 +285,7 @@ final class SyncReplication implements AutoCloseable {
     private void startSubscriptions(Set<NodeId> candidates) {
         for (NodeId standby : candidates) {
             if (subscribedStandbys.add(standby)) {
-                Thread.ofPlatform().daemon().name("acks-" + standby).start(() -> runSubscriptionLoop(standby));
+                Workers.start("acks-" + standby, () -> runSubscriptionLoop(standby));
             }
         }
     }

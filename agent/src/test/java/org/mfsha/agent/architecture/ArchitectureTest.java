@@ -156,9 +156,6 @@ final class ArchitectureTest {
                 .resideInAPackage("org.mfsha.agent..")
                 .and()
                 .resideOutsideOfPackage("..agent.workers")
-                .and()
-                // These packages still create their own threads.
-                .resideOutsideOfPackages("..agent.serving..", "..agent.replication..", "..agent.master.standby")
                 .should()
                 .callMethod(Thread.class, "ofPlatform")
                 .orShould()

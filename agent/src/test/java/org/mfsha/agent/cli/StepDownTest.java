@@ -121,9 +121,7 @@ final class StepDownTest {
                 .add(Api.STATUS, (_, _) -> standbyStatus)
                 .add(Api.RESTART_PERMIT, (_, _) -> replies.next());
 
-        assertThat(stepDown(operations))
-                .as(err.toString())
-                .isZero();
+        assertThat(stepDown(operations)).as(err.toString()).isZero();
         assertThat(out.toString().lines())
                 .endsWith("waiting for a restart permit: m2 is restarting", "w1 can now be restarted safely");
         assertThat(replies.hasNext()).isFalse();

@@ -121,7 +121,9 @@ final class ConfigReaderTest {
         assertThatThrownBy(() -> new ConfigReader(host).reload(running))
                 .isInstanceOfSatisfying(
                         ConfigException.class,
-                        e -> assertThat(e.problems()).extracting(ConfigProblem::line).containsExactlyInAnyOrder(4, 6, 7))
+                        e -> assertThat(e.problems())
+                                .extracting(ConfigProblem::line)
+                                .containsExactlyInAnyOrder(4, 6, 7))
                 .hasMessageContaining(
                         "LEASE_MILLIS has changed, but it cannot be changed while the agent is running; restart");
     }

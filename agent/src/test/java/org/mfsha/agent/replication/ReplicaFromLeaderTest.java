@@ -27,7 +27,7 @@ import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
-import org.mfsha.core.replica.Leader;
+import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.config.MasterPorts;
 
@@ -121,7 +121,7 @@ final class ReplicaFromLeaderTest {
     }
 
     private static FollowedLeader following(Lineage lineage) {
-        return new FollowedLeader(new Leader(LEADER, lineage), new InetSocketAddress("10.0.0.1", 9419), false);
+        return new FollowedLeader(new KnownLeader(LEADER, lineage), new InetSocketAddress("10.0.0.1", 9419), false);
     }
 
     private record LongLease() implements Takeover.Lease {

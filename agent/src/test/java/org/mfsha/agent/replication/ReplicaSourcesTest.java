@@ -36,7 +36,7 @@ import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.EpochRecord.Reason;
 import org.mfsha.core.history.Lineage;
-import org.mfsha.core.replica.Leader;
+import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.core.replica.Step;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.moosefs.config.MasterPorts;
@@ -60,8 +60,8 @@ final class ReplicaSourcesTest {
                 directory.resolve("changelog.0.mfs"),
                 "10: 5|UNLINK(1,a):3\n11: 5|CREATE(1,b12: 5|UNLINK(1,c):4\n13: 5|UNLINK(1,d):5\n");
         var data = new DiskData(directory, List.of(), LOCAL_LINEAGE, OptionalLong.empty(), 77, 14, List.of());
-        var following =
-                new FollowedLeader(new Leader(LEADER, LEADER_LINEAGE), new InetSocketAddress("10.0.0.2", 9419), false);
+        var following = new FollowedLeader(
+                new KnownLeader(LEADER, LEADER_LINEAGE), new InetSocketAddress("10.0.0.2", 9419), false);
         var step = new Step.BuildReplica(Step.Source.LEADER, Optional.of(new Step.Lost(11, 8)));
 
         ReplicaSources.BuildRequest request = sources().buildRequest(step, Optional.of(data), Optional.of(following));

@@ -210,7 +210,10 @@ final class CandidateFixture implements AutoCloseable {
     }
 
     void awaitProblem(String text) {
-        Await.until(text, () -> replica.problems().stream().anyMatch(problem -> problem.contains(text)));
+        Await.until(
+                text,
+                () -> replica.problems().stream()
+                        .anyMatch(problem -> problem.message().contains(text)));
     }
 
     boolean isServing() {

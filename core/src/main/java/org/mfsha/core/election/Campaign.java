@@ -103,7 +103,9 @@ final class Campaign extends Role {
             case LeaderState.Stage.Elected _, LeaderState.Stage.Starting _, LeaderState.Stage.Serving _ -> true;
             default -> false;
         };
-        if (!leadership.needsEpochBump() || !mayContinue || leadership.pauseState().isActive()) {
+        if (!leadership.needsEpochBump()
+                || !mayContinue
+                || leadership.pauseState().isActive()) {
             return Optional.empty();
         }
         long earliest = leadership.suspended() ? leadership.lease().until() + 2 * timing.detectionNanos() : 0;
@@ -141,14 +143,7 @@ final class Campaign extends Role {
         state.leadership = state.leadership.map(LeaderState::campaigning);
         long deadline = now + electionTimeout();
         var campaign = new CampaignState(
-                epoch,
-                new PreVote(),
-                deadline,
-                now + timing.retryNanos(),
-                Map.of(),
-                Set.of(),
-                Set.of(),
-                Map.of());
+                epoch, new PreVote(), deadline, now + timing.retryNanos(), Map.of(), Set.of(), Set.of(), Map.of());
         state.campaign = Optional.of(campaign.withPromise(
                 context.members.self(), new TimedPromise(context.voter.promise(epoch, true), now)));
         context.broadcast(new Propose(epoch, true, state.localStatus));
@@ -211,11 +206,8 @@ final class Campaign extends Role {
      */
     private void requestVotes(CampaignState preVoted) {
         Promise localPromise = context.voter.promise(preVoted.epoch(), false);
-        CampaignState voting = preVoted.withoutPromises()
-                .withStage(
-                        new Vote(),
-                        now + electionTimeout(),
-                        now + timing.retryNanos());
+        CampaignState voting =
+                preVoted.withoutPromises().withStage(new Vote(), now + electionTimeout(), now + timing.retryNanos());
         context.broadcast(new Propose(voting.epoch(), false, state.localStatus));
         state.campaign = Optional.of(voting.withPromise(context.members.self(), new TimedPromise(localPromise, now)));
         advance();
@@ -273,9 +265,8 @@ final class Campaign extends Role {
                 .filter(node -> !context.members.contains(node))
                 .forEach(node -> context.send(
                         node, new Message.Accept(campaign.epoch(), 1, lineage, state.localStatus, memberSet)));
-        context.voter.update(state.voter
-                .accepting(campaign.epoch(), lineage, memberSet, now)
-                .granting(campaign.epoch(), now));
+        context.voter.update(
+                state.voter.accepting(campaign.epoch(), lineage, memberSet, now).granting(campaign.epoch(), now));
         checkAccepted();
     }
 
@@ -295,9 +286,9 @@ final class Campaign extends Role {
             return incumbent.get().lineage().followedBy(bumped);
         }
         long firstVersion = state.localStatus.position().version();
-        return catchUpStage.compareLogs(campaign)
-                .lineageWith(new EpochRecord(
-                        campaign.epoch(), context.members.self(), firstVersion, reason(campaign)));
+        return catchUpStage
+                .compareLogs(campaign)
+                .lineageWith(new EpochRecord(campaign.epoch(), context.members.self(), firstVersion, reason(campaign)));
     }
 
     private EpochRecord.Reason reason(CampaignState campaign) {
@@ -321,24 +312,20 @@ final class Campaign extends Role {
         long round = accepting.round() + 1;
         LeaseTracker lease = accepting.lease().sent(round, now).granted(context.members.self(), round);
         state.campaign = Optional.of(campaign.withStage(
-                new Accept(accepting.lineage(), round, lease),
-                campaign.deadline(),
-                now + timing.retryNanos()));
+                new Accept(accepting.lineage(), round, lease), campaign.deadline(), now + timing.retryNanos()));
         context.broadcast(
                 new Message.Accept(campaign.epoch(), round, accepting.lineage(), state.localStatus, memberSet));
     }
 
     /** Counts a grant as an acceptance if this node's campaign is in the accept stage. */
     void onGrant(NodeId from, Grant grant) {
-        state.campaign
-                .filter(campaign -> campaign.epoch() == grant.epoch())
-                .ifPresent(campaign -> {
-                    if (campaign.stage() instanceof Accept(Lineage lineage, long round, LeaseTracker lease)) {
-                        state.campaign = Optional.of(
-                                campaign.withStage(new Accept(lineage, round, lease.granted(from, grant.round()))));
-                        checkAccepted();
-                    }
-                });
+        state.campaign.filter(campaign -> campaign.epoch() == grant.epoch()).ifPresent(campaign -> {
+            if (campaign.stage() instanceof Accept(Lineage lineage, long round, LeaseTracker lease)) {
+                state.campaign =
+                        Optional.of(campaign.withStage(new Accept(lineage, round, lease.granted(from, grant.round()))));
+                checkAccepted();
+            }
+        });
     }
 
     private void checkAccepted() {
@@ -375,8 +362,7 @@ final class Campaign extends Role {
     private boolean needsFreshStatus(CampaignState campaign, NodeId peer) {
         boolean awaitsFinalReport = campaign.stage() instanceof CatchUp catchUp && catchUp.awaitsFinalReport(peer);
         return electorate(campaign).candidates().contains(peer)
-                && (awaitsFinalReport
-                        || campaign.promises().get(peer).hasNoData());
+                && (awaitsFinalReport || campaign.promises().get(peer).hasNoData());
     }
 
     void onVoteDenied(NodeId from, VoteDenied denial) {
@@ -418,7 +404,8 @@ final class Campaign extends Role {
      * answers a duplicate request, and the promise remains valid.
      */
     private Optional<CampaignState> deniedCampaign(NodeId from, long epoch) {
-        return state.campaign.filter(campaign -> campaign.epoch() == epoch && !campaign.promises().containsKey(from));
+        return state.campaign.filter(
+                campaign -> campaign.epoch() == epoch && !campaign.promises().containsKey(from));
     }
 
     private boolean isLost(CampaignState campaign) {
@@ -440,8 +427,8 @@ final class Campaign extends Role {
     }
 
     private String timeoutReason(CampaignState campaign) {
-        boolean preVotePassed = campaign.stage() instanceof PreVote
-                && promiseCount(campaign) >= requiredPromises(campaign);
+        boolean preVotePassed =
+                campaign.stage() instanceof PreVote && promiseCount(campaign) >= requiredPromises(campaign);
         return preVotePassed
                         && catchUpStage.verdict(campaign, Map.of())
                                 instanceof LogComparison.Verdict.Ineligible(String reason, boolean _)

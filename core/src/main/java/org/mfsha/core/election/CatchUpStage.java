@@ -73,7 +73,8 @@ final class CatchUpStage extends Role {
         if (catchUp.fetching().isPresent()) {
             return Optional.empty();
         }
-        return Optional.of(switch (verdict(campaign, catchUp.failures())) {
+        return Optional.of(
+                switch (verdict(campaign, catchUp.failures())) {
                     case LogComparison.Verdict.Ineligible _ -> replyDeadline(catchUp);
                     case LogComparison.Verdict.Fetch _ -> catchUp.nextFetchAt();
                     case LogComparison.Verdict.Ready _ -> readyAt(campaign, catchUp);
@@ -278,7 +279,8 @@ final class CatchUpStage extends Role {
      * <em>now</em>.
      */
     private boolean isLostHolder(CampaignState campaign, NodeId holder) {
-        boolean unreachable = !campaign.promises().containsKey(holder) && !campaign.deniedBy().contains(holder);
+        boolean unreachable =
+                !campaign.promises().containsKey(holder) && !campaign.deniedBy().contains(holder);
         return unreachable
                 || Optional.ofNullable(state.backoff.fetchFailingSince().get(holder))
                         .filter(since -> now - since >= timing.graceNanos())
@@ -315,7 +317,9 @@ final class CatchUpStage extends Role {
             return;
         }
         state.backoff = state.backoff.withIneligible(Optional.of(ineligible));
-        if (now >= replyDeadline || campaign.replyCount() >= context.campaign.electorate(campaign).voters().size()) {
+        if (now >= replyDeadline
+                || campaign.replyCount()
+                        >= context.campaign.electorate(campaign).voters().size()) {
             context.campaign.abort(campaign, ineligible.reason());
         }
     }

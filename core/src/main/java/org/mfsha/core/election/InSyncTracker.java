@@ -101,13 +101,13 @@ final class InSyncTracker extends Role {
     void onSyncStandbysChanged(Event.SyncStandbysChanged event) {
         state.leadershipIncluding(event.epoch()).ifPresent(leadership -> {
             Progress progress = leadership.progress();
-            if (progress.syncStandbys().isAgreed() || !progress.syncStandbys().standbys().equals(event.standbys())) {
+            if (progress.syncStandbys().isAgreed()
+                    || !progress.syncStandbys().standbys().equals(event.standbys())) {
                 Progress next = progress.with(SyncStandbyUpdate.pending(event.standbys()));
                 boolean ends = state.inSync.synchronous() && event.standbys().isEmpty();
                 context.updateLeadership(leadership.withProgress(
                         ends // An asynchronous standby may lack entries already acknowledged to clients.
-                                ? next.requiring(
-                                        new Position(leadership.epoch(), event.clientAckedBefore()), now)
+                                ? next.requiring(new Position(leadership.epoch(), event.clientAckedBefore()), now)
                                 : next));
                 context.leader.renew();
             }
@@ -120,7 +120,8 @@ final class InSyncTracker extends Role {
         LeaderState leadership = state.leadership.orElseThrow();
         Progress progress = leadership.progress();
         if (progress.syncStandbys().rounds().contains(round)) {
-            context.updateLeadership(leadership.withProgress(progress.with(progress.syncStandbys().receivedBy(voter))));
+            context.updateLeadership(leadership.withProgress(
+                    progress.with(progress.syncStandbys().receivedBy(voter))));
             replyIfAgreed();
         }
     }
@@ -137,9 +138,11 @@ final class InSyncTracker extends Role {
                 .filter(voter -> voter.equals(members.self())
                         || syncStandbys.receivedBy().contains(voter))
                 .count();
-        boolean isAgreed = received >= members.quorum() || leadership.pauseState().isInForce(now);
+        boolean isAgreed =
+                received >= members.quorum() || leadership.pauseState().isInForce(now);
         if (isAgreed && !syncStandbys.isAgreed()) {
-            context.updateLeadership(leadership.withProgress(leadership.progress().with(syncStandbys.agreed())));
+            context.updateLeadership(
+                    leadership.withProgress(leadership.progress().with(syncStandbys.agreed())));
             context.emit(new Action.AwaitAcks(leadership.epoch(), syncStandbys.standbys()));
         }
     }
@@ -164,8 +167,7 @@ final class InSyncTracker extends Role {
             return new Progress(previous.position(), leadership.startPosition(), now, current.syncStandbys());
         }
         return now - current.sampledAt() >= timing.lagNanos()
-                ? new Progress(
-                        current.newer(), state.localStatus.position(), now, current.syncStandbys())
+                ? new Progress(current.newer(), state.localStatus.position(), now, current.syncStandbys())
                 : current;
     }
 
@@ -174,7 +176,8 @@ final class InSyncTracker extends Role {
         Position position = leadership.progress().older();
         Set<NodeId> syncStandbys = leadership.progress().syncStandbys().standbys();
         // During a pause the leader may continue without its standbys, and no voter would learn of it.
-        boolean synchronous = !syncStandbys.isEmpty() && !leadership.pauseState().isActive();
+        boolean synchronous =
+                !syncStandbys.isEmpty() && !leadership.pauseState().isActive();
         List<NodeId> nodes = context.members.candidates().stream()
                 .filter(node -> node.equals(context.members.self())
                         || (synchronous ? syncStandbys.contains(node) : isInSync(leadership, node)))

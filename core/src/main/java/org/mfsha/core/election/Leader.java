@@ -50,7 +50,8 @@ final class Leader extends Role {
                 context.emit(new Action.BumpEpoch(lineage));
             }
         } else {
-            var startPosition = new Position(lineage.withoutLast().epoch(), state.localStatus.position().version());
+            var startPosition = new Position(
+                    lineage.withoutLast().epoch(), state.localStatus.position().version());
             state.leadership = Optional.of(LeaderState.elected(lineage, memberSet, startPosition, lease));
         }
         leaseRenewed();
@@ -69,11 +70,9 @@ final class Leader extends Role {
     private void checkStageDeadline(LeaderState leadership) {
         switch (leadership.stage()) {
             case Stage.Draining(NodeId _, long deadline)
-            when now >= deadline ->
-                switchover.cancel("could not collect the last changelog entries in time");
+            when now >= deadline -> switchover.cancel("could not collect the last changelog entries in time");
             case Stage.AwaitingSuccessor(NodeId target, Position _, long deadline)
-            when now >= deadline ->
-                switchover.cancel(target + " did not catch up in time");
+            when now >= deadline -> switchover.cancel(target + " did not catch up in time");
             case Stage.Salvaging(long deadline)
             when now >= deadline ->
                 resign(
@@ -93,7 +92,8 @@ final class Leader extends Role {
     }
 
     private static long leadershipDeadline(LeaderState leadership) {
-        long next = Math.min(leadership.lease().renewAt(), stageDeadline(leadership).orElse(NEVER));
+        long next =
+                Math.min(leadership.lease().renewAt(), stageDeadline(leadership).orElse(NEVER));
         next = Math.min(next, PauseControl.deadline(leadership.pauseState()).orElse(NEVER));
         boolean serves = !leadership.suspended() && !(leadership.stage() instanceof Stage.Elected);
         return serves ? Math.min(next, leadership.servesUntil()) : next;
@@ -155,7 +155,8 @@ final class Leader extends Role {
     }
 
     private boolean isComplete(LeaderState leadership) {
-        return state.hasAllAcked || leadership.lineage().latestLogStart().orElseThrow().reason().isLossless();
+        return state.hasAllAcked
+                || leadership.lineage().latestLogStart().orElseThrow().reason().isLossless();
     }
 
     void renew() {
@@ -167,12 +168,7 @@ final class Leader extends Role {
             context.pause.onConfirmed(context.members.self(), pause.serial());
         }
         context.broadcast(new Renew(
-                next.epoch(),
-                next.lease().round(),
-                leased,
-                state.localStatus,
-                pause,
-                inSyncTracker.refresh()));
+                next.epoch(), next.lease().round(), leased, state.localStatus, pause, inSyncTracker.refresh()));
         if (context.members.peers().isEmpty()) {
             leaseRenewed();
         }
@@ -283,19 +279,16 @@ final class Leader extends Role {
     }
 
     void onLost(Event.MasterLost event) {
-        state.leadershipIncluding(event.epoch())
-                .filter(Leader::hasMaster)
-                .ifPresent(leadership -> {
-                    context.log(
-                            "mfsmaster of epoch " + leadership.epoch() + " is no longer running: " + event.reason());
-                    if (leadership.pauseState().isInForce(now)) {
-                        context.updateLeadership(leadership.withStage(new Stage.Down(event.reason())));
-                        context.pause.cancelRequest("mfsmaster is no longer running");
-                    } else {
-                        context.pause.cancelRequest("mfsmaster is no longer running");
-                        salvage();
-                    }
-                });
+        state.leadershipIncluding(event.epoch()).filter(Leader::hasMaster).ifPresent(leadership -> {
+            context.log("mfsmaster of epoch " + leadership.epoch() + " is no longer running: " + event.reason());
+            if (leadership.pauseState().isInForce(now)) {
+                context.updateLeadership(leadership.withStage(new Stage.Down(event.reason())));
+                context.pause.cancelRequest("mfsmaster is no longer running");
+            } else {
+                context.pause.cancelRequest("mfsmaster is no longer running");
+                salvage();
+            }
+        });
     }
 
     private static boolean hasMaster(LeaderState leadership) {
@@ -310,19 +303,17 @@ final class Leader extends Role {
     }
 
     void onHangs(Event.MasterHangs event) {
-        state.leadershipIncluding(event.epoch())
-                .filter(Leader::hasMaster)
-                .ifPresent(leadership -> {
-                    PauseState pauseState = leadership.pauseState();
-                    if (!pauseState.isInForce(now)) {
-                        context.emit(new Action.KillMaster(leadership.epoch(), event.reason()));
-                    } else if (pauseState.ignoredHang().isEmpty()) {
-                        context.log("mfsmaster is not responding, but is not killed because the cluster is paused: "
-                                + event.reason());
-                        state.leadership = Optional.of(
-                                leadership.withPauseState(pauseState.ignoringHang(Optional.of(event.reason()))));
-                    }
-                });
+        state.leadershipIncluding(event.epoch()).filter(Leader::hasMaster).ifPresent(leadership -> {
+            PauseState pauseState = leadership.pauseState();
+            if (!pauseState.isInForce(now)) {
+                context.emit(new Action.KillMaster(leadership.epoch(), event.reason()));
+            } else if (pauseState.ignoredHang().isEmpty()) {
+                context.log("mfsmaster is not responding, but is not killed because the cluster is paused: "
+                        + event.reason());
+                state.leadership =
+                        Optional.of(leadership.withPauseState(pauseState.ignoringHang(Optional.of(event.reason()))));
+            }
+        });
     }
 
     void onResponsive(Event.MasterResponsive event) {
@@ -370,14 +361,11 @@ final class Leader extends Role {
 
     /** Ends this node's leadership, if any, because another node is the leader of a later epoch. */
     void deposeBy(long epoch, NodeId leader) {
-        state.leadership
-                .filter(leadership -> leadership.epoch() < epoch)
-                .ifPresent(leadership -> {
-                    state.leadership = Optional.empty();
-                    state.follower = state.follower.withoutLeader();
-                    context.emit(
-                            new Action.StopServing(leadership.epoch(), leader + " is the leader of epoch " + epoch));
-                });
+        state.leadership.filter(leadership -> leadership.epoch() < epoch).ifPresent(leadership -> {
+            state.leadership = Optional.empty();
+            state.follower = state.follower.withoutLeader();
+            context.emit(new Action.StopServing(leadership.epoch(), leader + " is the leader of epoch " + epoch));
+        });
     }
 
     /**
@@ -426,8 +414,8 @@ final class Leader extends Role {
             state.resignationNotice = Optional.empty();
         } else if (now >= notice.nextAt()) {
             context.broadcast(notice.message());
-            state.resignationNotice = Optional.of(
-                    new Notice(notice.message(), now + timing.retryNanos(), notice.until()));
+            state.resignationNotice =
+                    Optional.of(new Notice(notice.message(), now + timing.retryNanos(), notice.until()));
         }
     }
 }

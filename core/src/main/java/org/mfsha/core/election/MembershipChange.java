@@ -78,6 +78,7 @@ final class MembershipChange extends Role {
      * it was elected in the latest epoch that it has accepted.
      */
     private boolean isChanging(LeaderState leadership) {
-        return leadership.pendingMembership().isPresent() || state.voter.accepted().epoch() != leadership.epoch();
+        return leadership.pendingMembership().isPresent()
+                || state.voter.accepted().epoch() != leadership.epoch();
     }
 }

@@ -88,8 +88,8 @@ final class PauseControl extends Role {
         set(hasQuorum ? updated.granted() : updated);
         if (hasQuorum) {
             context.emit(new Action.ExtendLease(updated.requestedUntil()));
-            context.log("cluster paused for " + Durations.format(updated.requestedUntil() - now) + " ("
-                    + updated.note() + ")");
+            context.log("cluster paused for " + Durations.format(updated.requestedUntil() - now) + " (" + updated.note()
+                    + ")");
         }
     }
 
@@ -100,9 +100,8 @@ final class PauseControl extends Role {
         if (pauseState.isActive() && now >= endTime(pauseState)) {
             end("its duration has elapsed");
         } else if (pauseState.isRequesting() && now >= pauseState.deadline()) {
-            cancelRequest(
-                    "only " + pauseState.confirmed().size() + " of "
-                            + context.members.voters().size() + " nodes confirmed in time");
+            cancelRequest("only " + pauseState.confirmed().size() + " of "
+                    + context.members.voters().size() + " nodes confirmed in time");
         }
     }
 
@@ -164,7 +163,8 @@ final class PauseControl extends Role {
                             + Durations.format(pauseState.extendedLeaseUntil() - now));
         } else {
             set(pauseState.asShortening());
-            context.emit(new Action.ShortenLease(leadership.epoch(), pauseState.serial(), leadership.lease().until()));
+            context.emit(new Action.ShortenLease(
+                    leadership.epoch(), pauseState.serial(), leadership.lease().until()));
             context.reply(true, "the pause is ending");
         }
     }

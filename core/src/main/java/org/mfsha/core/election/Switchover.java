@@ -52,8 +52,8 @@ final class Switchover extends Role {
         }
         LeaderState leadership = state.leadership.orElseThrow();
         Optional<NodeId> target = requestedTarget.or(() -> preferredSuccessor(leadership));
-        Optional<String> problem = target.map(node -> targetProblem(leadership, node))
-                .orElse(Optional.of("no hot standby is available"));
+        Optional<String> problem =
+                target.map(node -> targetProblem(leadership, node)).orElse(Optional.of("no hot standby is available"));
         return problem.map(reason -> (Choice) new Choice.NoSuccessor(reason))
                 .orElseGet(() -> new Choice.Successor(target.get()));
     }

@@ -131,7 +131,8 @@ final class ExternalLeader extends ExternalRole {
      * long time and could not reach any other node.
      */
     void resolveConflict(Leading leading, Announcement other) {
-        long entriesAhead = state.localStatus.position().version() - other.status().position().version();
+        long entriesAhead = state.localStatus.position().version()
+                - other.status().position().version();
         if (other.epoch() < leading.epoch()) {
             if (leading.hasListened()) {
                 context.send(other.leader(), announcement(leading));
@@ -189,8 +190,7 @@ final class ExternalLeader extends ExternalRole {
 
     /** Kills mfsmaster. Its entries are salvaged after it has exited. */
     private void kill(Leading leading, String reason) {
-        state.stage = leading.withPhase(
-                        LeaderStage.SWITCHING_OVER, now + timing.switchoverNanos())
+        state.stage = leading.withPhase(LeaderStage.SWITCHING_OVER, now + timing.switchoverNanos())
                 .leased(Leading.NO_LEASE, Long.MAX_VALUE);
         context.emit(new Action.KillMaster(leading.epoch(), reason));
     }
@@ -242,13 +242,11 @@ final class ExternalLeader extends ExternalRole {
     }
 
     void onLost(Event.MasterLost event) {
-        state
-                .leading(event.epoch())
+        state.leading(event.epoch())
                 .filter(leading -> leading.phase() != LeaderStage.SALVAGING)
                 .ifPresent(leading -> {
                     context.log("mfsmaster of epoch " + leading.epoch() + " is no longer running: " + event.reason());
-                    state.stage = leading.withPhase(
-                                    LeaderStage.SALVAGING, now + timing.switchoverNanos())
+                    state.stage = leading.withPhase(LeaderStage.SALVAGING, now + timing.switchoverNanos())
                             .leased(Leading.NO_LEASE, Long.MAX_VALUE);
                     context.emit(new Action.Salvage(leading.epoch()));
                 });

@@ -27,7 +27,8 @@ final class PeerPoller extends ExternalRole {
     }
 
     boolean isNeeded() {
-        return context.members.isCandidate() && switch (state.stage) {
+        return context.members.isCandidate()
+                && switch (state.stage) {
                     case Idle _ -> state.master.isEmpty();
                     case Settling _ -> true;
                     case Leading leading -> leading.phase() == LeaderStage.SUSPENDED;

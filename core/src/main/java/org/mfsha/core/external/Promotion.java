@@ -25,12 +25,8 @@ final class Promotion extends ExternalRole {
         long settledAt = now + context.settleNanos;
         state.vetoUntil = now;
         // Set the stage first, so that the following request counts for this promotion.
-        state.stage = new Settling(
-                Settling.NOT_READY,
-                settledAt,
-                settledAt + timing.catchUpNanos(),
-                Optional.empty(),
-                now);
+        state.stage =
+                new Settling(Settling.NOT_READY, settledAt, settledAt + timing.catchUpNanos(), Optional.empty(), now);
         context.poller.sendRequest();
         state.master.ifPresent(master -> context.poller.markServing(master.node()));
     }
@@ -75,7 +71,8 @@ final class Promotion extends ExternalRole {
         if (!state.hasVirtualIp) {
             return Optional.of("the virtual IP is not on this node");
         }
-        return context.poller.servingNode()
+        return context.poller
+                .servingNode()
                 .map(node -> node + " is still serving")
                 .or(() -> rival(settled).map(node -> node + " is also being promoted"))
                 .or(() -> missingNode()
@@ -101,9 +98,7 @@ final class Promotion extends ExternalRole {
      */
     private Optional<NodeId> missingNode() {
         return context.members.peers().stream()
-                .filter(node -> !state.adopts
-                        && isFirstStart()
-                        && !responses().containsKey(node))
+                .filter(node -> !state.adopts && isFirstStart() && !responses().containsKey(node))
                 .findFirst();
     }
 

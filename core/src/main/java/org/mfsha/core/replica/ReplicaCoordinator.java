@@ -19,9 +19,9 @@ public final class ReplicaCoordinator {
     /** Means that all entries are part of the cluster's history. */
     private static final long NO_END = Long.MAX_VALUE;
 
-    private Optional<Leader> replicatingFrom = Optional.empty();
+    private Optional<KnownLeader> replicatingFrom = Optional.empty();
     private boolean preferLocalFiles = true;
-    private Optional<Leader> awaitedLeader = Optional.empty();
+    private Optional<KnownLeader> awaitedLeader = Optional.empty();
     private long awaitedSince;
     private long leaderTimeoutNanos = INITIAL_LEADER_TIMEOUT_NANOS;
 
@@ -56,7 +56,7 @@ public final class ReplicaCoordinator {
      * @param leader the leader that this node follows; empty if it has not seen one yet
      * @param now the current time, in nanoseconds of a monotonic clock
      */
-    public Step next(LocalData data, Optional<Leader> leader, ReplicaInputs inputs, long now) {
+    public Step next(LocalData data, Optional<KnownLeader> leader, ReplicaInputs inputs, long now) {
         if (!awaitedLeader.equals(leader) || leader.filter(inputs::isServing).isPresent()) {
             awaitedLeader = leader;
             awaitedSince = now;
@@ -71,7 +71,7 @@ public final class ReplicaCoordinator {
         };
     }
 
-    private Step followLeader(Leader leader, LocalData.Standby standby, ReplicaInputs inputs) {
+    private Step followLeader(KnownLeader leader, LocalData.Standby standby, ReplicaInputs inputs) {
         if (isForeign(standby.metadataId(), inputs)) {
             return new Step.Discard("the standby's metadata belongs to another cluster", false);
         }
@@ -111,7 +111,7 @@ public final class ReplicaCoordinator {
         return standby.replicating() ? new Step.NoChange() : replicateFrom(Optional.empty());
     }
 
-    private Step replicateFrom(Optional<Leader> source) {
+    private Step replicateFrom(Optional<KnownLeader> source) {
         replicatingFrom = source;
         return new Step.Replicate();
     }
@@ -122,7 +122,7 @@ public final class ReplicaCoordinator {
      * than that of the leader it still follows. That leader is then either deposed or about to bump its epoch, because
      * a node with entries from an epoch has promised that epoch and grants no lease for an earlier one.
      */
-    private static boolean isAuthoritative(Leader leader, long epoch, ReplicaInputs inputs) {
+    private static boolean isAuthoritative(KnownLeader leader, long epoch, ReplicaInputs inputs) {
         return epoch <= leader.epoch() && inputs.hasServed(leader);
     }
 
@@ -139,7 +139,7 @@ public final class ReplicaCoordinator {
      * Returns the first version in the files that is known not to be part of the cluster's history, 0 if none of their
      * content is part of it, or {@link Long#MAX_VALUE} if all of it may be.
      */
-    public static long endOfHistory(LocalData.Files files, Optional<Leader> leader, ReplicaInputs inputs) {
+    public static long endOfHistory(LocalData.Files files, Optional<KnownLeader> leader, ReplicaInputs inputs) {
         long end = files.end().orElse(NO_END);
         if (leader.isEmpty()) {
             return end;
@@ -157,7 +157,7 @@ public final class ReplicaCoordinator {
         };
     }
 
-    private Step buildForLeader(Leader leader, LocalData.Files files, ReplicaInputs inputs, long now) {
+    private Step buildForLeader(KnownLeader leader, LocalData.Files files, ReplicaInputs inputs, long now) {
         long end = endOfHistory(files, Optional.of(leader), inputs);
         boolean wasServed = end != files.end().orElse(NO_END);
         Optional<Step.Lost> lost = end == 0 || end == NO_END
@@ -184,7 +184,8 @@ public final class ReplicaCoordinator {
     /**
      * Builds the replica from the leader or, on a new member, from a MooseFS installation or as an empty file system.
      */
-    private static Step buildFromOtherSource(Optional<Leader> leader, Optional<Step.Lost> lost, ReplicaInputs inputs) {
+    private static Step buildFromOtherSource(
+            Optional<KnownLeader> leader, Optional<Step.Lost> lost, ReplicaInputs inputs) {
         if (leader.isPresent()) {
             return inputs.isServing(leader.get())
                     ? new Step.BuildReplica(Step.Source.LEADER, lost)

@@ -8,10 +8,10 @@ import java.util.OptionalLong;
  */
 public interface ReplicaInputs {
     /** Returns whether the leader is currently serving in its epoch, as far as this node knows. */
-    boolean isServing(Leader leader);
+    boolean isServing(KnownLeader leader);
 
     /** Returns whether the leader has ever served in its epoch, as far as this node knows. */
-    boolean hasServed(Leader leader);
+    boolean hasServed(KnownLeader leader);
 
     /** Returns the metadata ID that the latest leader served, or empty if it is unknown. */
     OptionalLong leaderMetadataId();

@@ -58,8 +58,8 @@ final class StateNormalizer {
         state.inSync = settings.normalize(state.inSync);
         state.campaign = state.campaign.map(this::normalize);
         state.leadership = state.leadership.map(this::normalize);
-        state.resignationNotice = state.resignationNotice.map(notice ->
-                new Leader.Notice(notice.message(), shift(notice.nextAt(), 0), shift(notice.until(), 0)));
+        state.resignationNotice = state.resignationNotice.map(
+                notice -> new Leader.Notice(notice.message(), shift(notice.nextAt(), 0), shift(notice.until(), 0)));
     }
 
     private VotingState normalize(VotingState voter, FollowerState follower) {

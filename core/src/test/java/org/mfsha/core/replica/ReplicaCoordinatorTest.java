@@ -34,9 +34,9 @@ final class ReplicaCoordinatorTest {
     private static final Lineage SEVEN = new Lineage(List.of(new EpochRecord(7, M1, 1, Reason.FIRST_START)));
 
     private static final Lineage EIGHT = SEVEN.followedBy(new EpochRecord(8, M2, 100, Reason.LEASE_LOST));
-    private static final Optional<Leader> FIRST = Optional.of(new Leader(M1, SEVEN));
-    private static final Optional<Leader> SECOND = Optional.of(new Leader(M2, EIGHT));
-    private static final Optional<Leader> NO_LEADER = Optional.empty();
+    private static final Optional<KnownLeader> FIRST = Optional.of(new KnownLeader(M1, SEVEN));
+    private static final Optional<KnownLeader> SECOND = Optional.of(new KnownLeader(M2, EIGHT));
+    private static final Optional<KnownLeader> NO_LEADER = Optional.empty();
 
     private final ReplicaCoordinator coordinator = new ReplicaCoordinator();
     private long seconds = 1;
@@ -55,12 +55,12 @@ final class ReplicaCoordinatorTest {
 
     private record FixedInputs(long metadataId, Set<Fact> facts) implements ReplicaInputs {
         @Override
-        public boolean isServing(Leader leader) {
+        public boolean isServing(KnownLeader leader) {
             return facts.contains(Fact.LEADER_SERVES);
         }
 
         @Override
-        public boolean hasServed(Leader leader) {
+        public boolean hasServed(KnownLeader leader) {
             return facts.contains(Fact.LEADER_HAS_SERVED) || facts.contains(Fact.LEADER_SERVES);
         }
 
@@ -100,7 +100,7 @@ final class ReplicaCoordinatorTest {
         }
     }
 
-    private Step next(LocalData data, Optional<Leader> leader, ReplicaInputs inputs) {
+    private Step next(LocalData data, Optional<KnownLeader> leader, ReplicaInputs inputs) {
         return coordinator.next(data, leader, inputs, TimeUnit.SECONDS.toNanos(seconds));
     }
 

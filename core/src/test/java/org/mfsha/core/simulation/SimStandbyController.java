@@ -4,7 +4,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
-import org.mfsha.core.replica.Leader;
+import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.core.replica.LocalData;
 import org.mfsha.core.replica.ReplicaCoordinator;
 import org.mfsha.core.replica.ReplicaInputs;
@@ -41,7 +41,7 @@ final class SimStandbyController implements ReplicaInputs {
 
     // In-memory state of the agent, which is lost in a crash.
     private ReplicaCoordinator coordinator = new ReplicaCoordinator();
-    private Optional<Leader> leader = Optional.empty();
+    private Optional<KnownLeader> leader = Optional.empty();
     private boolean served;
     private boolean hot;
     private boolean replicating;
@@ -111,7 +111,7 @@ final class SimStandbyController implements ReplicaInputs {
     }
 
     void follow(NodeId id, Lineage lineage) {
-        leader = Optional.of(new Leader(id, lineage));
+        leader = Optional.of(new KnownLeader(id, lineage));
         served = false;
     }
 
@@ -239,7 +239,7 @@ final class SimStandbyController implements ReplicaInputs {
         }
         building = true;
         int generation = ++buildGeneration;
-        Optional<Leader> from = leader;
+        Optional<KnownLeader> from = leader;
         runtime.schedule(random.millis(20, 300), () -> {
             if (generation == buildGeneration) {
                 if (source == Step.Source.LEADER) {
@@ -269,7 +269,7 @@ final class SimStandbyController implements ReplicaInputs {
      * Returns a copy of the leader's current data; empty if the leader is unreachable or does not serve the epoch that
      * this node follows.
      */
-    private Optional<SimReplica> downloadFrom(Leader from) {
+    private Optional<SimReplica> downloadFrom(KnownLeader from) {
         SimNode serving = world.node(from.id());
         return isReachable(serving) && serving.service().epoch() == from.epoch()
                 ? Optional.of(new SimReplica(
@@ -314,7 +314,7 @@ final class SimStandbyController implements ReplicaInputs {
         return other.service().isReachable() && world.network().isConnected(node.id(), other.id());
     }
 
-    private void replicate(Leader from) {
+    private void replicate(KnownLeader from) {
         SimNode serving = world.node(from.id());
         if (!isReachable(serving)
                 || stream.filter(open -> open.serial() != serving.service().serial())
@@ -358,7 +358,7 @@ final class SimStandbyController implements ReplicaInputs {
         runtime.reportStatus();
     }
 
-    private void connect(Leader from, SimNode serving) {
+    private void connect(KnownLeader from, SimNode serving) {
         SimChangelog remote = serving.runtime().replica().orElseThrow().log();
         SimReplica local = replica.orElseThrow();
         world.invariants().onReplicationStarted(node.id(), local.log(), from.id(), remote);
@@ -385,13 +385,13 @@ final class SimStandbyController implements ReplicaInputs {
     // ---------------------------------------------------------------- inputs of the coordinator
 
     @Override
-    public boolean isServing(Leader leading) {
+    public boolean isServing(KnownLeader leading) {
         SimNode serving = world.node(leading.id());
         return isReachable(serving) && serving.service().epoch() >= leading.epoch();
     }
 
     @Override
-    public boolean hasServed(Leader leading) {
+    public boolean hasServed(KnownLeader leading) {
         return served;
     }
 

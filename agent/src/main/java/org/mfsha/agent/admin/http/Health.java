@@ -39,8 +39,7 @@ final class Health {
             return Result.pass(status.node() + " is the leader and is serving, epoch " + status.epoch());
         }
         if (snapshot.isLeader()) {
-            return Result.fail(
-                    status.node() + " is the leader, but is not serving because its lease has expired");
+            return Result.fail(status.node() + " is the leader, but is not serving because its lease has expired");
         }
         return Result.fail(status.node() + " is not serving; "
                 + status.leader()

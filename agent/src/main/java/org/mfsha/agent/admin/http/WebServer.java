@@ -166,7 +166,8 @@ public final class WebServer implements AutoCloseable {
                             ProblemId.HTTP_UNAVAILABLE,
                             "the HTTP server could not listen on "
                                     + host(config.address()) + ":" + config.port() + " ("
-                                    + e.getMessage() + "): free the port, or change HTTP_PORT and restart this node's agent"));
+                                    + e.getMessage()
+                                    + "): free the port, or change HTTP_PORT and restart this node's agent"));
                 }
             } while (!closed.await(1, TimeUnit.SECONDS));
         } catch (InterruptedException e) {

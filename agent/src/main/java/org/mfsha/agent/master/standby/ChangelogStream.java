@@ -17,6 +17,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.wire.MetaloggerClient;
@@ -138,10 +139,7 @@ public final class ChangelogStream implements AutoCloseable {
         this.listener = listener;
         this.appender = new ChangelogAppender(sink, this::fetchMissing, listener::onAdvanced);
         this.batchDelayNanos = batchDelay.toNanos();
-        this.thread = Thread.ofPlatform()
-                .daemon()
-                .name("changes-" + master.getHostString())
-                .unstarted(this::run);
+        this.thread = Workers.unstarted("changes-" + master.getHostString(), this::run);
     }
 
     /**
@@ -330,7 +328,7 @@ public final class ChangelogStream implements AutoCloseable {
      */
     private <T> T callUntilClosed(BlockingCall<T> call, Consumer<T> dispose) throws IOException {
         var result = new CompletableFuture<T>();
-        Thread.ofPlatform().daemon().name("fetch-" + master.getHostString()).start(() -> {
+        Workers.start("fetch-" + master.getHostString(), () -> {
             try {
                 result.complete(call.call());
             } catch (IOException | RuntimeException e) {

@@ -21,6 +21,7 @@ import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.cluster.status.RecoveryStatus.Phase;
 import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.linux.net.TransparentProxy;
@@ -180,11 +181,11 @@ public final class Recovery implements AutoCloseable {
                 formerClients.stream()
                         .map(former -> former.client().getAddress())
                         .toList()));
-        Thread polling = Thread.ofPlatform().daemon().name("registration").start(monitor::run);
-        Thread thread = Thread.ofPlatform().daemon().name("recovery-proxy").unstarted(() -> run(loop, polling, now));
+        Thread polling = Workers.start("registration", monitor::run);
+        Thread thread = Workers.unstarted("recovery-proxy", () -> run(loop, polling, now));
         running = Optional.of(new Running(now, monitor, loop, thread));
         thread.start();
-        Thread.ofVirtual().name("absent-peers").start(() -> absentPeers.run(closed));
+        Workers.startVirtual("absent-peers", () -> absentPeers.run(closed));
     }
 
     private void run(Optional<ProxyLoop> loop, Thread polling, long startedAt) {

@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.ArpSocket;
 import org.mfsha.linux.net.InterfaceAddresses;
@@ -75,7 +76,7 @@ final class Announcer {
                 "announced virtual IP {0} and sent tickle ACKs to {1} connections",
                 config.cidr(),
                 connections.size());
-        Thread.ofVirtual().name("announce").start(() -> repeatAnnouncement(connections, cancelled));
+        Workers.startVirtual("announce", () -> repeatAnnouncement(connections, cancelled));
     }
 
     /**

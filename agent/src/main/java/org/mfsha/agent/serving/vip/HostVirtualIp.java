@@ -17,6 +17,7 @@ import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.net.ArpSocket;
 import org.mfsha.linux.net.Firewall;
 import org.mfsha.linux.net.HostedNetworks;
@@ -129,7 +130,7 @@ final class HostVirtualIp implements VirtualIp {
         CountDownLatch cancelled = announcer.stop();
         List<ClientConnection> connections = hosted;
         if (!connections.isEmpty()) {
-            Thread.ofVirtual().name("reset-hosted").start(() -> resetHosted(connections, cancelled));
+            Workers.startVirtual("reset-hosted", () -> resetHosted(connections, cancelled));
         }
     }
 

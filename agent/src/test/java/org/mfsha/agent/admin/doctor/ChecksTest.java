@@ -44,7 +44,8 @@ final class ChecksTest {
         void mapsConfigurationProblemsToCriticalOrWarningFindings() {
             var critical = new ConfigProblem(
                     FILE, 7, "a cluster with 2 voter(s) cannot tolerate any failure", "add a witness", true);
-            var warning = new ConfigProblem(FILE, 0, "4 voters tolerate no more failures than 3", "add a witness", false);
+            var warning =
+                    new ConfigProblem(FILE, 0, "4 voters tolerate no more failures than 3", "add a witness", false);
             assertThat(new ConfigurationCheck(List.of(critical, warning), "").findings())
                     .extracting(Finding::severity)
                     .containsExactly(Severity.CRITICAL, Severity.WARNING);

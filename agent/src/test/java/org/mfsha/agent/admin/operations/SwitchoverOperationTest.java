@@ -100,10 +100,8 @@ final class SwitchoverOperationTest {
 
     @Test
     void refusesADegradedTargetUnlessForced() {
-        assertThatThrownBy(() -> switchOverTo("m3", false))
-                .hasMessageContaining("m3 is degraded: its disk is slow");
-        assertThatThrownBy(() -> switchOverTo("m3", true))
-                .hasMessageContaining("before-switchover/10-no");
+        assertThatThrownBy(() -> switchOverTo("m3", false)).hasMessageContaining("m3 is degraded: its disk is slow");
+        assertThatThrownBy(() -> switchOverTo("m3", true)).hasMessageContaining("before-switchover/10-no");
     }
 
     @Test

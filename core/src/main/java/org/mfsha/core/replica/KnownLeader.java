@@ -7,12 +7,12 @@ import org.mfsha.core.history.Lineage.Relation;
 import org.mfsha.core.history.Position;
 
 /**
- * A leader and its lineage. Immutable.
+ * A leader and its lineage, as a standby knows them. Immutable.
  *
  * @param id the leader's node
  * @param lineage the leader's lineage, ending with its current epoch
  */
-public record Leader(NodeId id, Lineage lineage) {
+public record KnownLeader(NodeId id, Lineage lineage) {
     /** Returns the leader's current epoch. */
     public long epoch() {
         return lineage.epoch();
