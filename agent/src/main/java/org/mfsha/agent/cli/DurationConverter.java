@@ -6,7 +6,7 @@ import java.util.regex.Pattern;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 
-/** Parses durations such as {@code 90s}, {@code 45min}, {@code 1h30min} or {@code 1d}. */
+/** Parses the duration of a pause, from 1 s to 24 h, such as {@code 90s}, {@code 1h30min} or {@code 1d}. */
 final class DurationConverter {
     private static final Duration MAX_DURATION = Duration.ofHours(24);
     private static final Pattern FORMAT =

@@ -360,7 +360,7 @@ public final class GuardedMaster implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            LOG.log(Level.ERROR, "could not determine whether mfsmaster has exited: {0}", e.getMessage());
+            LOG.log(Level.ERROR, "the guard has exited, but its mfsmaster may not have; kill that mfsmaster if it is still running: {0}", e.getMessage());
         }
         try {
             virtualIpRemover.remove();

@@ -29,7 +29,7 @@ import org.mfsha.agent.config.ConfigProblem;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.NodeKind;
 
-/** Collects the problems that need the operator's attentionand that no single component reports. */
+/** Collects the problems that need the operator's attention and that no single component reports. */
 final class ProblemCollector {
     private static final long RECENT_NANOS = 60_000_000_000L;
     private static final long MAX_LAG_ENTRIES = 10_000;

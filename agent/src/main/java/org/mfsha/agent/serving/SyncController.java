@@ -100,7 +100,13 @@ final class SyncController {
                 syncReplication = Optional.of(starter.start(mode, repliesBlockedFrom));
             }
         } catch (IOException e) {
-            LOG.log(Level.ERROR, "could not set up the reply queue for synchronous replication", e);
+            LOG.log(
+                    Level.ERROR,
+                    "could not start synchronous replication and will retry; until then, "
+                            + (mode == SynchronousStandbys.Mode.STRICT
+                                    ? "clients are blocked because SYNCHRONOUS is strict"
+                                    : "replies do not wait for a standby"),
+                    e);
             scheduleSyncRetry(String.valueOf(e.getMessage()));
         }
     }

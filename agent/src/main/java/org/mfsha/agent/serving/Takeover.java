@@ -158,7 +158,7 @@ public final class Takeover {
             }
             LOG.log(
                     Level.WARNING,
-                    "mfsmaster was not seen listening, but it has written changelog entries, so the epoch is not rolled back: {0}",
+                    "mfsmaster was not seen listening, but it has written changelog entries and may have served clients; continuing the takeover: {0}",
                     e.getMessage());
         }
     }
