@@ -55,7 +55,7 @@ static const struct command *find_command(const char *operation) {
 
 static void print_help(void) {
     printf("Usage: mfsha %s [-h] [-c FILE]\n"
-           "Intended for the hooks of ucarp, keepalived or Pacemaker (ELECTION = external).\n"
+           "Intended for the hooks of ucarp or keepalived (ELECTION = external).\n"
            "%s\n"
            "  -c, --config FILE   the configuration file (default: /etc/mfs/mfsha.cfg)\n"
            "  -h, --help          show this help\n",

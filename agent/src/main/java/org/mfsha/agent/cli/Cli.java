@@ -29,7 +29,7 @@ import picocli.CommandLine.Command;
         // These are not subcommands: bin/mfsha passes them to a native program (guard/hook-client) that needs no JVM.
         footer = {
             "",
-            "Commands for ucarp, keepalived or Pacemaker hooks (ELECTION = external):",
+            "Commands for ucarp or keepalived hooks (ELECTION = external):",
             "  promote         become the leader; call when this host gets the virtual IP",
             "  demote          stop being the leader; call when it loses the virtual IP",
             "  external-check  fail if the virtual IP should move to another host",

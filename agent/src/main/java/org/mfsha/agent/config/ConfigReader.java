@@ -457,7 +457,7 @@ public final class ConfigReader {
                 settings.report(
                         Key.ELECTION,
                         "ELECTION = " + text + " is invalid",
-                        "use internal (the agents elect the leader) or external (ucarp, keepalived or Pacemaker elects it)");
+                        "use internal (the agents elect the leader) or external (ucarp or keepalived elects it)");
         }
         return ElectionMode.MAJORITY;
     }

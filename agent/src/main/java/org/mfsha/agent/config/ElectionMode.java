@@ -7,7 +7,7 @@ public enum ElectionMode {
      */
     MAJORITY,
     /**
-     * An external failover manager (ucarp, keepalived or Pacemaker) elects the leader and notifies the agents through
+     * An external failover manager (ucarp or keepalived) elects the leader and notifies the agents through
      * hooks.
      */
     EXTERNAL

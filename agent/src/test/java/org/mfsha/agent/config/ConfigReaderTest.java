@@ -302,7 +302,7 @@ final class ConfigReaderTest {
                 .isInstanceOf(ConfigException.class)
                 .hasMessage(
                         file
-                                + ":5: ELECTION = dice is invalid; use internal (the agents elect the leader) or external (ucarp, keepalived or Pacemaker elects it)");
+                                + ":5: ELECTION = dice is invalid; use internal (the agents elect the leader) or external (ucarp or keepalived elects it)");
     }
 
     @ParameterizedTest

@@ -1,7 +1,7 @@
 /**
  * Promotion and demotion under an external failover manager ({@code ELECTION = external}).
  *
- * <p>ucarp, keepalived or Pacemaker decides which node gets the virtual IP, and its hooks send {@code promote} and
+ * <p>ucarp or keepalived decides which node gets the virtual IP, and its hooks send {@code promote} and
  * {@code demote} commands ({@code FailoverManagerCommands}). These commands are not backed by a quorum, so this package
  * cannot rule out two masters during a network partition. Nodes that can reach each other coordinate as follows:
  *

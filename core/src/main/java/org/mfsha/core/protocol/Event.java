@@ -118,7 +118,7 @@ public sealed interface Event {
     /** Requests the end of a pause. */
     record ResumeRequested() implements Command {}
 
-    /** A command that an external failover manager (ucarp, keepalived, Pacemaker) sends through its hooks. */
+    /** A command that an external failover manager (ucarp or keepalived) sends through its hooks. */
     sealed interface FailoverManagerCommand extends Command {}
 
     /**
