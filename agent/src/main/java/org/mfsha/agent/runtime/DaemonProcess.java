@@ -57,8 +57,7 @@ public final class DaemonProcess implements Daemon {
     /** Fails if the kernel of a candidate lacks a required feature, and logs the other findings about the host. */
     private static void checkHost(Config config) throws IOException {
         if (config.cluster().self().kind() == NodeKind.CANDIDATE) {
-            List<Finding> findings = new ArrayList<>(
-                    KernelCheck.ofThisHost(config.local().dataPath()).findings());
+            List<Finding> findings = new ArrayList<>(KernelCheck.ofThisHost().findings());
             String blockers = findings.stream()
                     .filter(finding -> finding.severity() == Severity.CRITICAL)
                     .map(Finding::toMessage)

@@ -72,12 +72,13 @@ public final class Adoption {
             throws IOException, InterruptedException {
         boolean hasAllAcked = master.isAlive() && drainAndKill(standby, epoch, lease, phases);
         // No master is serving from here on, so the failure of an optional step must not abort the takeover.
-        runAndLogFailure("block clients until the new mfsmaster is listening", virtualIp::blockClientsUntilTakeover);
+        runAndLogFailure(
+                "block clients until the new mfsmaster is listening",
+                () -> virtualIp.blockClientsUntilTakeover(knownConnections.all()));
         replication.close();
         if (!hasAllAcked || !tryFreePorts()) {
             master.awaitExit(EXIT_TIMEOUT);
             Salvage.appendTail(master.directory(), standby::nextVersion, standby::append);
-            standby.flush();
         }
         phases.endPhase("free-ports");
     }
@@ -98,13 +99,12 @@ public final class Adoption {
             long deadline = BootClock.nanos() + DRAIN_TIMEOUT.toNanos();
             replication.drain(deadline);
             standby.fsync();
-            replication.drain(
-                    deadline); // Collect entries that mfsmaster generated on its own during the fsync, so that no other
-            // metalogger is ahead.
+            knownConnections.replace(epoch, virtualIp.established(), Duration.ZERO);
+            // Collect entries that mfsmaster has generated on its own in the meantime, so that no metalogger is ahead.
+            replication.drain(deadline);
             phases.endPhase("drain");
             requireBefore(blockedUntil, "the agent stalled, and the firewall rule that blocks clients has expired");
             requireBefore(lease.getAsLong(), "the lease of this node has expired");
-            knownConnections.replace(epoch, virtualIp.destroyConnections(), Duration.ZERO);
             master.kill();
             killed = true;
         } finally {

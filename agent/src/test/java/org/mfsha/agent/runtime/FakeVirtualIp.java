@@ -128,7 +128,7 @@ final class FakeVirtualIp implements VirtualIp {
     }
 
     @Override
-    public void blockClientsUntilTakeover() {
+    public void blockClientsUntilTakeover(List<ClientConnection> orphaned) {
         throw new UnsupportedOperationException();
     }
 
@@ -139,11 +139,6 @@ final class FakeVirtualIp implements VirtualIp {
 
     @Override
     public boolean freePorts() {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public List<ClientConnection> destroyConnections() {
         throw new UnsupportedOperationException();
     }
 

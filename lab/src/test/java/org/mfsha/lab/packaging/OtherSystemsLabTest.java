@@ -27,8 +27,7 @@ class OtherSystemsLabTest {
 
     @ParameterizedTest
     @CsvSource({"bullseye, deb", "bullseye, rpm", "bullseye, tar.xz", "trixie, deb", "trixie, rpm", "trixie, tar.xz"})
-    void witnessStartsAndCandidateBecomesLeaderOrDoctorReportsOldNftables(String release, String format)
-            throws Exception {
+    void witnessStartsAndCandidateBecomesLeader(String release, String format) throws Exception {
         assumeTrue(isInstalled("debootstrap"), "debootstrap is not installed: run bin/setup --packages");
         assumeTrue(
                 PackageFile.isBuilt(".tar.xz"),
@@ -48,11 +47,7 @@ class OtherSystemsLabTest {
 
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(process.waitFor()).as(output).isZero();
-        assertThat(output)
-                .contains(
-                        "the agent has not been started",
-                        "w1 (here)",
-                        release.equals("bullseye") ? "could not load mfsha's nftables rules" : "10.77.0.100/24 on m1");
+        assertThat(output).contains("the agent has not been started", "w1 (here)", "10.77.0.100/24 on m1");
     }
 
     private static boolean isInstalled(String program) throws IOException, InterruptedException {

@@ -52,11 +52,23 @@ public final class Firewall implements AutoCloseable {
      */
     private static final int MAX_COMMANDS_PER_SEGMENT = 4;
 
-    /** The combined length of the IP and TCP headers in bytes, without and with TCP timestamps. */
-    private static final List<Integer> HEADER_LENGTHS = List.of(40, 52);
+    /** The length of an IP header without options. mfsmaster sets none. */
+    private static final int IP_HEADER_BYTES = 20;
+
+    /** The length of the TCP header of a data segment in 32-bit words, without and with timestamps (RFC 7323). */
+    private static final List<Integer> USUAL_TCP_HEADER_WORDS = List.of(5, 8);
+
+    private static final int MIN_TCP_HEADER_WORDS = 5;
+    private static final int MAX_TCP_HEADER_WORDS = 15;
+
+    /** Longer than a takeover, and than the 10 s after which a peer closes a silent connection itself. */
+    private static final Duration ORPHAN_TIMEOUT = Duration.ofSeconds(60);
+
+    private static final String PROBE_CHAIN =
+            "add table inet mfsha-probe\nadd chain inet mfsha-probe incoming { type filter hook input priority 0; }\n";
 
     private static final String FAMILY = "inet ";
-    private static final String QUEUE_CHAIN = "waiting";
+    private static final String QUEUE_CHAIN = "reply_queue";
 
     private final String virtualIp;
     /** The table name, prefixed with its family. */
@@ -66,6 +78,8 @@ public final class Firewall implements AutoCloseable {
     private String connected = "";
     private String hosted = "";
     private boolean mayHaveHostedRules;
+    private boolean hasOrphanRules;
+    private String newOrphans = "";
     private OptionalInt replyQueueNumber = OptionalInt.empty();
     private boolean dropsUnqueuedReplies;
     private boolean dropSettingApplied = true;
@@ -86,20 +100,27 @@ public final class Firewall implements AutoCloseable {
         return firewall;
     }
 
-    /**
-     * Checks whether nftables on this host accepts the table, without changing anything. Returns the error message;
-     * empty on success. The rules for synchronous replication match on the packet payload ({@code @ih}, Linux 5.16).
-     */
-    public static Optional<String> blocker() {
+    /** Fails if the nft program cannot be run. Like the other checks, this changes nothing. */
+    public static void checkProgram() throws IOException {
+        Nft.checkProgram();
+    }
+
+    /** Fails if the kernel does not support nftables. */
+    public static void checkTables() throws IOException {
+        Nft.check(PROBE_CHAIN);
+    }
+
+    /** Fails if the kernel does not support rules that reset a connection. */
+    public static void checkReject() throws IOException {
+        Nft.check(PROBE_CHAIN + "add rule inet mfsha-probe incoming tcp dport 1 reject with tcp reset\n");
+    }
+
+    /** Fails if the nft program or the kernel rejects any rule that a candidate requires. */
+    public static void checkRules() throws IOException {
         var dummy = new Firewall(Inet4Address.ofLiteral("0.0.0.0"), new Ports(1, 2, 3));
         dummy.dropsUnqueuedReplies = true;
-        try {
-            Nft.check(dummy.tableScript(EnumSet.allOf(Rule.class)));
-            return Optional.empty();
-        } catch (IOException e) {
-            return Optional.of(
-                    String.valueOf(e.getMessage()).lines().findFirst().orElse("")); // Later lines are follow-up errors.
-        }
+        dummy.resetOrphaned(Set.of(new InetSocketAddress(Inet4Address.ofLiteral("0.0.0.0"), 1)));
+        Nft.check(dummy.tableScript(EnumSet.allOf(Rule.class)));
     }
 
     /**
@@ -114,10 +135,21 @@ public final class Firewall implements AutoCloseable {
      * Sets the connected peers that are in {@link HostedNetworks}. Once the virtual IP has left this host, their
      * packets to it are answered with a TCP reset. The next leader cannot reset these connections, because it cannot
      * reach the peers' addresses. Takes effect with the next {@link #apply}. If there are no such peers, no rule is
-     * added; otherwise CONFIG_NFT_REJECT_INET and CONFIG_NFT_FIB_INET are required.
+     * added; otherwise CONFIG_NFT_FIB_INET is required.
      */
     public void resetAfterRelease(Set<InetSocketAddress> peers) {
         hosted = elements(peers);
+    }
+
+    /**
+     * Resets the connections of these peers when they next send a segment, for one minute from the next {@link #apply}.
+     * Use it for the connections of a process that was killed while its FIN segments were dropped: the sockets remain in
+     * the kernel, and would absorb the peers' responses to a tickle. {@link Rule#BLOCK_INCOMING} takes precedence. A new
+     * connection from the same address and port is refused during that time.
+     */
+    public void resetOrphaned(Set<InetSocketAddress> peers) {
+        hasOrphanRules = true;
+        newOrphans = elements(peers);
     }
 
     private static String elements(Set<InetSocketAddress> peers) {
@@ -183,7 +215,7 @@ public final class Firewall implements AutoCloseable {
      * recreates them.
      */
     public boolean isInstalled() throws IOException {
-        return Nft.hasChain(tableName(), "answers")
+        return Nft.hasChain(tableName(), "divert")
                 && (replyQueueNumber.isEmpty() || Nft.hasChain(tableName(), QUEUE_CHAIN));
     }
 
@@ -193,9 +225,10 @@ public final class Firewall implements AutoCloseable {
             createQueueChain(replyQueueNumber.getAsInt());
         }
         mayHaveHostedRules |= !hosted.isEmpty();
-        Nft.apply(tableScript(
-                rules)); // Fails atomically after a concurrent flush, because the queue chain is then missing.
+        // Fails atomically after a concurrent flush, because the queue chain is then missing.
+        Nft.apply(tableScript(rules));
         dropSettingApplied = true;
+        newOrphans = "";
         mayHaveHostedRules = !hosted.isEmpty();
     }
 
@@ -214,18 +247,20 @@ public final class Firewall implements AutoCloseable {
         StringBuilder text = new StringBuilder("""
                 add table %1$s
                 add set %1$s connected { type ipv4_addr . inet_service; size 65535; }
-                add set %1$s shut { type inet_service; flags timeout; }
-                add chain %1$s out { type filter hook output priority 0; policy accept; }
-                add chain %1$s in { type filter hook input priority 0; policy accept; }
-                add chain %1$s answers { type filter hook output priority 1; policy accept; }
-                add chain %1$s orders
-                flush chain %1$s answers
-                flush chain %1$s out
-                flush chain %1$s in
-                flush chain %1$s orders
-                flush set %1$s shut
+                add set %1$s blocked { type inet_service; flags timeout; }
+                add chain %1$s outgoing { type filter hook output priority 0; policy accept; }
+                add chain %1$s incoming { type filter hook input priority 0; policy accept; }
+                add chain %1$s divert { type filter hook output priority 1; policy accept; }
+                add chain %1$s commands
+                add chain %1$s replies
+                flush chain %1$s divert
+                flush chain %1$s outgoing
+                flush chain %1$s incoming
+                flush chain %1$s commands
+                flush chain %1$s replies
+                flush set %1$s blocked
                 flush set %1$s connected
-                add rule %1$s in tcp dport @shut drop
+                add rule %1$s incoming tcp dport @blocked drop
                 """.formatted(name));
         if (!connected.isEmpty()) {
             text.append("add element " + name + " connected { " + connected + " }\n");
@@ -233,28 +268,21 @@ public final class Firewall implements AutoCloseable {
         appendHostedRules(text);
         if (rules.contains(Rule.BLOCK_INCOMING)) {
             String timeout = " timeout " + BLOCK_TIMEOUT.toSeconds() + "s";
-            text.append("add element " + name + " shut { " + ports.chunkservers + timeout + ", " + ports.clients
+            text.append("add element " + name + " blocked { " + ports.chunkservers + timeout + ", " + ports.clients
                     + timeout + " }\n");
         }
-        text.append("add rule " + name + " out ip saddr ")
+        text.append("add rule " + name + " outgoing ip saddr ")
                 .append(virtualIp)
-                .append(" tcp flags & (fin | rst) != 0x0 tcp sport @shut drop\n");
-        if (replyQueueNumber.isPresent()
-                || dropsUnqueuedReplies) { // Runs after chain "out", because a released packet does not resume its
-            // chain.
-            text.append("add rule " + name + " answers ip saddr ")
-                    .append(virtualIp)
-                    .append(" tcp sport " + ports.chunkservers + " jump orders\n");
-            CHUNK_CREATION_COMMANDS.forEach((type, length) -> appendCommandExemption(text, type, length));
-            text.append("add rule " + name + " answers ip saddr ")
-                    .append(virtualIp)
-                    .append(" tcp sport { " + ports.chunkservers + ", " + ports.clients + " } @ih,0,8 >= 0 "
-                            + (replyQueueNumber.isPresent() ? "jump " + QUEUE_CHAIN : "drop") + "\n");
+                .append(" tcp flags & (fin | rst) != 0x0 tcp sport @blocked drop\n");
+        appendOrphanRules(text);
+        if (replyQueueNumber.isPresent() || dropsUnqueuedReplies) {
+            appendReplyRules(text);
         }
-        text.append("add rule " + name + " out oifname lo accept\n");
+        text.append("add rule " + name + " outgoing oifname lo accept\n");
         if (rules.contains(Rule.SUPPRESS_CLOSE)) {
-            text.append("add rule " + name + " out tcp flags & (fin | rst) == 0x0 accept\n"); // The common case.
-            text.append("add rule " + name + " out meta mark " + TransparentProxy.VISIBLE_CLOSE_MARK + " accept\n");
+            text.append("add rule " + name + " outgoing tcp flags & (fin | rst) == 0x0 accept\n"); // The common case.
+            text.append(
+                    "add rule " + name + " outgoing meta mark " + TransparentProxy.VISIBLE_CLOSE_MARK + " accept\n");
             appendDropRule(text, "fin == fin");
             appendDropRule(text, "(rst | ack) == (rst | ack)");
             appendDropRule(text, "rst == rst ip daddr . tcp dport @connected");
@@ -284,31 +312,73 @@ public final class Firewall implements AutoCloseable {
                     """.formatted(name));
             return;
         }
-        String master = "{ " + ports.metaloggers + ", " + ports.chunkservers + ", " + ports.clients + " }";
         text.append("""
                 add element %1$s hosted { %2$s }
                 add rule %1$s released ip daddr %3$s tcp dport %4$s ip saddr . tcp sport @hosted \
                 fib daddr type != local reject with tcp reset
-                add rule %1$s out ip saddr %3$s tcp flags & rst == rst ip daddr . tcp dport @hosted fib saddr type != local accept
-                """.formatted(name, hosted, virtualIp, master));
+                add rule %1$s outgoing ip saddr %3$s tcp flags & rst == rst ip daddr . tcp dport @hosted fib saddr type != local accept
+                """.formatted(name, hosted, virtualIp, allPorts()));
     }
 
-    private void appendCommandExemption(StringBuilder text, int type, int length) {
-        String types = "";
-        for (int count = 1; count <= MAX_COMMANDS_PER_SEGMENT; count++) {
-            int content = count * length;
-            types += "@ih," + (content - length) * Byte.SIZE + ",32 " + type + " ";
-            String lengths = HEADER_LENGTHS.stream()
-                    .map(headerLength -> Integer.toString(headerLength + content))
-                    .collect(Collectors.joining(", "));
-            text.append("add rule " + name + " orders ip length { " + lengths + " } " + types + "accept\n");
+    private void appendOrphanRules(StringBuilder text) {
+        if (!hasOrphanRules) {
+            return;
+        }
+        text.append("""
+                add set %1$s orphaned { type ipv4_addr . inet_service; timeout %2$ss; }
+                add rule %1$s incoming ip daddr %3$s tcp dport %4$s ip saddr . tcp sport @orphaned reject with tcp reset
+                add rule %1$s outgoing ip saddr %3$s tcp flags & rst == rst ip daddr . tcp dport @orphaned accept
+                """.formatted(name, Long.toString(ORPHAN_TIMEOUT.toSeconds()), virtualIp, allPorts()));
+        if (!newOrphans.isEmpty()) {
+            text.append("add element " + name + " orphaned { " + newOrphans + " }\n");
         }
     }
 
+    private String allPorts() {
+        return "{ " + ports.metaloggers + ", " + ports.chunkservers + ", " + ports.clients + " }";
+    }
+
+    /**
+     * Appends the rules that queue or drop replies. Their chain runs after the chain "outgoing", because a released packet
+     * does not resume its chain. Each length of the TCP header needs its own rule, because nftables can address the
+     * payload directly only since Linux 5.16.
+     */
+    private void appendReplyRules(StringBuilder text) {
+        text.append(
+                """
+                add rule %1$s divert ip saddr %2$s tcp sport %3$s jump commands
+                add rule %1$s divert ip saddr %2$s tcp sport { %3$s, %4$s } jump replies
+                """.formatted(name, virtualIp, Integer.toString(ports.chunkservers), Integer.toString(ports.clients)));
+        for (int words : USUAL_TCP_HEADER_WORDS) {
+            CHUNK_CREATION_COMMANDS.forEach((type, length) -> appendCommandExemption(text, words, type, length));
+        }
+        for (int words = MIN_TCP_HEADER_WORDS; words <= MAX_TCP_HEADER_WORDS; words++) {
+            text.append("add rule " + name + " replies " + payloadLength(words, 0) + " accept\n");
+        }
+        text.append("add rule " + name + " replies " + (replyQueueNumber.isPresent() ? "jump " + QUEUE_CHAIN : "drop"));
+        text.append('\n');
+    }
+
+    private void appendCommandExemption(StringBuilder text, int headerWords, int type, int length) {
+        String types = "";
+        for (int count = 1; count <= MAX_COMMANDS_PER_SEGMENT; count++) {
+            int offset = headerWords * Integer.BYTES + (count - 1) * length;
+            types += " @th," + offset * Byte.SIZE + ",32 " + type;
+            text.append("add rule " + name + " commands " + payloadLength(headerWords, count * length) + types);
+            text.append(" accept\n");
+        }
+    }
+
+    /** Returns an expression that matches segments with these lengths. With IP options, the payload is shorter. */
+    private static String payloadLength(int headerWords, int payloadBytes) {
+        return "ip length " + (IP_HEADER_BYTES + headerWords * Integer.BYTES + payloadBytes) + " tcp doff "
+                + headerWords;
+    }
+
     private void appendDropRule(StringBuilder text, String flags) {
-        text.append("add rule " + name + " out ip saddr ")
+        text.append("add rule " + name + " outgoing ip saddr ")
                 .append(virtualIp)
-                .append(" tcp sport { " + ports.metaloggers + ", " + ports.chunkservers + ", " + ports.clients + " }");
+                .append(" tcp sport " + allPorts());
         text.append(" tcp flags & ").append(flags).append(" drop\n");
     }
 }

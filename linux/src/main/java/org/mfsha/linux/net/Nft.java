@@ -31,6 +31,11 @@ final class Nft {
         var ignored = run(rules, "-f", "-");
     }
 
+    /** Fails if the nft program cannot be run. */
+    static void checkProgram() throws IOException {
+        var ignored = run("", "--version");
+    }
+
     /** Validates rules with the nft program and the kernel, without applying them. */
     static void check(String rules) throws IOException {
         var ignored = run(rules, "--check", "-f", "-");

@@ -28,6 +28,7 @@ final class PacketQueue implements AutoCloseable {
     private static final int SOCK_RAW_CLOEXEC = 0x80003;
     private static final int SOL_SOCKET = 1;
     private static final int SO_RCVTIMEO = 20;
+    private static final int SO_RCVBUF = 8;
     private static final int SO_RCVBUFFORCE = 33;
     private static final int SOL_NETLINK = 270;
     private static final int NETLINK_NO_ENOBUFS = 5;
@@ -54,12 +55,28 @@ final class PacketQueue implements AutoCloseable {
         this.socket = FileDescriptor.owning(SOCKET.call(AF_NETLINK, SOCK_RAW_CLOEXEC, Netlink.NETFILTER));
         try {
             setOption(SOL_SOCKET, SO_RCVTIMEO, arena.allocateFrom(ValueLayout.JAVA_LONG, 0, RECEIVE_TIMEOUT_MICROS));
-            setOption(SOL_SOCKET, SO_RCVBUFFORCE, arena.allocateFrom(ValueLayout.JAVA_INT, BUFFER_BYTES));
+            enlargeBuffer();
             this.number = bind();
             setOption(SOL_NETLINK, NETLINK_NO_ENOBUFS, arena.allocateFrom(ValueLayout.JAVA_INT, 1));
         } catch (IOException e) {
             close();
             throw e;
+        }
+    }
+
+    /**
+     * In a user namespace, the size is limited to net.core.rmem_max. The kernel drops a packet that does not fit, and
+     * TCP retransmits it.
+     */
+    private void enlargeBuffer() throws IOException {
+        MemorySegment size = arena.allocateFrom(ValueLayout.JAVA_INT, BUFFER_BYTES);
+        try {
+            setOption(SOL_SOCKET, SO_RCVBUFFORCE, size);
+        } catch (LinuxException e) {
+            if (e.errno() != Errno.EPERM) {
+                throw e;
+            }
+            setOption(SOL_SOCKET, SO_RCVBUF, size);
         }
     }
 

@@ -11,7 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -19,7 +18,7 @@ import java.util.regex.Pattern;
 import org.mfsha.linux.Errno;
 import org.mfsha.linux.LinuxException;
 
-/** Lists and terminates the TCP connections of this host's IPv4 addresses. Thread-safe. */
+/** Lists the TCP connections and listening sockets of this host's IPv4 addresses. Thread-safe. */
 public final class TcpConnections {
     private static final String ESTABLISHED = "01";
     private static final Pattern SPACES = Pattern.compile("\\s+");
@@ -133,32 +132,10 @@ public final class TcpConnections {
     }
 
     /**
-     * Aborts a connection of this host and sends a reset to the peer (sock_diag(7), SOCK_DESTROY). Requires
-     * CAP_NET_ADMIN.
-     *
-     * @return false if there was no such connection
-     * @throws LinuxException if the kernel refuses; with EOPNOTSUPP if it lacks CONFIG_INET_DIAG_DESTROY
-     */
-    public static boolean destroy(InetSocketAddress local, InetSocketAddress remote) throws IOException {
-        Connection connection = new Connection(local, remote);
-        try (Netlink kernel = Netlink.open(Netlink.SOCK_DIAG)) {
-            // If no connection matches, the kernel falls back to the port's listening socket and would destroy it. So
-            // look up the socket first, and then destroy it by its cookie.
-            ByteBuffer found = kernel.query(request(SOCK_DIAG_BY_FAMILY, Netlink.REQUEST, connection, NO_COOKIE));
-            if (!isSuccess(found) || found.get(STATE_OFFSET) == TCP_LISTEN) {
-                return false;
-            }
-            ByteBuffer reply =
-                    kernel.query(request(SOCK_DESTROY, NLM_F_REQUEST_ACK, connection, found.getLong(COOKIE_OFFSET)));
-            return isSuccess(reply);
-        }
-    }
-
-    /**
      * Closes the listening socket at a local address, regardless of the state of its process. Another socket can then
      * listen there immediately if both have SO_REUSEADDR. Requires CAP_NET_ADMIN.
-     *
      * @return false if no socket was listening at the address
+     * @throws LinuxException with EOPNOTSUPP if the kernel lacks CONFIG_INET_DIAG_DESTROY
      */
     public static boolean stopListening(InetSocketAddress local) throws IOException {
         Connection listener = new Connection(local, new InetSocketAddress("0.0.0.0", 0));
@@ -168,22 +145,6 @@ public final class TcpConnections {
                     && found.get(STATE_OFFSET) == TCP_LISTEN
                     && isSuccess(kernel.query(
                             request(SOCK_DESTROY, NLM_F_REQUEST_ACK, listener, found.getLong(COOKIE_OFFSET))));
-        }
-    }
-
-    /**
-     * Returns the reason why connections cannot be aborted on this host; empty if they can. The check affects no
-     * connection: it uses port 0, which no socket has, and a kernel without support fails before it looks up the socket
-     * (net/ipv4/inet_diag.c, inet_diag_cmd_exact).
-     */
-    public static Optional<String> destroyBlocker() {
-        var unspecified = new InetSocketAddress("0.0.0.0", 0);
-        try (Netlink kernel = Netlink.open(Netlink.SOCK_DIAG)) {
-            boolean _ = isSuccess(kernel.query(
-                    request(SOCK_DESTROY, NLM_F_REQUEST_ACK, new Connection(unspecified, unspecified), NO_COOKIE)));
-            return Optional.empty();
-        } catch (IOException e) {
-            return Optional.of(String.valueOf(e.getMessage()));
         }
     }
 

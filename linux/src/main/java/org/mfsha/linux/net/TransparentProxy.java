@@ -98,18 +98,10 @@ public final class TransparentProxy implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns the reason why this host cannot intercept connections; empty if the socket option and nftables work.
-     * Changes nothing.
-     */
-    public static Optional<String> blocker() {
-        try {
-            warmUp();
-            Nft.check(table(new InetSocketAddress(Inet4Address.ofLiteral("0.0.0.0"), 1), 1));
-            return Optional.empty();
-        } catch (IOException e) {
-            return String.valueOf(e.getMessage()).lines().findFirst();
-        }
+    /** Fails if this host lacks the socket option or the nftables expression for the interception. Changes nothing. */
+    public static void check() throws IOException {
+        warmUp();
+        Nft.check(table(new InetSocketAddress(Inet4Address.ofLiteral("0.0.0.0"), 1), 1));
     }
 
     /** Links the native call that {@link #open} needs, which takes tens of milliseconds the first time. */

@@ -67,6 +67,12 @@ abstract class ConnectionFixture {
         return Namespace.call(network.server(), work);
     }
 
+    /** Closes the server's socket with a reset, which leaves nothing of it in the kernel. */
+    void abortServerSide() throws IOException {
+        accepted.setSoLinger(true, 0);
+        accepted.close();
+    }
+
     InetSocketAddress peer() {
         return new InetSocketAddress(client.getLocalAddress(), client.getLocalPort());
     }

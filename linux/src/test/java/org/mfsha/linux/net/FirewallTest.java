@@ -17,9 +17,14 @@ class FirewallTest extends ConnectionFixture {
     void kernelCapabilityChecksHaveNoSideEffects() throws Exception {
         String tables = ruleset();
 
-        assertThat(onServer(Firewall::blocker)).isEmpty();
-        assertThat(onServer(TransparentProxy::blocker)).isEmpty();
-        assertThat(onServer(TcpConnections::destroyBlocker)).isEmpty();
+        onServer(() -> {
+            Firewall.checkProgram();
+            Firewall.checkTables();
+            Firewall.checkReject();
+            Firewall.checkRules();
+            TransparentProxy.check();
+            return true;
+        });
 
         assertThat(ruleset()).isEqualTo(tables);
         assertThat(onServer(() -> TcpConnections.listening(Set.of(PORT)))).containsExactly(PORT);
@@ -93,19 +98,28 @@ class FirewallTest extends ConnectionFixture {
     }
 
     @Test
-    void connectionDestroyedWhileIncomingIsBlockedIsResetOnlyByTickle() throws Exception {
+    void orphanedConnectionIsResetByTickleOnlyAfterClientsAreUnblocked() throws Exception {
         firewall = onServer(() -> Firewall.open(virtualIp, PORTS));
         onServer(() -> {
-            firewall.apply(EnumSet.of(Firewall.Rule.BLOCK_INCOMING));
-            return TcpConnections.destroy(new InetSocketAddress(virtualIp, PORT), peer());
+            firewall.resetOrphaned(Set.of(peer()));
+            firewall.suppressResetsTo(Set.of(peer()));
+            firewall.apply(EnumSet.allOf(Firewall.Rule.class));
+            return true;
         });
+        accepted.close();
         assertThat(clientReads()).isEqualTo("nothing");
+
         onServer(() -> {
-            firewall.apply(Set.of());
+            firewall.apply(EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE));
             TcpTickle.send(new InetSocketAddress(virtualIp, PORT), peer());
             return true;
         });
+
         assertThat(clientReads()).isEqualTo("reset");
+        client.close();
+        openConnection();
+        clientSends(430);
+        assertThat(serverReads()).isEqualTo("0");
     }
 
     @Test

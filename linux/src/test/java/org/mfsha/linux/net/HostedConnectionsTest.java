@@ -29,7 +29,7 @@ class HostedConnectionsTest extends ConnectionFixture {
     @Test
     void resetsHostedConnectionOnlyAfterVirtualIpIsRemoved() throws Exception {
         routeVirtualIpThroughServer(Set.of(peer()), EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE));
-        onServer(() -> TcpConnections.destroy(new InetSocketAddress(virtualIp, PORT), peer()));
+        abortServerSide();
         clientSends(430);
         client.setSoTimeout(300);
         assertThat(clientReads()).isEqualTo("nothing");

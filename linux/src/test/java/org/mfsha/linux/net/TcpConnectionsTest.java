@@ -9,9 +9,8 @@ import java.net.StandardProtocolFamily;
 import java.nio.channels.ServerSocketChannel;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.mfsha.linux.Network;
 
-/** Tests how {@link TcpConnections} lists and destroys connections and listening sockets. */
+/** Tests how {@link TcpConnections} lists connections and closes listening sockets. */
 class TcpConnectionsTest extends ConnectionFixture {
     @Test
     void listsEstablishedConnectionsOnGivenPorts() throws Exception {
@@ -26,8 +25,7 @@ class TcpConnectionsTest extends ConnectionFixture {
         String before = onServer(TcpConnections::changeToken);
         assertThat(onServer(TcpConnections::changeToken)).isEqualTo(before);
 
-        assertThat(onServer(() -> TcpConnections.destroy(new InetSocketAddress(virtualIp, PORT), peer())))
-                .isTrue();
+        abortServerSide();
         assertThat(onServer(TcpConnections::changeToken)).isNotEqualTo(before);
     }
 
@@ -53,24 +51,6 @@ class TcpConnectionsTest extends ConnectionFixture {
         });
 
         assertThat(conflicting).containsExactlyInAnyOrder(PORT, 7);
-    }
-
-    @Test
-    void destroyingConnectionResetsPeer() throws Exception {
-        assertThat(onServer(() -> TcpConnections.destroy(new InetSocketAddress(virtualIp, PORT), peer())))
-                .isTrue();
-        assertThat(clientReads()).isEqualTo("reset");
-        assertThat(onServer(() -> TcpConnections.destroy(new InetSocketAddress(virtualIp, PORT), peer())))
-                .isFalse();
-    }
-
-    @Test
-    void destroyingNonexistentConnectionDoesNotAffectListener() throws Exception {
-        InetSocketAddress unknownPeer = new InetSocketAddress("10.0.0.2", 1);
-        assertThat(onServer(() -> TcpConnections.destroy(new InetSocketAddress(virtualIp, PORT), unknownPeer)))
-                .isFalse();
-        assertThat(Network.run("ip", "netns", "exec", network.server(), "ss", "-Hltn"))
-                .contains(":" + PORT);
     }
 
     @Test

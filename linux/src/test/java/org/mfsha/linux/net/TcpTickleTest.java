@@ -64,7 +64,7 @@ class TcpTickleTest extends ConnectionFixture {
                 "add rule ip gone o tcp sport " + PORT + " drop")) {
             Network.run("ip", "netns", "exec", network.server(), "nft", chain);
         }
-        onServer(() -> TcpConnections.destroy(new InetSocketAddress(virtualIp, PORT), peer()));
+        abortServerSide();
         Network.run("ip", "netns", "exec", network.server(), "nft", "delete table ip gone");
     }
 }

@@ -109,7 +109,7 @@ public final class HostChecks {
      */
     private void collectCandidateChecks() {
         Path cfg = config.master().cfg();
-        tryCheck("kernel", () -> KernelCheck.ofThisHost(config.local().dataPath()));
+        tryCheck("kernel", () -> KernelCheck.ofThisHost());
         checks.add(MasterConfigCheck.of(config.master(), config.cluster().self().masterAddress()));
         tryCheck("exports", () -> ExportsCheck.of(cfg));
         String self = config.cluster().self().name();

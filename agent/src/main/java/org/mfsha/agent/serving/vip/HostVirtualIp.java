@@ -7,7 +7,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
@@ -212,7 +211,7 @@ final class HostVirtualIp implements VirtualIp {
         try {
             firewall.apply(rules);
         } catch (IOException e) {
-            if (!hosted.isEmpty()) { // A kernel without reject or fib must still get all other rules.
+            if (!hosted.isEmpty()) { // A kernel without fib must still get all other rules.
                 setHosted(List.of());
                 applyAgain(e);
             }
@@ -287,7 +286,8 @@ final class HostVirtualIp implements VirtualIp {
     }
 
     @Override
-    public synchronized void blockClientsUntilTakeover() throws IOException {
+    public synchronized void blockClientsUntilTakeover(List<ClientConnection> orphaned) throws IOException {
+        firewall.resetOrphaned(peers(orphaned));
         rules = EnumSet.allOf(Firewall.Rule.class);
         firewall.apply(rules);
     }
@@ -308,17 +308,6 @@ final class HostVirtualIp implements VirtualIp {
             TcpConnections.stopListening(endpoint(port));
         }
         return portsInUse().isEmpty();
-    }
-
-    @Override
-    public List<ClientConnection> destroyConnections() throws IOException {
-        List<ClientConnection> connections = established().stream()
-                .sorted(Comparator.comparingInt(ClientConnection::port))
-                .toList();
-        for (ClientConnection connection : connections) {
-            TcpConnections.destroy(endpoint(connection.port()), connection.client());
-        }
-        return connections;
     }
 
     @Override

@@ -125,8 +125,10 @@ public interface VirtualIp extends AutoCloseable {
     /**
      * Blocks all clients during an adoption until the new mfsmaster is listening, so that their connections are not
      * refused. A client whose connection is refused sleeps for two seconds (mastercomm.c, 3.0.117).
+     *
+     * @param orphaned the connections of the killed mfsmaster; the next announcement resets them
      */
-    void blockClientsUntilTakeover() throws IOException;
+    void blockClientsUntilTakeover(List<ClientConnection> orphaned) throws IOException;
 
     /** Unblocks the clients after a switchover was cancelled or the new mfsmaster has started to listen. */
     void unblockClients() throws IOException;
@@ -134,21 +136,10 @@ public interface VirtualIp extends AutoCloseable {
     /**
      * Closes the listening sockets of a process that was killed but has not exited yet. The kernel frees its memory
      * first, which takes seconds for a large process.
-     *
      * @return whether all ports are free now
+     * @throws IOException if the kernel does not support this; the caller must then wait for the exit
      */
     boolean freePorts() throws IOException;
-
-    /**
-     * Destroys all connections to the virtual IP on this host. While clients are blocked, the peers do not notice this
-     * until the next announcement resets them. It must be done before the process closes the connections: a closed
-     * connection can no longer be destroyed, and would prevent the peer from receiving the reset. Metalogger
-     * connections are destroyed first, so that the entries that mfsmaster generates in reaction to the other
-     * disconnects are never replicated.
-     *
-     * @return the connections that were destroyed
-     */
-    List<ClientConnection> destroyConnections() throws IOException;
 
     /**
      * Sends an ARP probe for the virtual IP. Returns empty without probing if the virtual IP is routed, because it is

@@ -7,6 +7,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.agent.config.SettingsFile;
@@ -69,10 +72,8 @@ public final class FindingExamples {
                 new ClockCheck("kvm-clock"),
                 new KernelCheck(
                         true,
-                        Optional.of("Function not implemented"),
-                        Optional.of("syntax error"),
-                        Optional.of("No such file or directory"),
-                        Optional.of("Operation not supported")),
+                        new TreeMap<>(Stream.of(KernelFeature.values())
+                                .collect(Collectors.toMap(feature -> feature, _ -> "REASON")))),
                 new MasterConfigCheck(CFG, MasterPorts.DEFAULT, NODE_ADDRESS, Optional.empty(), "Permission denied"),
                 new MasterConfigCheck(
                         CFG,

@@ -9,11 +9,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.agent.master.MemoryRequirement;
 import org.mfsha.linux.net.Listeners.Listener;
 
@@ -25,38 +27,49 @@ final class HostChecksTest {
     final class Kernel {
         @Test
         void acceptsKernelWithAllFeaturesAndNonlocalBindDisabled() {
-            assertThat(new KernelCheck(false, Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty())
-                            .findings())
-                    .isEmpty();
+            assertThat(withFailingProbes().findings()).isEmpty();
+        }
+
+        @Test
+        void nonlocalBindIsCritical() {
+            Finding finding = onlyFinding(new KernelCheck(true, Map.of()));
+
+            assertThat(finding.severity()).isEqualTo(Severity.CRITICAL);
+            assertThat(finding.toMessage()).contains("sysctl -w net.ipv4.ip_nonlocal_bind=0");
         }
 
         @Test
         void missingProxySupportIsOnlyWarningBecauseNodeCanStillTakeOver() {
-            var check =
-                    new KernelCheck(false, Optional.empty(), Optional.empty(), Optional.of("tproxy"), Optional.empty());
+            Finding finding = onlyFinding(withFailingProbes(KernelFeature.TRANSPARENT_PROXY));
 
-            assertThat(check.findings()).singleElement().satisfies(finding -> {
-                assertThat(finding.severity()).isEqualTo(Severity.WARNING);
-                assertThat(finding.toMessage()).contains("CONFIG_NFT_TPROXY");
-            });
+            assertThat(finding.severity()).isEqualTo(Severity.WARNING);
+            assertThat(finding.toMessage()).contains("CONFIG_NFT_TPROXY");
         }
 
-        @Test
-        void reportsEachKernelProblemAsCriticalWithRemedy() {
-            assertThat(new KernelCheck(
-                                    true,
-                                    Optional.of("fanotify_init: Function not implemented"),
-                                    Optional.of("syntax error"),
-                                    Optional.empty(),
-                                    Optional.of("SOCK_DESTROY"))
-                            .findings())
-                    .allMatch(finding -> finding.severity() == Severity.CRITICAL)
-                    .extracting(Finding::toMessage)
-                    .satisfiesExactly(
-                            bind -> assertThat(bind).contains("sysctl -w net.ipv4.ip_nonlocal_bind=0"),
-                            gate -> assertThat(gate).contains("fanotify_init", "CONFIG_FANOTIFY_ACCESS_PERMISSIONS"),
-                            firewall -> assertThat(firewall).contains("syntax error", "nftables 1.0.3"),
-                            reset -> assertThat(reset).contains("SOCK_DESTROY", "CONFIG_INET_DIAG_DESTROY"));
+        @ParameterizedTest
+        @CsvSource({
+            "NET_ADMIN, capability NET_ADMIN",
+            "NFT_PROGRAM, package nftables",
+            "NF_TABLES, CONFIG_NF_TABLES_INET"
+        })
+        void reportsOnlyRootCauseIfAllFirewallProbesFail(KernelFeature cause, String remedy) {
+            Finding finding = onlyFinding(withFailingProbes(
+                    cause,
+                    KernelFeature.NF_TABLES,
+                    KernelFeature.NFT_REJECT,
+                    KernelFeature.FIREWALL_RULES,
+                    KernelFeature.TRANSPARENT_PROXY));
+
+            assertThat(finding.severity()).isEqualTo(Severity.CRITICAL);
+            assertThat(finding.toMessage()).contains("(first error)", remedy).doesNotContain("follow-up");
+        }
+
+        private static KernelCheck withFailingProbes(KernelFeature... failing) {
+            return new KernelCheck(false, KernelFeature.missing(feature -> {
+                if (List.of(failing).contains(feature)) {
+                    throw new IOException("first error\nfollow-up error");
+                }
+            }));
         }
     }
 
