@@ -24,7 +24,7 @@ class MooseFsScriptTest {
     private static final String CREATE_MIRROR = """
             set -eu
             cd "$1"
-            install -D "$2" bin/moosefs
+            install -D -t bin "$2" "$(dirname "$2")/debian-functions"
             suite() {
                 mkdir -p -m 755 "$1/DEBIAN" "$1/usr/sbin" "$1/usr/bin" "mirror/$1" "mirror/dists/$1/main/binary-all"
                 printf '%s\\n' 'Package: moosefs-master' "Version: $2-1" 'Architecture: all' 'Maintainer: test' \\
