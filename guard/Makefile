@@ -8,7 +8,7 @@ OUT := ../build/guard
 
 all: $(OUT)/mfsha-guard $(OUT)/mfsha-hook-client $(OUT)/libmfsha-synchronous.so $(OUT)/liblab-faults.so
 
-$(OUT)/mfsha-guard: main.c deadline_thread.c child.c address.c guard.h
+$(OUT)/mfsha-guard: main.c deadline_thread.c child.c address.c options.c guard.h
 $(OUT)/mfsha-hook-client: hook-client/main.c hook-client/config.c hook-client/control.c hook-client/hook_client.h
 
 # Loaded by the agent.

@@ -4,13 +4,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <sched.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/prctl.h>
-#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -19,10 +15,7 @@
 #define CHILD_OOM_SCORE_ADJ "-900"
 /* The default of NICE_LEVEL in mfsmaster.cfg(5). */
 #define SESSION_NICE "-19"
-
-static int pidfd_open_(pid_t pid) {
-    return (int)syscall(SYS_pidfd_open, pid, 0u);
-}
+#define START_TIMEOUT_MILLIS 10000
 
 /* Resets the guard's ignored and blocked signals, which the command would otherwise inherit across exec. */
 static void reset_signals(void) {
@@ -64,20 +57,113 @@ static void raise_session_priority(void) {
     close(fd);
 }
 
-/* Executes the command in a new session, so that Ctrl-C on a terminal does not reach it. */
-static _Noreturn void run_command(char *const argv[], int status_fd, int go_fd) {
-    setsid();
+/*
+ * Makes the kernel kill this process group when the last writer of the pipe closes it, which happens however the guard
+ * exits (fcntl(2), F_SETOWN and F_SETSIG). Unlike a parent-death signal, this survives mfsmaster's change of user and
+ * covers the processes that it forks. Returns 0 or an errno.
+ *
+ * The kernel checks the permission to send the signal against the real and the effective user at the time of F_SETOWN
+ * (fs/fcntl.c, sigio_perm). Root in a user namespace gets no exemption there, so the real user is temporarily set to
+ * the user that the command will change to.
+ */
+static int die_with_guard(int lifeline_fd, uid_t user) {
+    uid_t real = getuid();
+    bool armed = setresuid(user, (uid_t)-1, (uid_t)-1) == 0 && fcntl(lifeline_fd, F_SETOWN, -getpid()) == 0
+        && setresuid(real, (uid_t)-1, (uid_t)-1) == 0 && fcntl(lifeline_fd, F_SETSIG, SIGKILL) == 0
+        && fcntl(lifeline_fd, F_SETFL, O_ASYNC) == 0 && fcntl(lifeline_fd, F_SETFD, 0) == 0;
+    return armed ? 0 : errno;
+}
+
+/* Replaces the guard's stdin and stdout, so that the agent sees these pipes close when the guard exits. */
+static int set_up_descriptors(int gate_directory_fd) {
+    int null = open("/dev/null", O_RDWR | O_CLOEXEC);
+    bool done = null >= 0 && dup2(null, STDIN_FILENO) >= 0 && dup2(STDERR_FILENO, STDOUT_FILENO) >= 0
+        && (gate_directory_fd < 0 || dup2(gate_directory_fd, GATE_DIRECTORY_FD) >= 0);
+    return done ? 0 : errno;
+}
+
+/*
+ * Executes the command in a new session, so that Ctrl-C on a terminal does not reach it. If the guard has died in the
+ * meantime, the exec closes the last writer of the lifeline, and the command is killed before it starts.
+ */
+static _Noreturn void run_command(const struct options *options, int lifeline_fd, int gate_directory_fd, int result_fd) {
+    int error = setsid() < 0 ? errno : die_with_guard(lifeline_fd, options->user);
+    if (error == 0) {
+        error = set_up_descriptors(gate_directory_fd);
+    }
     raise_session_priority();
     lower_oom_protection();
     reset_signals();
-    char go;
-    /* The kernel attaches this process's PID to the message, translated into the receiver's PID namespace. */
-    if (send(status_fd, "h", 1, MSG_NOSIGNAL) != 1 || read(go_fd, &go, 1) != 1) {
-        _exit(127);
+    if (write(result_fd, &error, sizeof error) == sizeof error && error == 0) {
+        execvp(options->command[0], options->command);
+        warn_errno(options->command[0], errno);
     }
-    execvp(argv[0], argv);
-    warn_errno(argv[0], errno);
     _exit(127);
+}
+
+/* Opens the gate's pipe for writing, which requires a reader. The agent must find none until mfsmaster opens it. */
+static int open_gate_pipe(int gate_directory_fd) {
+    int reader = openat(gate_directory_fd, GATE_PIPE, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (reader < 0) {
+        return -1;
+    }
+    int writer = openat(gate_directory_fd, GATE_PIPE, O_WRONLY | O_NONBLOCK | O_CLOEXEC);
+    close(reader);
+    return writer;
+}
+
+int child_start(struct child *child, const struct options *options) {
+    int gate_directory_fd = -1;
+    child->gate_fd = -1;
+    if (options->gate != NULL
+        && ((gate_directory_fd = open(options->gate, O_PATH | O_DIRECTORY | O_CLOEXEC)) < 0
+            || (child->gate_fd = open_gate_pipe(gate_directory_fd)) < 0)) {
+        return errno;
+    }
+    int lifeline[2];
+    int result[2];
+    /* As a subreaper, the guard inherits the processes that mfsmaster has forked, and can wait for them. */
+    if (prctl(PR_SET_CHILD_SUBREAPER, 1) < 0 || pipe2(lifeline, O_CLOEXEC) < 0 || pipe2(result, O_CLOEXEC) < 0
+        || (child->pid = fork()) < 0) {
+        return errno;
+    }
+    if (child->pid == 0) {
+        run_command(options, lifeline[0], gate_directory_fd, result[1]);
+    }
+    close(lifeline[0]);
+    close(result[1]);
+    if (gate_directory_fd >= 0) {
+        close(gate_directory_fd);
+    }
+    child->lifeline_fd = lifeline[1];
+    child->pidfd = (int)syscall(SYS_pidfd_open, child->pid, 0u);
+    int error = child->pidfd < 0 ? errno : 0;
+    struct pollfd ready = {.fd = result[0], .events = POLLIN};
+    if (error == 0 && (poll(&ready, 1, START_TIMEOUT_MILLIS) != 1 || read(result[0], &error, sizeof error) <= 0)) {
+        error = ETIMEDOUT;
+    }
+    close(result[0]);
+    if (error != 0) {
+        kill(child->pid, SIGKILL);
+    }
+    return error;
+}
+
+int child_signal(const struct child *child, int signal) {
+    return syscall(SYS_pidfd_send_signal, child->pidfd, signal, NULL, 0u) < 0 ? errno : 0;
+}
+
+void child_open_gate(struct child *child) {
+    if (child->gate_fd >= 0) {
+        close(child->gate_fd);
+        child->gate_fd = -1;
+    }
+}
+
+int child_status(const struct child *child) {
+    int status = SIGKILL;
+    waitpid(child->pid, &status, 0);
+    return status;
 }
 
 /* Reaps the remaining subprocesses of the exited command until none is left or the grace period expires. */
@@ -102,115 +188,8 @@ static void reap_helpers(void) {
     }
 }
 
-/*
- * Runs as PID 1 of the namespace. It is killed when the guard exits, and its exit kills every process in the namespace.
- * It stays root, because a change of credentials clears the parent-death signal. mfsmaster changes its user and
- * therefore cannot use that signal itself.
- */
-static _Noreturn void run_init(char *const argv[], int status_fd, int go_fd, int guard_pidfd) {
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    struct pollfd guard = {.fd = guard_pidfd, .events = POLLIN};
-    if (poll(&guard, 1, 0) != 0) {
-        _exit(1); /* the guard died before the parent-death signal was set */
-    }
-    prctl(PR_SET_NAME, "mfsha-init");
-    setsid();
-    /* Release the guard's stdin and stdout, so that the agent sees these pipes close when the guard exits. */
-    int null = open("/dev/null", O_RDWR | O_CLOEXEC);
-    if (null < 0 || dup2(null, STDIN_FILENO) < 0 || dup2(STDERR_FILENO, STDOUT_FILENO) < 0) {
-        _exit(1);
-    }
-    pid_t command = fork();
-    if (command < 0) {
-        _exit(1);
-    }
-    if (command == 0) {
-        run_command(argv, status_fd, go_fd);
-    }
-    close(go_fd);
-    lower_oom_protection();
-    int status;
-    pid_t reaped;
-    do {
-        reaped = waitpid(-1, &status, 0);
-    } while (reaped != command && (reaped >= 0 || errno == EINTR));
-    if (reaped == command) {
-        send(status_fd, &status, sizeof status, MSG_NOSIGNAL);
-    }
-    reap_helpers();
-    _exit(0);
-}
-
-/* Returns the sender's PID, translated by the kernel into the guard's PID namespace, or -1 on failure. */
-static pid_t receive_pid(int fd) {
-    char byte;
-    _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(struct ucred))];
-    struct iovec data = {.iov_base = &byte, .iov_len = 1};
-    struct msghdr message = {
-        .msg_iov = &data, .msg_iovlen = 1, .msg_control = control, .msg_controllen = sizeof control};
-    struct pollfd ready = {.fd = fd, .events = POLLIN};
-    if (poll(&ready, 1, 10000) != 1 || recvmsg(fd, &message, MSG_CMSG_CLOEXEC) != 1) {
-        return -1;
-    }
-    struct cmsghdr *header = CMSG_FIRSTHDR(&message);
-    if (header == NULL || header->cmsg_type != SCM_CREDENTIALS) {
-        return -1;
-    }
-    struct ucred credentials;
-    memcpy(&credentials, CMSG_DATA(header), sizeof credentials);
-    return credentials.pid;
-}
-
-int child_start(struct child *child, char *const argv[]) {
-    int status[2];
-    int go[2];
-    int on = 1;
-    int guard_pidfd = pidfd_open_(getpid());
-    if (guard_pidfd < 0 || socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, status) < 0
-        || setsockopt(status[0], SOL_SOCKET, SO_PASSCRED, &on, sizeof on) < 0 || pipe2(go, O_CLOEXEC) < 0) {
-        return errno;
-    }
-    /* Use clone, not unshare and fork: after unshare(CLONE_NEWPID), a process can no longer create threads. */
-    child->init = (pid_t)syscall(SYS_clone, CLONE_NEWPID | SIGCHLD, NULL, NULL, NULL, NULL);
-    if (child->init < 0) {
-        return errno;
-    }
-    if (child->init == 0) {
-        close(status[0]);
-        close(go[1]);
-        run_init(argv, status[1], go[0], guard_pidfd);
-    }
-    close(guard_pidfd);
-    close(status[1]);
-    close(go[0]);
-    child->status_fd = status[0];
-    child->pid = receive_pid(child->status_fd);
-    /* The command is waiting for a byte on the go pipe, so its PID cannot have been reused yet. */
-    child->pidfd = child->pid > 0 ? pidfd_open_(child->pid) : -1;
-    int error = child->pidfd < 0 ? ESRCH : 0;
-    if (error == 0 && write(go[1], "g", 1) != 1) {
-        error = errno;
-    }
-    close(go[1]);
-    if (error != 0) {
-        kill(child->init, SIGKILL);
-    }
-    return error;
-}
-
-int child_signal(const struct child *child, int signal) {
-    return syscall(SYS_pidfd_send_signal, child->pidfd, signal, NULL, 0u) < 0 ? errno : 0;
-}
-
-bool child_status(const struct child *child, int *wait_status) {
-    struct pollfd ready = {.fd = child->status_fd, .events = POLLIN};
-    return poll(&ready, 1, HELPERS_GRACE_MILLIS) == 1
-        && recv(child->status_fd, wait_status, sizeof *wait_status, MSG_DONTWAIT) == sizeof *wait_status;
-}
-
 void child_finish(struct child *child) {
-    struct pollfd hangup = {.fd = child->status_fd, .events = 0};
-    poll(&hangup, 1, HELPERS_GRACE_MILLIS + 100); /* POLLHUP means that init has exited */
-    kill(child->init, SIGKILL);
-    waitpid(child->init, NULL, 0);
+    reap_helpers();
+    close(child->lifeline_fd); /* kills the processes that remain */
+    reap_helpers();
 }

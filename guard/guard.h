@@ -3,8 +3,9 @@
  *
  * main.c             event loop, commands and lease handling
  * deadline_thread.c  second thread that enforces the lease while the event loop is blocked in the kernel
- * child.c            runs mfsmaster in its own PID namespace, which is destroyed when the guard exits
+ * child.c            starts mfsmaster so that the kernel kills it when the guard exits
  * address.c          adds and removes the virtual IP through rtnetlink
+ * options.c          parses the command line
  *
  * No memory is allocated after startup, and every wait except the event loop's poll has a timeout.
  */
@@ -53,19 +54,38 @@ enum address_change { ADDRESS_UNCHANGED, ADDRESS_CHANGED, ADDRESS_NODE_IP_REMOVE
 /* Reads all pending notifications. Returns whether any address changed, and whether the node address was removed. */
 enum address_change address_read_changes(struct address *address);
 
-struct child {
-    pid_t pid; /* mfsmaster's PID in the guard's PID namespace */
-    int pidfd;
-    pid_t init;
-    int status_fd; /* init sends mfsmaster's wait status on this socket, then closes it */
+struct options {
+    bool external;    /* an external failover manager adds and removes the virtual IP */
+    bool inherit;     /* an unmanaged mfsmaster may be serving on the virtual IP */
+    uid_t user;       /* the user that the command changes to */
+    const char *gate; /* the gate's directory; NULL if there is none */
+    char **command;
 };
 
-/* Starts argv in a new PID namespace. Returns 0 or an errno. */
-int child_start(struct child *child, char *const argv[]);
+/* Parses the command line into both structures. Returns false if it is invalid. */
+bool options_parse(struct options *options, struct address *address, int argc, char *argv[]);
+/* Parses a decimal number of at most 18 digits, without a sign. Returns false if the text is not one. */
+bool parse_number(const char *text, int64_t *number);
+
+/* The descriptor at which mfsmaster inherits the gate's directory, and the name of the pipe in it; see PipeGate.java. */
+#define GATE_DIRECTORY_FD 100
+#define GATE_PIPE "entries"
+
+struct child {
+    pid_t pid;
+    int pidfd;
+    int lifeline_fd; /* closing it kills mfsmaster's process group; reports POLLERR if that no longer works */
+    int gate_fd;     /* while it is open, mfsmaster cannot reach the end of its changelog; -1 once it is closed */
+};
+
+/* Starts the command. Returns 0 or an errno. */
+int child_start(struct child *child, const struct options *options);
 int child_signal(const struct child *child, int signal);
-/* Waits for init to report mfsmaster's wait status. Returns false if none is received before the timeout. */
-bool child_status(const struct child *child, int *wait_status);
-/* Waits for all processes in the namespace to exit, and kills those that remain after the timeout. */
+/* Closes the guard's end of the gate's pipe. */
+void child_open_gate(struct child *child);
+/* Returns mfsmaster's wait status. Call it only after the pidfd has become readable. */
+int child_status(const struct child *child);
+/* Waits for the processes that mfsmaster has forked to exit, and kills those that remain after the timeout. */
 void child_finish(struct child *child);
 
 /*

@@ -1,7 +1,6 @@
 #define _GNU_SOURCE
 #include "guard.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -254,6 +253,8 @@ static void execute_without_argument(struct guard *guard, const char *command) {
     } else if (strcmp(command, "reload") == 0) {
         child_signal(&guard->child, SIGHUP);
         send_event("reloaded");
+    } else if (strcmp(command, "open-gate") == 0) {
+        child_open_gate(&guard->child);
     } else if (strcmp(command, "kill") == 0) {
         kill_child(guard);
         send_event("killed");
@@ -262,16 +263,6 @@ static void execute_without_argument(struct guard *guard, const char *command) {
     } else {
         send_event("error unknown command");
     }
-}
-
-/* Accepts only digits; strtoll alone would also accept spaces and signs. */
-static bool parse_nanos(const char *text, int64_t *nanos) {
-    size_t length = strlen(text);
-    if (length == 0 || length > 18 || strspn(text, "0123456789") != length) {
-        return false;
-    }
-    *nanos = strtoll(text, NULL, 10);
-    return *nanos > 0;
 }
 
 static void execute(struct guard *guard, char *line) {
@@ -290,7 +281,7 @@ static void execute(struct guard *guard, char *line) {
     int64_t nanos;
     if (handler == NULL) {
         send_event("error unknown command");
-    } else if (!parse_nanos(space + 1, &nanos)) {
+    } else if (!parse_number(space + 1, &nanos) || nanos == 0) {
         send_event("error invalid time argument");
     } else {
         handler(guard, nanos);
@@ -330,11 +321,9 @@ static bool read_commands(struct guard *guard) {
 }
 
 static void report_exit(struct guard *guard) {
-    int status;
     release_address(guard);
-    if (!child_status(&guard->child, &status)) {
-        send_event("exited signal %d", SIGKILL); /* init died together with mfsmaster, which only SIGKILL can cause */
-    } else if (WIFSIGNALED(status)) {
+    int status = child_status(&guard->child);
+    if (WIFSIGNALED(status)) {
         send_event("exited signal %d", WTERMSIG(status));
     } else {
         send_event("exited code %d", WEXITSTATUS(status));
@@ -354,6 +343,7 @@ static void guard_loop(struct guard *guard) {
         {.fd = guard->address.notify_fd, .events = POLLIN},
         {.fd = STDIN_FILENO, .events = POLLIN},
         {.fd = guard->deadline_thread.wake_fd, .events = POLLIN},
+        {.fd = guard->child.lifeline_fd, .events = 0},
     };
     for (;;) {
         poll(ready, sizeof ready / sizeof *ready, guard->address_missing || guard->removal_pending ? RETRY_MILLIS : -1);
@@ -368,6 +358,10 @@ static void guard_loop(struct guard *guard) {
         if (ready[2].revents != 0) {
             kill_child(guard);
             ready[2].fd = -1; /* handle only the first signal; mfsmaster's exit ends the loop */
+        }
+        if (ready[6].revents != 0) {
+            kill_child(guard); /* it is exiting, or it has closed the lifeline and could outlive the guard */
+            ready[6].fd = -1;
         }
         enum address_change change = ready[3].revents != 0 ? address_read_changes(&guard->address) : ADDRESS_UNCHANGED;
         if (change == ADDRESS_NODE_IP_REMOVED) {
@@ -407,7 +401,7 @@ static int block_signals(void) {
     sigaddset(&fatal, SIGHUP);
     sigaddset(&fatal, SIGQUIT);
     sigset_t blocked = fatal;
-    sigaddset(&blocked, SIGCHLD); /* init waits for SIGCHLD with sigtimedwait */
+    sigaddset(&blocked, SIGCHLD); /* child_finish waits for SIGCHLD with sigtimedwait */
     sigprocmask(SIG_SETMASK, &blocked, NULL);
     signal(SIGPIPE, SIG_IGN);
     signal(SIGTSTP, SIG_IGN);
@@ -431,24 +425,14 @@ static int fail(const char *message, int error) {
 
 int main(int argc, char *argv[]) {
     static struct guard guard;
-    bool inherit = argc > 1 && strcmp(argv[1], "--inherit-address") == 0;
-    guard.external = argc > 1 && strcmp(argv[1], "--external-address") == 0;
-    if (guard.external || inherit) {
-        argc--;
-        argv++;
-    }
-    if (argc > 2 && strcmp(argv[1], "--node-address") == 0
-        && inet_pton(AF_INET, argv[2], &guard.address.node_ip) == 1) {
-        argc -= 2;
-        argv += 2;
-    }
-    if (argc < 7 || strcmp(argv[1], "--interface") != 0 || strcmp(argv[3], "--address") != 0
-        || strcmp(argv[5], "--") != 0 || !address_parse(&guard.address, argv[2], argv[4])) {
+    static struct options options;
+    if (!options_parse(&options, &guard.address, argc, argv)) {
         static const char usage[] = "usage: mfsha-guard [--external-address | --inherit-address] [--node-address IP]"
-                                    " --interface NAME --address IP/PREFIX -- COMMAND...\n";
+                                    " [--user UID] [--gate DIR] --interface NAME --address IP/PREFIX -- COMMAND...\n";
         write_or_drop(STDERR_FILENO, usage, sizeof usage - 1);
         return 2;
     }
+    guard.external = options.external;
     set_stdout_nonblocking();
     guard.signal_fd = block_signals();
     guard.timer_fd = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);
@@ -464,17 +448,17 @@ int main(int argc, char *argv[]) {
     if (error != 0) {
         warn_errno("could not enable promote_secondaries on the interface", error);
     }
-    error = guard.external || inherit ? 0 : address_remove(&guard.address);
+    error = options.external || options.inherit ? 0 : address_remove(&guard.address);
     if (error != 0) {
         return fail("could not remove a stale virtual IP", error);
     }
-    error = child_start(&guard.child, argv + 6);
+    error = child_start(&guard.child, &options);
     if (error != 0) {
         return fail("could not start the command", error);
     }
     error = deadline_thread_start(&guard.deadline_thread, &guard.child);
     if (error != 0) {
-        return fail("could not start the deadline thread", error); /* init and the command die with the guard */
+        return fail("could not start the deadline thread", error); /* the command dies with the guard */
     }
     send_event("started %d", (int)guard.child.pid);
     guard_loop(&guard);

@@ -8,7 +8,6 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
-import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -21,7 +20,8 @@ public final class FileDescriptor implements AutoCloseable {
     private static final NativeFunction WRITE = NativeFunction.bind("write", LONG, INT, POINTER, LONG);
     private static final NativeFunction CLOSE = NativeFunction.bind("close", INT, INT);
     private static final NativeFunction POLL = NativeFunction.bind("poll", INT, POINTER, LONG, INT);
-    private static final int POLLIN = 1;
+    private static final short POLLIN = 1;
+    private static final short POLLOUT = 4;
     private static final int POLLFD_BYTES = 8;
 
     private final int number;
@@ -58,26 +58,33 @@ public final class FileDescriptor implements AutoCloseable {
         }
     }
 
-    /** Performs a single write(2). */
-    public void write(MemorySegment buffer) throws LinuxException {
-        WRITE.call(number, buffer, buffer.byteSize());
+    /** Performs a single write(2), and returns the number of bytes written. */
+    public long write(MemorySegment buffer) throws LinuxException {
+        return WRITE.call(number, buffer, buffer.byteSize());
     }
 
     /**
-     * Waits until one of the descriptors is readable or the timeout expires.
+     * Waits until the descriptor is readable or the timeout expires.
      *
-     * @return whether a descriptor is readable; also false if a signal interrupted the wait
+     * @return whether it is readable; also false if a signal interrupted the wait
      */
-    public static boolean awaitReadable(List<FileDescriptor> descriptors, Duration timeout) throws LinuxException {
+    public boolean awaitReadable(Duration timeout) throws LinuxException {
+        return await(POLLIN, timeout);
+    }
+
+    /** Like {@link #awaitReadable}, but waits until a write would not block. */
+    public boolean awaitWritable(Duration timeout) throws LinuxException {
+        return await(POLLOUT, timeout);
+    }
+
+    private boolean await(short events, Duration timeout) throws LinuxException {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment pollFds = arena.allocate((long) POLLFD_BYTES * descriptors.size(), 4);
-            for (int i = 0; i < descriptors.size(); i++) {
-                pollFds.set(ValueLayout.JAVA_INT, (long) POLLFD_BYTES * i, descriptors.get(i).number);
-                pollFds.set(ValueLayout.JAVA_SHORT, (long) POLLFD_BYTES * i + 4, (short) POLLIN);
-            }
+            MemorySegment pollFd = arena.allocate(POLLFD_BYTES, 4);
+            pollFd.set(ValueLayout.JAVA_INT, 0, number);
+            pollFd.set(ValueLayout.JAVA_SHORT, 4, events);
             // Round up, because returning too early would make the caller busy-wait.
             long millis = Math.min(Integer.MAX_VALUE, timeout.plusNanos(999_999).toMillis());
-            return POLL.call(pollFds, (long) descriptors.size(), (int) Math.max(0, millis)) > 0;
+            return POLL.call(pollFd, 1L, (int) Math.max(0, millis)) > 0;
         } catch (LinuxException e) {
             if (e.errno() != Errno.EINTR) {
                 throw e;

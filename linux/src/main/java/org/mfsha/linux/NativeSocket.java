@@ -8,7 +8,6 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 
 /**
@@ -52,7 +51,7 @@ public final class NativeSocket implements AutoCloseable {
 
     /** Returns the next datagram; empty if none arrived before the timeout or a signal interrupted the wait. */
     public Optional<byte[]> receive(Duration timeout) throws LinuxException {
-        FileDescriptor.awaitReadable(List.of(descriptor), timeout);
+        descriptor.awaitReadable(timeout);
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment buffer = arena.allocate(MAX_DATAGRAM);
             var length = descriptor.read(buffer);

@@ -6,7 +6,6 @@ import static org.mfsha.linux.NativeFunction.POINTER;
 
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 
 /**
@@ -54,7 +53,7 @@ public final class PinnedProcess implements AutoCloseable {
      * Returns whether the process has exited. A zombie counts as exited, because it holds no sockets and runs no code.
      */
     public boolean hasExited() throws LinuxException {
-        return FileDescriptor.awaitReadable(List.of(descriptor), Duration.ZERO);
+        return descriptor.awaitReadable(Duration.ZERO);
     }
 
     /**
@@ -66,7 +65,7 @@ public final class PinnedProcess implements AutoCloseable {
         long deadline = System.nanoTime() + timeout.toNanos();
         boolean exited = false;
         for (long remaining = timeout.toNanos(); !exited && remaining >= 0; remaining = deadline - System.nanoTime()) {
-            exited = FileDescriptor.awaitReadable(List.of(descriptor), Duration.ofNanos(remaining));
+            exited = descriptor.awaitReadable(Duration.ofNanos(remaining));
         }
         return exited;
     }

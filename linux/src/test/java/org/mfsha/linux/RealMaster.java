@@ -12,8 +12,6 @@ import org.junit.jupiter.api.Assertions;
 
 /** Provides a data directory, a configuration and a loopback address for a real mfsmaster, which runs as user mfs. */
 public final class RealMaster implements AutoCloseable {
-    private static final List<Integer> PORTS = List.of(9419, 9420, 9421);
-
     private final Path root;
     private final String host;
     private final List<Process> started = new ArrayList<>();
@@ -58,20 +56,8 @@ public final class RealMaster implements AutoCloseable {
                 "mfsmaster", "-f", "-a", "-c", root.resolve("mfsmaster.cfg").toString(), "start");
     }
 
-    public Process startStandby() throws IOException {
-        return start("-f", "-a", "start");
-    }
-
     public String log() throws IOException {
         return Files.readString(root.resolve("log"));
-    }
-
-    public boolean isListening() {
-        return PORTS.stream().allMatch(this::accepts);
-    }
-
-    public void awaitListening() throws Exception {
-        Await.until("mfsmaster listens on all three ports", this::isListening);
     }
 
     private void prepareStandbyDirectory() throws IOException, InterruptedException {
@@ -113,14 +99,6 @@ public final class RealMaster implements AutoCloseable {
             Assertions.assertTrue(process.isAlive(), () -> "mfsmaster exited unexpectedly; its directory is " + root);
             return log().contains(text);
         });
-    }
-
-    private boolean accepts(int port) {
-        try (var socket = new java.net.Socket(host, port)) {
-            return socket.isConnected();
-        } catch (IOException e) {
-            return false;
-        }
     }
 
     static void run(String... command) throws IOException {

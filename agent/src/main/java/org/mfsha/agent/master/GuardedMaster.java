@@ -216,8 +216,8 @@ public final class GuardedMaster implements AutoCloseable {
     }
 
     /**
-     * Suspends mfsmaster and removes the virtual IP. Another node may start serving soon, so the guard is killed if it
-     * does not acknowledge the command promptly. The kernel then kills every process in the guard's namespace.
+     * Suspends mfsmaster and removes the virtual IP. Another node may start serving soon, so mfsmaster and the
+     * guard are killed if the guard does not acknowledge the command promptly.
      *
      * @return a future that completes when mfsmaster is no longer executing
      */
@@ -232,7 +232,7 @@ public final class GuardedMaster implements AutoCloseable {
                         LOG.log(
                                 Level.ERROR,
                                 "the guard did not acknowledge the suspend command in time; killing the guard and its mfsmaster");
-                        guard.toHandle().destroyForcibly();
+                        killWithGuard();
                     }
                     return null;
                 });
@@ -241,6 +241,11 @@ public final class GuardedMaster implements AutoCloseable {
     /** Resumes a suspended mfsmaster with a new lease deadline. */
     public void resume(long leaseUntilNanos) {
         sendCommand("resume " + leaseUntilNanos);
+    }
+
+    /** Instructs the guard to close its end of the gate's pipe. The gate opens when the agent's end is closed too. */
+    public void openGate() {
+        sendCommand("open-gate");
     }
 
     /** Instructs mfsmaster to reload its configuration. */
@@ -263,12 +268,21 @@ public final class GuardedMaster implements AutoCloseable {
                 LOG.log(
                         Level.WARNING,
                         "the guard did not exit after it was asked to kill mfsmaster; killing the guard");
-                guard.toHandle().destroyForcibly();
+                killWithGuard();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            guard.toHandle().destroyForcibly();
+            killWithGuard();
         }
+    }
+
+    /**
+     * Kills mfsmaster directly, and then the guard. A killed guard that is blocked in the kernel no longer enforces the
+     * lease, and the kernel kills its mfsmaster only when the guard has left the blocking call.
+     */
+    private void killWithGuard() {
+        guardedProcesses.forEach(ProcessHandle::destroyForcibly);
+        guard.toHandle().destroyForcibly();
     }
 
     /** Closes the guard's standard input. The guard interprets end of file as the loss of its agent. */
@@ -349,7 +363,7 @@ public final class GuardedMaster implements AutoCloseable {
 
     /**
      * Waits for mfsmaster to exit and removes the virtual IP after the guard was killed. The guard's exit is observed
-     * before mfsmaster's, because the kernel closes the guard's pipes before it kills the child.
+     * before mfsmaster's, because a killed process takes time to exit.
      */
     private void cleanUpAfterGuard() {
         long deadline = System.nanoTime() + EXIT_TIMEOUT.toNanos();
@@ -360,7 +374,10 @@ public final class GuardedMaster implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            LOG.log(Level.ERROR, "the guard has exited, but its mfsmaster may not have; kill that mfsmaster if it is still running: {0}", e.getMessage());
+            LOG.log(
+                    Level.ERROR,
+                    "the guard has exited, but its mfsmaster may not have; kill that mfsmaster if it is still running: {0}",
+                    e.getMessage());
         }
         try {
             virtualIpRemover.remove();

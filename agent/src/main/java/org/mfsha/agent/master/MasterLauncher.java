@@ -22,11 +22,13 @@ import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.storage.Ownership;
 import org.mfsha.linux.gate.Gate;
-import org.mfsha.linux.gate.ReadGate;
+import org.mfsha.linux.gate.PipeGate;
 import org.mfsha.moosefs.config.ChangelogSaveMode;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterUser;
 import org.mfsha.moosefs.config.MetaloggerListenHost;
+import org.mfsha.moosefs.files.ChangelogFile;
+import org.mfsha.moosefs.files.ReplicaDir;
 
 /**
  * Starts an mfsmaster with the configuration from the {@link ConfigStore} and the following overrides:
@@ -72,13 +74,13 @@ public final class MasterLauncher {
     private volatile Optional<Path> replicationEnabledDir = Optional.empty();
     private volatile String version = "";
 
-    /** The privileged operations that a standby needs. Unit tests replace them. */
+    /** The operations of a standby that need privileges or a real mfsmaster. Unit tests replace them. */
     public interface Kernel {
         /** Starts a guard with the given command line. */
         Process startGuard(List<String> command) throws IOException;
 
-        /** Creates a gate for a changelog file; see {@link ReadGate#open}. */
-        Gate openGate(Path changelog) throws IOException;
+        /** Creates a gate for a changelog file; see {@link PipeGate#open}. */
+        Gate openGate(Path directory, ChangelogFile changelog, long checkpointVersion) throws IOException;
 
         /** Returns the production implementation. */
         static Kernel ofThisHost() {
@@ -89,8 +91,9 @@ public final class MasterLauncher {
                 }
 
                 @Override
-                public Gate openGate(Path changelog) throws IOException {
-                    return ReadGate.open(changelog);
+                public Gate openGate(Path directory, ChangelogFile changelog, long checkpointVersion)
+                        throws IOException {
+                    return PipeGate.open(directory, changelog.file(), checkpointVersion, changelog::sizeBytes);
                 }
             };
         }
@@ -173,11 +176,15 @@ public final class MasterLauncher {
     }
 
     /** Creates the gate for a replica's changelog. Must precede {@link #launchStandby}. */
-    public Gate openGate(Path changelog) throws IOException {
-        return kernel.openGate(changelog);
+    public Gate openGate(ReplicaDir replica, ChangelogFile changelog) throws IOException {
+        return kernel.openGate(files.gate(replica.directory()), changelog, replica.checkpointVersion());
     }
 
-    /** Starts an mfsmaster that loads a replica and then blocks at the gate on the replica's changelog. */
+    /**
+     * Starts an mfsmaster that loads a replica and then blocks at the gate on the replica's changelog.
+     *
+     * @param replicaDir must belong to mfsmaster's user
+     */
     public GuardedMaster launchStandby(Path replicaDir) throws IOException {
         new EmergencySaves(Path.of("/"), user()).hide();
         files.deleteStaleFiles(replicaDir.toAbsolutePath().getParent());
@@ -193,6 +200,10 @@ public final class MasterLauncher {
             command.add("--inherit-address");
         }
         command.addAll(List.of(
+                "--user",
+                Integer.toUnsignedString((int) Files.getAttribute(replicaDir, "unix:uid")),
+                "--gate",
+                files.gate(replicaDir).toString(),
                 "--node-address",
                 nodeAddress().getHostAddress(),
                 "--interface",

@@ -33,9 +33,12 @@ final class MasterOutput {
     private static final Pattern OPERATION = Pattern.compile("operation \\(([0-9]+\\|[A-Z0-9_]+)\\(.*");
     private static final Pattern ERROR = Pattern.compile("can't |!!!|error|- exiting$");
 
-    /** Matches follow-up errors, which are logged after the message that states the cause. */
-    private static final Pattern CONSEQUENCE =
-            Pattern.compile("^init: .* failed|^error occurred during init|^error applying changelogs|^error$");
+    /**
+     * Matches follow-up errors, which are logged after the message that states the cause, and a harmless warning about a
+     * file that the gate has removed.
+     */
+    private static final Pattern CONSEQUENCE = Pattern.compile(
+            "^init: .* failed|^error occurred during init|^error applying changelogs|^error$|^can't open changelog file: changelog_ml");
 
     /** metadata.c, meta_dostoreall. */
     private static final String SAVE_FAILED = "can't store metadata - exiting";

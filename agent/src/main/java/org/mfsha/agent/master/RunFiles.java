@@ -6,15 +6,16 @@ import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.mfsha.linux.gate.PipeGate;
 
 /**
- * Locates the generated configuration file and the log file of each replica's mfsmaster. These files are stored outside
+ * Locates the generated configuration file, the log file and the gate directory of each replica's mfsmaster. These files are stored outside
  * the replica directory.
  *
  * @param directory the directory that contains these files for all replicas
  */
 record RunFiles(Path directory) {
-    private static final Pattern NAME = Pattern.compile("mfsmaster-([0-9]+)\\.(cfg|log|log\\.old)");
+    private static final Pattern NAME = Pattern.compile("mfsmaster-([0-9]+)\\.(cfg|log|log\\.old|gate)");
 
     Path configuration(Path replicaDir) {
         return directory.resolve("mfsmaster-" + replicaDir.getFileName() + ".cfg");
@@ -24,13 +25,21 @@ record RunFiles(Path directory) {
         return directory.resolve("mfsmaster-" + replicaDir.getFileName() + ".log");
     }
 
+    Path gate(Path replicaDir) {
+        return directory.resolve("mfsmaster-" + replicaDir.getFileName() + ".gate");
+    }
+
     /** Deletes the files of replicas that no longer exist in the given parent directory. */
     void deleteStaleFiles(Path replicasDirectory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             for (Path file : files.toList()) {
                 Matcher name = NAME.matcher(file.getFileName().toString());
                 if (name.matches() && Files.notExists(replicasDirectory.resolve(name.group(1)))) {
-                    Files.deleteIfExists(file);
+                    if (name.group(2).equals("gate")) {
+                        PipeGate.deleteDirectory(file);
+                    } else {
+                        Files.deleteIfExists(file);
+                    }
                 }
             }
         }

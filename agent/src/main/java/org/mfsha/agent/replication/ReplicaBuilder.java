@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicLong;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.MasterVersions;
 import org.mfsha.agent.master.standby.Standby;
@@ -207,10 +208,13 @@ final class ReplicaBuilder {
             replica.filesWithPartialLine()
                     .forEach(
                             file -> LOG.log(Level.WARNING, "ignoring the incomplete last line of changelog {0}", file));
+            FileReadTracker loaded = FileReadTracker.byChild(List.of(replica.checkpoint()));
+            var replayed = new AtomicLong();
             progress.start(
                     "loading the metadata",
-                    FileReadTracker.byChild(List.of(replica.checkpoint(), replica.changelog())));
-            Standby standby = Standby.load(replica, lineage, store, launcher);
+                    loaded.total() + FileReadTracker.size(replica.changelog()),
+                    () -> replayed.get() > 0 ? loaded.total() + replayed.get() : loaded.getAsLong());
+            Standby standby = Standby.load(replica, lineage, store, launcher, replayed::set);
             try {
                 // Saving the lineage makes the replica valid. Do it last, so that a replica that failed to load is not
                 // used after a restart.

@@ -76,7 +76,6 @@ final class StandbySwap {
                     newStandby.append(line);
                 }
             }
-            newStandby.flush();
         }
         if (source.lineage().epoch() > newStandby.lineage().epoch()) {
             newStandby.enterEpoch(source.lineage());

@@ -40,7 +40,6 @@ record TailFetch(LogFetchClient client, NodeId from, Position upTo) {
                 default -> {}
             }
         }
-        standby.flush();
         Lineage fetched = reply.lineage().fetchedUpTo(upTo);
         boolean entered = fetched.epoch() > standby.lineage().epoch();
         if (entered) {

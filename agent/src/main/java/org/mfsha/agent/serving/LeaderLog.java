@@ -61,11 +61,6 @@ final class LeaderLog implements ChangelogSink {
         }
     }
 
-    @Override
-    public void flush() {
-        // Nothing to do: no mfsmaster is waiting to read this file.
-    }
-
     /** Records that the entries written so far may not be on disk, and treats them as a gap. */
     void markUnsynced(String reason) {
         recordGap(segments.nextVersion(), reason);

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.linux.ProcessExit;
 
 /**
  * Tests {@link GuardedMaster} with a shell script in place of the guard, and a background process of that script in
@@ -67,6 +69,21 @@ class GuardedMasterTest {
         master.suspend().get(30, TimeUnit.SECONDS);
 
         assertThat(master.exited().get(30, TimeUnit.SECONDS)).isEqualTo("the guard exited without reporting a reason");
+    }
+
+    /** The script stands for a guard whose death does not kill its child, as while it is blocked in the kernel. */
+    @Test
+    void killsMasterDirectlyIfGuardDoesNotAcknowledgeSuspend() throws Exception {
+        GuardedMaster master = start("sleep 1000 >/dev/null 2>&1 & echo started $!; exec sleep 1000");
+        long pid = master.awaitPid(Duration.ofSeconds(30));
+        Optional<ProcessHandle> child = ProcessHandle.of(pid);
+        try {
+            master.suspend().get(30, TimeUnit.SECONDS);
+
+            assertThat(ProcessExit.await(pid, Duration.ofSeconds(10))).isTrue();
+        } finally {
+            child.ifPresent(ProcessHandle::destroyForcibly);
+        }
     }
 
     @Test

@@ -57,7 +57,8 @@ final class ReplicaFromLeaderTest {
                     host.createReplica("1700000000|CREATE(1,name,2,511,18,0,0,0):2"),
                     FIRST,
                     host.store(),
-                    host.launcher());
+                    host.launcher(),
+                    _ -> {});
             opened.add(standby);
             var virtualIp = VirtualIp.open(host.virtualIp(), MasterPorts.DEFAULT, new KnownConnections());
             opened.add(virtualIp);

@@ -74,6 +74,6 @@ final class StandbySwapTest {
     }
 
     private Standby loadStandby(String... entries) throws IOException, InterruptedException {
-        return Standby.load(host.createReplica(entries), LINEAGE, host.store(), host.launcher());
+        return Standby.load(host.createReplica(entries), LINEAGE, host.store(), host.launcher(), _ -> {});
     }
 }

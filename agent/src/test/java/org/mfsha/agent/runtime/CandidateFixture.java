@@ -19,6 +19,7 @@ import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -72,6 +73,7 @@ import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.gate.Gate;
 import org.mfsha.moosefs.config.MasterPorts;
+import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.wire.Packet;
 
 /**
@@ -273,19 +275,28 @@ final class CandidateFixture implements AutoCloseable {
         }
 
         @Override
-        public Gate openGate(Path changelog) throws IOException {
+        public Gate openGate(Path directory, ChangelogFile changelog, long checkpointVersion) throws IOException {
             calls.run("create gate");
             return new Gate() {
                 @Override
-                public void hold(long pid) {}
-
-                @Override
-                public boolean awaitHeld(Duration timeout) {
+                public boolean poll(long pid) {
                     return true;
                 }
 
                 @Override
-                public void notifyAppended() {}
+                public boolean isConnected() {
+                    return true;
+                }
+
+                @Override
+                public long passedBytes() {
+                    return 0;
+                }
+
+                @Override
+                public CompletableFuture<Void> finished() {
+                    return new CompletableFuture<>();
+                }
 
                 @Override
                 public void release() throws IOException {

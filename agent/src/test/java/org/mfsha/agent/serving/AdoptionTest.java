@@ -67,7 +67,8 @@ final class AdoptionTest {
                             ReplicaDirSource.scan(download), host.store().nextReplicaDir(), OptionalLong.empty()),
                     Lineage.EMPTY,
                     host.store(),
-                    host.launcherForAdoption()));
+                    host.launcherForAdoption(),
+                    _ -> {}));
             source = open(new CallerThreadSource(metaloggers, standby));
         });
     }

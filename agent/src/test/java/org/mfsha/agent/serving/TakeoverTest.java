@@ -311,7 +311,8 @@ final class TakeoverTest {
     @Test
     void succeedsIfMasterListensWithoutLoggingIt() throws Exception {
         host.run(() -> {
-            Standby standby = Standby.load(host.createReplica(CREATE), BEFORE, host.store(), host.silentLauncher());
+            Standby standby =
+                    Standby.load(host.createReplica(CREATE), BEFORE, host.store(), host.silentLauncher(), _ -> {});
             opened.add(standby);
 
             // Longer than the test may run, because a takeover can also succeed after this timeout.
@@ -338,7 +339,7 @@ final class TakeoverTest {
 
     private Standby loadStandby(String... entries) throws IOException, InterruptedException {
         ReplicaDir replica = host.createReplica(entries);
-        Standby standby = Standby.load(replica, BEFORE, host.store(), host.launcher());
+        Standby standby = Standby.load(replica, BEFORE, host.store(), host.launcher(), _ -> {});
         opened.add(standby);
         return standby;
     }

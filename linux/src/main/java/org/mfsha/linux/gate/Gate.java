@@ -1,34 +1,34 @@
 package org.mfsha.linux.gate;
 
 import java.io.IOException;
-import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 
-/** Blocks one process when it reads at the end of one file. {@link ReadGate} implements this with fanotify. */
+/** Passes a growing changelog to a standby's mfsmaster, and withholds the end of the file until it is released. */
 public interface Gate extends AutoCloseable {
     /**
-     * Sets the process to hold, by its PID in this process's PID namespace. Reads by all other processes are allowed
-     * from now on.
-     */
-    void hold(long pid) throws IOException;
-
-    /**
-     * Waits until the process is blocked at the current end of the file.
+     * Performs the next steps of the startup, without blocking. Call it repeatedly from one thread until it returns true.
      *
-     * @return false if the timeout expired or the gate was released
-     * @throws IOException if the gate has failed and therefore no longer holds the process
+     * @param pid the process ID of mfsmaster
+     * @return whether mfsmaster has replayed the changelog and is waiting for more entries; false if it has exited
      */
-    boolean awaitHeld(Duration timeout) throws IOException, InterruptedException;
+    boolean poll(long pid) throws IOException;
 
-    /**
-     * Notifies the gate that complete lines were appended. A blocked read proceeds if its position is now before the
-     * end of the file.
-     */
-    void notifyAppended() throws IOException;
+    /** Returns whether {@link #poll} has seen mfsmaster open the pipe for the entries. */
+    boolean isConnected();
 
-    /** Permanently allows all reads. The blocked read then reaches the end of the file. */
+    /** Returns the number of bytes of the changelog that have been passed to mfsmaster. Thread-safe. */
+    long passedBytes();
+
+    /** Starts to pass the remaining entries, after which {@link #finished} completes. Thread-safe. */
     void release() throws IOException;
 
-    /** Releases the gate and frees its resources. */
+    /**
+     * Returns a future that completes when the gate has passed all entries after a release, and has closed its end of
+     * the pipe. It fails if the entries cannot be passed. It never completes if mfsmaster exits first.
+     */
+    CompletableFuture<Void> finished();
+
+    /** Frees all resources and restores the data directory. Kill mfsmaster first. */
     @Override
     void close() throws IOException;
 }

@@ -1,28 +1,32 @@
 /**
- * Implements the gate, which blocks one process when it reads at the end of one file.
+ * Implements the gate, which keeps a standby's mfsmaster from reaching the end of its changelog.
  *
- * <p>A standby's {@code mfsmaster -a} replays its changelog and opens its ports as soon as a read reaches the end of
- * that file. {@link org.mfsha.linux.gate.ReadGate} subscribes to permission events for the file (fanotify(7),
- * {@code FAN_ACCESS_PERM}). It allows every read before the end of the file, but delays a read at the end until the
- * file has grown or the standby is promoted.
+ * <p>{@code mfsmaster -a} replays its changelog and opens its ports at the end of that file. {@link
+ * org.mfsha.linux.gate.PipeGate} makes it read the entries from a named pipe instead, which has no end for as long as a
+ * writer has it open. The gate needs no privileges and no optional kernel feature.
  *
- * <pre>
- * ReadGate (thread-safe API) --> GateThread (responds to events) --> Fanotify (kernel interface)
- *                                                               \--> ReadPosition (/proc/PID/fdinfo)
- * </pre>
+ * <p>mfsmaster would ignore a pipe that simply had the name of a changelog. It lists its data directory and opens each
+ * changelog twice, to find the first and the last version; only then does it open the relevant files for the replay
+ * (metadata.c, meta_loadall; changelog.c; merger.c; 3.0.117 to 4.59.2). The gate therefore offers two symbolic links
+ * with changelog names, and replaces their targets while mfsmaster is blocked:
  *
- * <p>The design is free of races. The file only grows, so a read that is allowed because its position is before the end
- * always finds data. If the file grows after a read was blocked, the gate's thread is woken up and checks that read
- * again.
+ * <ol>
+ *   <li>Both links point to pipes. mfsmaster loads the checkpoint and blocks when it opens one of them; which one
+ *       depends on the order of the listing.
+ *   <li>The gate replaces that pipe with a small regular file and writes the same content into the pipe. mfsmaster
+ *       finds a first and a last version, accepts the link as a changelog, and blocks when it opens the other link.
+ *   <li>The gate replaces the regular file with the pipe for the entries, and deletes and closes the other pipe.
+ *       mfsmaster ignores the second link, and opens the first one for the replay.
+ *   <li>The gate removes both links and starts to copy the real changelog into the pipe.
+ * </ol>
  *
- * <p>The writer of the file must follow these rules:
- * <ul>
- *   <li>Append only complete lines.
- *   <li>Append nothing until the process is blocked at the end of the file. mfsmaster first probes the start and the
- *       end of the file, and skips the file if it sees a partial line ({@code changelog_findlastversion}, changelog.c
- *       3.0.117).
- *   <li>The file may be empty. The first probe is then a read at the end, and blocks. The probing continues after the
- *       first append, so append nothing more until {@code awaitHeld} returns true.
- * </ul>
+ * <p>No step depends on timing, and the data directory does not change while mfsmaster lists it. The real changelog has
+ * another name until the last step. The caller must therefore not treat the directory as a valid replica before then.
+ *
+ * <p>The links lead through a directory descriptor that mfsmaster inherits from its guard. For any other process they
+ * are dangling, so an mfsmaster that an operator starts in the directory after a crash cannot block on them. It fails on a
+ * third changelog, which is invalid and which the gate empties in step 3. So does a standby that cannot follow the links.
+ *
+ * <p>A signal does not open the gate: mfsmaster installs its handlers with {@code SA_RESTART} (main.c).
  */
 package org.mfsha.linux.gate;

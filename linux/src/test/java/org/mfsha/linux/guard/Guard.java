@@ -52,6 +52,29 @@ final class Guard implements AutoCloseable {
         return startWith(List.of("--inherit-address"), network, command);
     }
 
+    /** Starts a guard as root of a new user namespace, whose users 0 to 999 are unprivileged on the host. */
+    static Guard startInUserNamespace(Network network, int user, List<String> command) throws Exception {
+        // The descriptor keeps the program reachable for a user who cannot enter the checkout.
+        String script = """
+                import ctypes, os, sys
+                program, (ready, created), parent = os.open(sys.argv[1], os.O_RDONLY), os.pipe(), os.getpid()
+                if os.fork() == 0:
+                    os.read(ready, 1)
+                    with open(f'/proc/{parent}/uid_map', 'w') as uid_map: uid_map.write('0 100000 1000')
+                    os._exit(0)
+                assert ctypes.CDLL(None).unshare(0x10000000) == 0  # CLONE_NEWUSER
+                os.write(created, b'.')
+                os.wait()
+                os.setresuid(0, 0, 0)
+                os.execve(program, sys.argv[1:], os.environ)
+                """;
+        List<String> all = new ArrayList<>(List.of("python3", "-c", script, binary().toString(), "--external-address"));
+        all.addAll(List.of("--user", Integer.toString(user), "--interface", "e0", "--address", "10.0.0.100/24", "--"));
+        all.addAll(command);
+        return new Guard(network.start(
+                new ProcessBuilder(Network.in(network.server(), all)).redirectError(ProcessBuilder.Redirect.DISCARD)));
+    }
+
     private static Guard startWith(List<String> options, Network network, List<String> command) throws Exception {
         List<String> all = new ArrayList<>(List.of(binary().toString()));
         all.addAll(options);

@@ -219,6 +219,46 @@ class GuardTest extends GuardFixture {
         }
     }
 
+    /** Root in a user namespace, as in an unprivileged container, may not signal other users through a descriptor. */
+    @Test
+    void killingGuardInUserNamespaceKillsChildThatHasChangedItsUser() throws Exception {
+        try (Guard guard = Guard.startInUserNamespace(
+                network, 99, List.of("setpriv", "--reuid=99", "--inh-caps=-all", "sleep", "600"))) {
+            ProcessHandle child = ProcessHandle.of(guard.childPid()).orElseThrow();
+            Await.until(
+                    "the child has changed its user",
+                    () -> child.info().command().orElse("").endsWith("/sleep"));
+            try {
+                guard.process().destroyForcibly();
+                Await.until("the child has exited", guard::childHasExited);
+            } finally {
+                child.destroyForcibly();
+            }
+        }
+    }
+
+    @Test
+    void killsChildThatClosesItsInheritedDescriptors() throws Exception {
+        List<String> command = List.of("python3", "-c", "import os, time; os.closerange(3, 1024); time.sleep(600)");
+        try (Guard guard = Guard.start(network, command)) {
+            assertThat(guard.nextEvent()).isEqualTo("exited signal 9");
+        }
+    }
+
+    @Test
+    void killsSubprocessThatOutlivesChild() throws Exception {
+        try (Guard guard = Guard.start(network, List.of("bash", "-c", "sleep 600 & wait"))) {
+            ProcessHandle child = ProcessHandle.of(guard.childPid()).orElseThrow();
+            Await.until("the child has forked", () -> child.children().findAny().isPresent());
+            ProcessHandle subprocess = child.children().findAny().orElseThrow();
+
+            guard.send("kill");
+
+            assertThat(guard.process().waitFor(60, TimeUnit.SECONDS)).isTrue();
+            assertThat(subprocess.isAlive()).isFalse();
+        }
+    }
+
     @Test
     void newGuardRemovesVirtualIpLeftByKilledGuard() throws Exception {
         try (Guard guard = Guard.start(network, SLEEP)) {

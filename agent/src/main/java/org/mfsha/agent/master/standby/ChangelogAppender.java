@@ -28,7 +28,7 @@ final class ChangelogAppender {
     }
 
     /**
-     * Appends the entries that the sink does not have yet, and flushes it.
+     * Appends the entries that the sink does not have yet.
      *
      * @throws FatalStreamException if a gap cannot be filled or the logs have diverged
      */
@@ -40,7 +40,6 @@ final class ChangelogAppender {
                 append(line);
             }
         }
-        sink.flush();
     }
 
     private void append(ChangelogEntry line) throws IOException {
@@ -85,7 +84,6 @@ final class ChangelogAppender {
             for (ChangelogEntry line : missing) {
                 check(sink.append(line), line);
             }
-            sink.flush();
             onGapFilled.run();
             missing = source.fetch();
         }

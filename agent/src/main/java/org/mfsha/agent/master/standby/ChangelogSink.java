@@ -19,9 +19,4 @@ public interface ChangelogSink {
      * @throws IllegalArgumentException if the versions are not consecutive or do not start at {@link #nextVersion}
      */
     void appendNext(List<ChangelogEntry> lines) throws IOException;
-
-    /**
-     * Makes the appended entries visible to their reader, immediately or soon. Called when no more entries are pending.
-     */
-    void flush() throws IOException;
 }

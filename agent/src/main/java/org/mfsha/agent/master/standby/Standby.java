@@ -3,9 +3,6 @@ package org.mfsha.agent.master.standby;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -14,12 +11,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.LongConsumer;
 import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.storage.RejectedEntries;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
+import org.mfsha.linux.ProcessState;
 import org.mfsha.linux.gate.Gate;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
@@ -35,19 +37,9 @@ import org.mfsha.moosefs.takeover.TakeoverEntries;
 public final class Standby implements ChangelogSink, AutoCloseable {
     private static final Logger LOG = System.getLogger(Standby.class.getName());
     private static final Duration START_TIMEOUT = Duration.ofSeconds(10);
-    /**
-     * The metadata is already loaded when mfsmaster probes its changelog, and a probe reads only two small parts of the
-     * file.
-     */
-    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(10);
 
-    private static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
-
-    /** Even under full load, mfsmaster replays the entries of one such interval in about a millisecond. */
-    private static final long REPLAY_INTERVAL_NANOS = Duration.ofMillis(100).toNanos();
-
-    /** SIGSTOP is 19, and bit 0 stands for signal 1 (signal(7), x86 and ARM). */
-    private static final long SIGSTOP_BIT = 1L << 18;
+    /** The kernel cannot notify a writer that does not block when a reader opens a named pipe. */
+    private static final long GATE_POLL_MILLIS = 10;
 
     private final ReplicaDir replica;
     private final ReplicaDirStore store;
@@ -62,7 +54,6 @@ public final class Standby implements ChangelogSink, AutoCloseable {
     private Lineage lineage;
     private volatile Position position;
     private volatile boolean gateOpened;
-    private long lastReplayNanos = System.nanoTime();
 
     private Standby(
             ReplicaDir replica,
@@ -89,10 +80,16 @@ public final class Standby implements ChangelogSink, AutoCloseable {
     /**
      * Starts an mfsmaster on a replica and waits until the gate blocks it at the end of the changelog. This takes as
      * long as MooseFS needs to load the metadata.
-     *
+     * @param replica a replica that is not valid after a restart yet, because its changelog is temporarily renamed
+     * @param replayedBytes receives the progress of the replay, in bytes of the changelog
      * @throws IOException if mfsmaster exits instead, in which case the replica is unusable
      */
-    public static Standby load(ReplicaDir replica, Lineage lineage, ReplicaDirStore store, MasterLauncher launcher)
+    public static Standby load(
+            ReplicaDir replica,
+            Lineage lineage,
+            ReplicaDirStore store,
+            MasterLauncher launcher,
+            LongConsumer replayedBytes)
             throws IOException, InterruptedException {
         MetadataFile checkpoint = MetadataFile.open(replica.checkpoint());
         TakeoverEntries lines = TakeoverEntries.from(checkpoint, Instant.now().getEpochSecond());
@@ -104,11 +101,14 @@ public final class Standby implements ChangelogSink, AutoCloseable {
         GuardedMaster master = null;
         boolean loaded = false;
         try {
-            gate = launcher.openGate(replica.changelog());
+            gate = launcher.openGate(replica, changelog);
             master = launcher.launchStandby(replica.directory());
             long pid = master.awaitPid(START_TIMEOUT);
-            gate.hold(pid);
-            awaitHeld(gate, master, replica, store.rejectedEntries());
+            connect(gate, master);
+            while (!gate.poll(pid)) {
+                replayedBytes.accept(gate.passedBytes());
+                failIfExits(gate, master, replica, store.rejectedEntries());
+            }
             loaded = true;
             return new Standby(replica, store, lineage, changelog, filter, lines, gate, master, pid);
         } finally {
@@ -124,20 +124,40 @@ public final class Standby implements ChangelogSink, AutoCloseable {
         }
     }
 
-    private static void awaitHeld(Gate gate, GuardedMaster master, ReplicaDir replica, RejectedEntries failures)
-            throws IOException, InterruptedException {
-        while (!gate.awaitHeld(CHECK_INTERVAL)) {
-            if (master.exited().isDone()) {
-                String cause = master.exited().join();
-                master.rejectedEntry().ifPresent(failures::rejected);
-                // The checkpoint was saved while a closed session still held a lock (flocklocks.c, flock_load;
-                // posixlocks.c).
-                if (cause.contains("lock on closed file")) {
-                    failures.unloadable(replica.checkpointVersion());
-                }
-                throw new IOException("mfsmaster could not load the replica: " + cause);
+    /** The guard keeps the gate closed until all entries have been passed, even if this agent dies. */
+    private static void connect(Gate gate, GuardedMaster master) {
+        var _ = gate.finished().whenComplete((_, failure) -> {
+            if (failure == null) {
+                master.openGate();
+            } else {
+                LOG.log(Level.ERROR, "could not pass the changelog to the standby mfsmaster; killing it", failure);
+                master.kill();
             }
+        });
+    }
+
+    /** Waits for one poll interval, and fails if mfsmaster has exited by then. */
+    private static void failIfExits(Gate gate, GuardedMaster master, ReplicaDir replica, RejectedEntries failures)
+            throws IOException, InterruptedException {
+        String cause;
+        try {
+            cause = master.exited().get(GATE_POLL_MILLIS, TimeUnit.MILLISECONDS);
+        } catch (TimeoutException _) {
+            return;
+        } catch (ExecutionException e) {
+            throw new IOException("could not wait for the standby mfsmaster", e);
         }
+        if (!gate.isConnected() && master.rejectedEntry().isPresent()) {
+            throw new IOException(
+                    "mfsmaster could not open the pipes of the gate through /proc/self/fd: check that no"
+                            + " AppArmor or SELinux policy denies this, and that a wrapper in MASTER_PROGRAM keeps all descriptors open");
+        }
+        master.rejectedEntry().ifPresent(failures::rejected);
+        // The checkpoint was saved while a closed session still held a lock (flocklocks.c, flock_load; posixlocks.c).
+        if (cause.contains("lock on closed file")) {
+            failures.unloadable(replica.checkpointVersion());
+        }
+        throw new IOException("mfsmaster could not load the replica: " + cause);
     }
 
     @Override
@@ -160,18 +180,8 @@ public final class Standby implements ChangelogSink, AutoCloseable {
         position = new Position(lineage.epoch(), changelog.nextVersion());
     }
 
-    private void write(List<ChangelogEntry> lines) throws IOException {
-        if (changelog.sizeBytes() == 0 && !lines.isEmpty()) {
-            writeFiltered(lines.subList(0, 1));
-            awaitProbe();
-            writeFiltered(lines.subList(1, lines.size()));
-        } else {
-            writeFiltered(lines);
-        }
-    }
-
     /** A write that failed may be repeated, for example when the disk has space again. The filter sees each entry only once. */
-    private void writeFiltered(List<ChangelogEntry> lines) throws IOException {
+    private void write(List<ChangelogEntry> lines) throws IOException {
         List<ChangelogEntry> replayed = new ArrayList<>(lines.size());
         changelog.appendAll(lines, line -> {
             if (unwritten.containsKey(line.version())
@@ -196,39 +206,6 @@ public final class Standby implements ChangelogSink, AutoCloseable {
         if (!unwritten.isEmpty()) {
             unwritten.clear();
             filter.invalidate();
-        }
-    }
-
-    /**
-     * Waits for mfsmaster to probe the changelog again, which it does when an empty changelog gets its first entry. The
-     * file must not change during the probe.
-     */
-    private void awaitProbe() throws IOException {
-        gate.notifyAppended();
-        try {
-            if (!gate.awaitHeld(PROBE_TIMEOUT)) {
-                throw new IOException("the standby mfsmaster did not read its first changelog entry within "
-                        + PROBE_TIMEOUT.toSeconds()
-                        + " s"
-                        + (master.exited().isDone() ? ": " + master.exited().join() : ""));
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException(
-                    "interrupted while waiting for the standby mfsmaster to read its first changelog entry", e);
-        }
-    }
-
-    /**
-     * Lets mfsmaster replay the new entries, at most once per replay interval, because a wakeup costs more than the
-     * replay itself. The gate also checks for new entries on its own.
-     */
-    @Override
-    public synchronized void flush() throws IOException {
-        long now = System.nanoTime();
-        if (now - lastReplayNanos >= REPLAY_INTERVAL_NANOS) {
-            lastReplayNanos = now;
-            gate.notifyAppended();
         }
     }
 
@@ -318,32 +295,9 @@ public final class Standby implements ChangelogSink, AutoCloseable {
         return master.exited();
     }
 
-    /**
-     * Returns whether mfsmaster is stopped by a signal or has a SIGSTOP pending, which would prevent a takeover
-     * (proc_pid_status(5)). A process that the gate blocks in a read sleeps uninterruptibly, so its SIGSTOP stays pending
-     * until it leaves the kernel. Returns false if the process does not exist.
-     */
+    /** Returns whether mfsmaster is stopped by a signal, which would prevent a takeover. False if it has exited. */
     public boolean isStopped() throws IOException {
-        if (exited().isDone()) {
-            return false;
-        }
-        Path status = Path.of("/proc/" + pid + "/status");
-        try {
-            return Files.readString(status, StandardCharsets.ISO_8859_1).lines().anyMatch(Standby::indicatesStop);
-        } catch (IOException e) {
-            if (Files.notExists(status)) {
-                return false;
-            }
-            throw e;
-        }
-    }
-
-    private static boolean indicatesStop(String line) {
-        if (line.startsWith("State:\tT")) {
-            return true;
-        }
-        boolean pending = line.startsWith("ShdPnd:\t") || line.startsWith("SigPnd:\t");
-        return pending && (Long.parseUnsignedLong(line.substring("ShdPnd:\t".length()), 16) & SIGSTOP_BIT) != 0;
+        return !exited().isDone() && ProcessState.of(pid) == ProcessState.STOPPED;
     }
 
     /**
@@ -393,7 +347,6 @@ public final class Standby implements ChangelogSink, AutoCloseable {
 
     /** Kills mfsmaster. The changelog remains readable. */
     public void stop() throws IOException {
-        // Kill mfsmaster first: closing the gate would let it finish starting up.
         master.close();
         gate.close();
     }

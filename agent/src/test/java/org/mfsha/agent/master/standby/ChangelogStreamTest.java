@@ -125,11 +125,6 @@ final class ChangelogStreamTest {
             next += entries.size();
             entries.forEach(entry -> versions.add(entry.version()));
         }
-
-        @Override
-        public void flush() {
-            // The test does not depend on flushes.
-        }
     }
 
     private static final class QuietListener implements ChangelogStream.Listener {
@@ -162,11 +157,6 @@ final class ChangelogStreamTest {
 
         @Override
         public void appendNext(List<ChangelogEntry> entries) {
-            throw new AssertionError("unexpected call: no entry was sent");
-        }
-
-        @Override
-        public void flush() {
             throw new AssertionError("unexpected call: no entry was sent");
         }
     }

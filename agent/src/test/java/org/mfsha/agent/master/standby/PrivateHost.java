@@ -126,8 +126,13 @@ public final class PrivateHost implements AutoCloseable {
 
     /** Returns a launcher whose mfsmaster runs normally but has its standard error discarded. */
     public MasterLauncher silentLauncher() throws IOException {
-        Path program = root.resolve("silent-mfsmaster");
-        Files.writeString(program, "#!/bin/sh\nexec " + config.master().program() + " \"$@\" 2>/dev/null\n");
+        return launcherWithRedirection("2>/dev/null");
+    }
+
+    /** Returns a launcher that starts mfsmaster through a shell script with the given redirection. */
+    public MasterLauncher launcherWithRedirection(String redirection) throws IOException {
+        Path program = root.resolve("wrapped-mfsmaster");
+        Files.writeString(program, "#!/bin/bash\nexec " + config.master().program() + " \"$@\" " + redirection + "\n");
         execute("chmod", "755", program.toString());
         return new MasterLauncher(config(program), root.resolve("data/run"), () -> false, Kernel.ofThisHost());
     }

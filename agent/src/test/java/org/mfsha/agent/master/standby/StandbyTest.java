@@ -8,23 +8,32 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.agent.master.GuardedMaster;
+import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
+import org.mfsha.linux.ProcessState;
+import org.mfsha.linux.gate.Gate;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.ReplicaDir;
@@ -93,7 +102,6 @@ final class StandbyTest {
             for (long version = first; version < first + 50; version++) {
                 assertThat(standby.append(new ChangelogEntry(version, VALID_ENTRY)))
                         .isEqualTo(new ChangelogFile.AppendResult.Appended());
-                standby.flush();
             }
 
             assertThat(standby.position()).isEqualTo(new Position(7, first + 50));
@@ -108,7 +116,6 @@ final class StandbyTest {
             Standby standby = loadStandby(host.createReplica(VALID_ENTRY));
             standby.append(new ChangelogEntry(standby.nextVersion(), VALID_ENTRY));
             standby.append(new ChangelogEntry(standby.nextVersion(), INVALID_ENTRY));
-            standby.flush();
 
             assertThat(standby.exited().get(10, TimeUnit.SECONDS)).contains("mfsmaster exited");
         });
@@ -212,7 +219,7 @@ final class StandbyTest {
         host.run(() -> {
             ReplicaDir replica = host.createReplica(VALID_ENTRY, INVALID_ENTRY, VALID_ENTRY);
 
-            assertThatThrownBy(() -> Standby.load(replica, LINEAGE, host.store(), host.launcher()))
+            assertThatThrownBy(() -> Standby.load(replica, LINEAGE, host.store(), host.launcher(), _ -> {}))
                     .isInstanceOf(IOException.class)
                     .hasMessageContaining("mfsmaster could not load the replica")
                     .hasMessageContaining("exited");
@@ -232,10 +239,99 @@ final class StandbyTest {
             Files.delete(replica.checkpoint());
             Files.write(replica.checkpoint(), checkpoint);
 
-            assertThatThrownBy(() -> Standby.load(replica, LINEAGE, host.store(), host.launcher()))
+            assertThatThrownBy(() -> Standby.load(replica, LINEAGE, host.store(), host.launcher(), _ -> {}))
                     .isInstanceOf(IOException.class);
             assertThat(host.processes()).isEmpty();
         });
+    }
+
+    @Test
+    void replaysChangelogThatIsLargerThanThePipeBeforeLoadReturns() throws Exception {
+        host.run(() -> {
+            String[] entries = new String[10_000];
+            Arrays.fill(entries, VALID_ENTRY);
+            entries[entries.length - 1] = INVALID_ENTRY;
+            ReplicaDir replica = host.createReplica(entries);
+
+            assertThatThrownBy(() -> loadStandby(replica))
+                    .hasMessageContaining(Long.toString(replica.nextVersion() - 1));
+        });
+    }
+
+    @Test
+    void loadLeavesOnlyCheckpointAndChangelogInReplica() throws Exception {
+        host.run(() -> {
+            ReplicaDir replica = host.createReplica(VALID_ENTRY);
+            loadStandby(replica);
+
+            try (Stream<Path> files = Files.list(replica.directory())) {
+                assertThat(files.filter(file -> !file.getFileName().toString().startsWith(".")))
+                        .containsExactlyInAnyOrder(replica.checkpoint(), replica.changelog());
+            }
+        });
+    }
+
+    /** If the gate had opened, mfsmaster would have exited because it cannot listen, and not on the invalid entry. */
+    @ParameterizedTest
+    @ValueSource(strings = {"HUP", "ALRM", "CHLD"})
+    void signalDoesNotOpenGate(String name) throws Exception {
+        host.run(() -> {
+            Standby standby = loadStandby(host.createReplica(VALID_ENTRY));
+
+            signal(standby, name);
+            standby.append(new ChangelogEntry(standby.nextVersion(), INVALID_ENTRY));
+
+            standby.exited().get(10, TimeUnit.SECONDS);
+            assertThat(standby.master().rejectedEntry()).isPresent();
+        });
+    }
+
+    @Test
+    void guardKeepsGateClosedAfterAgentHasClosedItsEnd() throws Exception {
+        host.run(() -> {
+            ReplicaDir replica = host.createReplica(VALID_ENTRY);
+            host.store().chownToMaster(replica.directory());
+            try (ChangelogFile changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion());
+                    Gate gate = host.launcher().openGate(replica, changelog);
+                    GuardedMaster master = host.launcher().launchStandby(replica.directory())) {
+                long pid = master.awaitPid(Duration.ofSeconds(20));
+                await("mfsmaster has replayed the changelog", () -> gate.poll(pid));
+
+                gate.release();
+                gate.finished().get(10, TimeUnit.SECONDS);
+                // The close would have made mfsmaster runnable.
+                assertThat(ProcessState.of(pid)).isEqualTo(ProcessState.SLEEPING);
+
+                master.openGate();
+                assertThat(master.exited().get(10, TimeUnit.SECONDS)).contains("mfsmaster exited");
+            }
+        });
+    }
+
+    @Test
+    void loadFailsWithRemedyIfMasterCannotReachGate() throws Exception {
+        host.run(() -> {
+            ReplicaDir replica = host.createReplica(VALID_ENTRY);
+            MasterLauncher launcher = host.launcherWithRedirection("100<&-");
+
+            assertThatThrownBy(() -> Standby.load(replica, LINEAGE, host.store(), launcher, _ -> {}))
+                    .hasMessageContaining("could not open the pipes of the gate");
+        });
+    }
+
+    @Test
+    void manuallyStartedMasterFailsWithoutBlockingOnGateLeftByCrash() throws Exception {
+        try (var other = new PrivateHost()) {
+            other.run(() -> {
+                ReplicaDir replica = other.createReplica(VALID_ENTRY);
+                other.store().chownToMaster(replica.directory());
+                try (ChangelogFile changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion());
+                        Gate _ = other.launcher().openGate(replica, changelog)) {
+                    assertThatThrownBy(() -> other.startUnmanagedMaster(replica.directory()))
+                            .hasMessageContaining("could not start mfsmaster");
+                }
+            });
+        }
     }
 
     /** The takeover may still fail, in which case its entries are discarded. */
@@ -271,7 +367,7 @@ final class StandbyTest {
             ReplicaDir replica = host.createReplica(VALID_ENTRY);
             byte[] checkpoint = Files.readAllBytes(replica.checkpoint());
             byte[] changelog = Files.readAllBytes(replica.changelog());
-            Standby standby = Standby.load(replica, LINEAGE, host.store(), host.launcher());
+            Standby standby = Standby.load(replica, LINEAGE, host.store(), host.launcher(), _ -> {});
 
             standby.close();
 
@@ -284,7 +380,7 @@ final class StandbyTest {
     }
 
     private Standby loadStandby(ReplicaDir replica) throws IOException, InterruptedException {
-        Standby standby = Standby.load(replica, LINEAGE, host.store(), host.launcher());
+        Standby standby = Standby.load(replica, LINEAGE, host.store(), host.launcher(), _ -> {});
         loaded.add(standby);
         return standby;
     }
