@@ -22,7 +22,7 @@ LAB        = bin/moosefs $(MOOSEFS) "$$JAVA_HOME/bin/java" --enable-native-acces
 # `make test` derives the simulation's seeds from the committed core module, so a commit always gives the same result.
 FIRST_SEED = $$(( 0x$$(git rev-parse HEAD:core 2>/dev/null | cut -c 1-12 | grep . || echo 0) ))
 
-.PHONY: help build deb packages demo demo-arm64 test test-all bench bench-publish demo-runs losses apps sizes search chaos fuzz simulate clean setup guard FORCE
+.PHONY: help build deb packages demo demo-arm64 demo-debian11 test test-all bench bench-publish demo-runs losses apps sizes search chaos fuzz simulate clean setup guard FORCE
 
 help: ## List the available targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -41,7 +41,11 @@ demo: build ## Demonstrate a failover in a MooseFS cluster on this machine (MOOS
 
 demo-arm64: build ## Run the demo in an emulated arm64 machine (half an hour, root)
 	@bin/setup --arm64
-	@bin/arm64-demo
+	@bin/emulate arm64
+
+demo-debian11: build ## Run takeovers under load on the kernel and nftables of Debian 11, emulated (root)
+	@bin/setup --debian11
+	@bin/emulate debian11
 
 test: build ## Run all checks: compiler warnings, Error Prone, formatting and tests
 	@$(PACKAGES) $(MAKE) --no-print-directory deb COMPRESSION=none
