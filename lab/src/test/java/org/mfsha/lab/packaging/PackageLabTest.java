@@ -215,6 +215,7 @@ class PackageLabTest {
         } finally {
             for (Machine machine : machines.values()) {
                 machine.run("systemctl", "disable", "--now", "mfsha@second");
+                machine.run("rm", "-rf", "/etc/mfs/second");
             }
         }
     }
