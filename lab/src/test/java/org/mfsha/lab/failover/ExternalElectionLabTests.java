@@ -190,11 +190,13 @@ abstract class ExternalElectionLabTests {
 
     /**
      * Binds the MooseFS client port without listening on it, so the conflict is not detected until mfsmaster needs the
-     * port.
+     * port. The readiness probe briefly listens there too, and leaves closing connections behind.
      */
     private void occupyClientPort(String name) throws Exception {
         String program = "use Socket; socket(S, PF_INET, SOCK_STREAM, 0) or die $!;"
-                + " bind(S, sockaddr_in(9421, INADDR_ANY)) or die $!; if (fork) { exit 0 }"
+                + " setsockopt(S, SOL_SOCKET, SO_REUSEADDR, 1); alarm 20;"
+                + " select(undef, undef, undef, 0.05) until bind(S, sockaddr_in(9421, INADDR_ANY)); alarm 0;"
+                + " setsockopt(S, SOL_SOCKET, SO_REUSEADDR, 0); if (fork) { exit 0 }"
                 + " open STDOUT, '>', '/dev/null'; open STDERR, '>', '/dev/null'; sleep 600";
         assertThat(cluster.on(name, "perl", "-e", program)).returns(0, result -> result.exit());
     }

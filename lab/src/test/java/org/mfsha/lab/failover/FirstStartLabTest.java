@@ -93,11 +93,14 @@ class FirstStartLabTest {
         assertThat(cluster.leader()).returns(healthy, AgentStatus::node).returns(after.epoch(), AgentStatus::epoch);
     }
 
-    /** Starts an unrelated program that listens on the MooseFS client port of a host. */
+    /**
+     * Starts an unrelated program that listens on the MooseFS client port of a host. The readiness probe briefly listens
+     * there too, and leaves closing connections behind.
+     */
     private void occupyClientPort(String host) throws Exception {
-        String program =
-                "use IO::Socket::INET; my $s = IO::Socket::INET->new(Listen => 1, LocalPort => 9421) or die $!;"
-                        + " if (fork) { exit 0 } open STDOUT, '>', '/dev/null'; open STDERR, '>', '/dev/null'; sleep 600";
+        String program = "use IO::Socket::INET; alarm 20; my $s; select(undef, undef, undef, 0.05)"
+                + " until $s = IO::Socket::INET->new(Listen => 1, LocalPort => 9421, ReuseAddr => 1); alarm 0;"
+                + " if (fork) { exit 0 } open STDOUT, '>', '/dev/null'; open STDERR, '>', '/dev/null'; sleep 600";
         assertThat(cluster.on(host, "perl", "-e", program)).returns(0, result -> result.exit());
         assertThat(cluster.lab().processes(host, new ProcessSelector.Named("perl")))
                 .isNotEmpty();

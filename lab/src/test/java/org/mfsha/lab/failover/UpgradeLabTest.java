@@ -20,6 +20,7 @@ import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.HostProcess;
+import org.mfsha.linux.ProcessExit;
 
 /** Tests a rolling upgrade of MooseFS under client load, in the order that {@code mfsha doctor} recommends. */
 @Tag("long")
@@ -117,6 +118,10 @@ class UpgradeLabTest {
         // still has it after the restart.
         for (HostProcess process : cluster.lab().processes(host, new ProcessSelector.Named(program))) {
             Commands.run("kill", Long.toString(process.pid()));
+            // mfschunkserver 4.57.5 sometimes hangs after logging "terminating aux threads". systemd would kill it too.
+            if (!ProcessExit.await(process.pid(), Duration.ofSeconds(20))) {
+                cluster.lab().kill(host, new ProcessSelector.Named(program));
+            }
         }
         Await.until(
                 "the old " + program + " to exit on " + host,

@@ -110,7 +110,7 @@ class WorkloadLabTest {
         // (docs/design/recovery.md).
         RecoveryWait.awaitSteadyState(lab, TIMEOUT);
         try (Workload workload = Workload.appendsOnly(lab, "x")) {
-            workload.awaitAppends(30, TIMEOUT);
+            workload.awaitAppends(30, Duration.ofSeconds(90)); // Also covers one such delay.
 
             assertThat(workload.verify()).isEmpty();
             AppendCounts counts = workload.takeAppendCounts();
