@@ -324,6 +324,7 @@ final class StandbyTest {
         try (var other = new PrivateHost()) {
             other.run(() -> {
                 ReplicaDir replica = other.createReplica(VALID_ENTRY);
+                Files.copy(replica.checkpoint(), replica.directory().resolve("metadata.mfs"));
                 other.store().chownToMaster(replica.directory());
                 try (ChangelogFile changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion());
                         Gate _ = other.launcher().openGate(replica, changelog)) {
