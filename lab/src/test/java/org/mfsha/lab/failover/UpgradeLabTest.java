@@ -118,9 +118,10 @@ class UpgradeLabTest {
         // still has it after the restart.
         for (HostProcess process : cluster.lab().processes(host, new ProcessSelector.Named(program))) {
             Commands.run("kill", Long.toString(process.pid()));
-            // mfschunkserver 4.57.5 sometimes hangs after logging "terminating aux threads". systemd would kill it too.
+            // mfschunkserver 4.57.5 can hang after logging "terminating aux threads". systemd would kill it too.
             if (!ProcessExit.await(process.pid(), Duration.ofSeconds(20))) {
                 cluster.lab().kill(host, new ProcessSelector.Named(program));
+                assertThat(ProcessExit.await(process.pid(), TIMEOUT)).isTrue();
             }
         }
         Await.until(
