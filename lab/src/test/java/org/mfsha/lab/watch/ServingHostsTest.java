@@ -9,7 +9,9 @@ final class ServingHostsTest {
     /** The parent never reaps the killed child, so the child stays a zombie and can be inspected without a race. */
     @Test
     void detectsZombieProcessAsKilled() throws IOException {
-        Process parent = new ProcessBuilder("sh", "-c", "sleep 60 & kill -9 $!; echo $!; exec sleep 60").start();
+        // A shell would reap its child between two commands.
+        String program = "$| = 1; $child = fork; if ($child) { kill 9, $child; print qq($child\\n) } sleep 60";
+        Process parent = new ProcessBuilder("perl", "-e", program).start();
         try (var output = parent.inputReader()) {
             long killed = Long.parseLong(output.readLine());
 
