@@ -19,19 +19,20 @@ bool address_parse(struct address *address, const char *interface, const char *t
     char ip[INET_ADDRSTRLEN];
     const char *slash = strchr(text, '/');
     if (slash == NULL || (size_t)(slash - text) >= sizeof ip || strlen(interface) >= IF_NAMESIZE
-        || interface[0] == '\0' || strchr(interface, '/') != NULL) {
+        || interface[0] == '\0' || strchr(interface, '/') != NULL || address->count == MAX_ADDRESSES) {
         return false;
     }
+    struct virtual_ip *virtual_ip = &address->virtual_ips[address->count++];
     memcpy(ip, text, (size_t)(slash - text));
     ip[slash - text] = '\0';
     char *end;
     long prefix = strtol(slash + 1, &end, 10);
     if (end == slash + 1 || *end != '\0' || prefix < 1 || prefix > 32
-        || inet_pton(AF_INET, ip, &address->ip) != 1) {
+        || inet_pton(AF_INET, ip, &virtual_ip->ip) != 1) {
         return false;
     }
-    address->prefix = (uint8_t)prefix;
-    snprintf(address->interface, sizeof address->interface, "%s", interface);
+    virtual_ip->prefix = (uint8_t)prefix;
+    snprintf(virtual_ip->interface, sizeof virtual_ip->interface, "%s", interface);
     return true;
 }
 
@@ -63,9 +64,9 @@ int address_open(struct address *address) {
  * Unless promote_secondaries is enabled, removing the primary address of a subnet also removes its secondary addresses.
  * The virtual IP is the primary address if the node address was added or renewed after it.
  */
-int address_promote_secondaries(const struct address *address) {
+static int promote_secondaries(const char *interface) {
     char path[64 + IF_NAMESIZE];
-    snprintf(path, sizeof path, "/proc/sys/net/ipv4/conf/%s/promote_secondaries", address->interface);
+    snprintf(path, sizeof path, "/proc/sys/net/ipv4/conf/%s/promote_secondaries", interface);
     int fd = open(path, O_WRONLY | O_CLOEXEC);
     if (fd < 0) {
         return errno;
@@ -73,6 +74,15 @@ int address_promote_secondaries(const struct address *address) {
     int error = write(fd, "1", 1) == 1 ? 0 : errno;
     close(fd);
     return error;
+}
+
+int address_promote_secondaries(const struct address *address) {
+    int first_error = 0;
+    for (int i = 0; i < address->count; i++) {
+        int error = promote_secondaries(address->virtual_ips[i].interface);
+        first_error = first_error != 0 ? first_error : error;
+    }
+    return first_error;
 }
 
 /* The kernel processes the request inside send(), so the reply is available when send() returns. */
@@ -99,8 +109,8 @@ static int await_reply(struct address *address) {
     }
 }
 
-static int request(struct address *address, uint16_t type, uint16_t flags) {
-    unsigned index = if_nametoindex(address->interface);
+static int request(struct address *address, const struct virtual_ip *virtual_ip, uint16_t type, uint16_t flags) {
+    unsigned index = if_nametoindex(virtual_ip->interface);
     if (index == 0) {
         return ENODEV;
     }
@@ -113,11 +123,11 @@ static int request(struct address *address, uint16_t type, uint16_t flags) {
         struct in_addr address;
     } message = {
         .header = {.nlmsg_type = type, .nlmsg_flags = (uint16_t)(NLM_F_REQUEST | NLM_F_ACK | flags)},
-        .body = {.ifa_family = AF_INET, .ifa_prefixlen = address->prefix, .ifa_index = index},
+        .body = {.ifa_family = AF_INET, .ifa_prefixlen = virtual_ip->prefix, .ifa_index = index},
         .local_header = {.rta_type = IFA_LOCAL, .rta_len = RTA_LENGTH(sizeof(struct in_addr))},
-        .local = address->ip,
+        .local = virtual_ip->ip,
         .address_header = {.rta_type = IFA_ADDRESS, .rta_len = RTA_LENGTH(sizeof(struct in_addr))},
-        .address = address->ip,
+        .address = virtual_ip->ip,
     };
     /* A removal omits IFA_ADDRESS, so that it matches the address with any prefix length. */
     size_t length = type == RTM_DELADDR ? sizeof message - RTA_LENGTH(sizeof(struct in_addr)) : sizeof message;
@@ -131,7 +141,19 @@ static int request(struct address *address, uint16_t type, uint16_t flags) {
 }
 
 int address_add(struct address *address) {
-    return request(address, RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL);
+    int result = EEXIST;
+    for (int i = 0; i < address->count; i++) {
+        int error = request(address, &address->virtual_ips[i], RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL);
+        if (error == 0) {
+            result = 0;
+        } else if (error != EEXIST && (i == 0 || error != ENODEV)) {
+            if (i > 0) {
+                address_remove(address);
+            }
+            return error;
+        }
+    }
+    return result;
 }
 
 /* Only a local address can be bound, because the agent refuses to start if ip_nonlocal_bind is enabled. */
@@ -146,12 +168,21 @@ int address_check(struct in_addr ip) {
     return error;
 }
 
-int address_remove(struct address *address) {
+static int remove_copies(struct address *address, const struct virtual_ip *virtual_ip) {
     int error = 0;
     for (int i = 0; i < MAX_COPIES && error == 0; i++) {
-        error = request(address, RTM_DELADDR, 0);
+        error = request(address, virtual_ip, RTM_DELADDR, 0);
     }
     return error == EADDRNOTAVAIL || error == ENODEV ? 0 : error;
+}
+
+int address_remove(struct address *address) {
+    int first_error = 0;
+    for (int i = 0; i < address->count; i++) { /* continue after a failure, to fence as much as possible */
+        int error = remove_copies(address, &address->virtual_ips[i]);
+        first_error = first_error != 0 ? first_error : error;
+    }
+    return first_error;
 }
 
 static bool matches_address(const struct nlmsghdr *notification, struct in_addr ip) {

@@ -26,23 +26,34 @@
 /* Time after the lease expiry at which the deadline thread stops mfsmaster if the event loop has not done so. */
 #define DEADLINE_GRACE_NANOS INT64_C(3000000)
 
-struct address {
+#define MAX_ADDRESSES 8
+
+struct virtual_ip {
     char interface[IF_NAMESIZE];
     struct in_addr ip;
-    struct in_addr node_ip; /* the node address, on any interface; 0.0.0.0 if none was specified */
     uint8_t prefix;
+};
+
+/* The virtual IPs, which are always added and removed together. Elsewhere, "the virtual IP" stands for all of them. */
+struct address {
+    struct virtual_ip virtual_ips[MAX_ADDRESSES];
+    int count;
+    struct in_addr node_ip; /* the node address, on any interface; 0.0.0.0 if none was specified */
     int request_fd;
     int notify_fd;
     uint32_t sequence;
 };
 
-/* Parses an address with a prefix length, such as "10.0.0.100/24". Returns false if an argument is invalid. */
+/* Appends a virtual IP such as "10.0.0.100/24". Returns false if an argument is invalid or there are too many. */
 bool address_parse(struct address *address, const char *interface, const char *text);
 /* Opens the request and notification sockets. Returns 0 or an errno. */
 int address_open(struct address *address);
 /* Makes the kernel keep the subnet's other addresses when the virtual IP is removed. Returns 0 or an errno. */
 int address_promote_secondaries(const struct address *address);
-/* Adds the virtual IP. Returns 0 or an errno; EEXIST means that the interface already had it. */
+/*
+ * Adds the virtual IPs, except for any but the first whose interface does not exist. Returns 0 or an errno; EEXIST
+ * means that nothing had to be added. A failure never leaves only some of them on the host.
+ */
 int address_add(struct address *address);
 /* Returns 0 if the address is configured on this host, otherwise an errno. */
 int address_check(struct in_addr ip);

@@ -130,7 +130,8 @@ static bool acquire_address(struct guard *guard, int64_t lease) {
     guard->has_served = true;
     int error = address_check(guard->address.node_ip);
     if (error == 0) {
-        error = guard->external ? address_check(guard->address.ip) : address_add(&guard->address);
+        struct in_addr virtual_ip = guard->address.virtual_ips[0].ip;
+        error = guard->external ? address_check(virtual_ip) : address_add(&guard->address);
     }
     if (error != 0 && error != EEXIST) {
         arm_lease(guard, 0);
@@ -428,7 +429,8 @@ int main(int argc, char *argv[]) {
     static struct options options;
     if (!options_parse(&options, &guard.address, argc, argv)) {
         static const char usage[] = "usage: mfsha-guard [--external-address | --inherit-address] [--node-address IP]"
-                                    " [--user UID] [--gate DIR] --interface NAME --address IP/PREFIX -- COMMAND...\n";
+                                    " [--user UID] [--gate DIR] (--interface NAME --address IP/PREFIX)..."
+                                    " -- COMMAND...\n";
         write_or_drop(STDERR_FILENO, usage, sizeof usage - 1);
         return 2;
     }

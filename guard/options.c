@@ -25,7 +25,6 @@ bool options_parse(struct options *options, struct address *address, int argc, c
         {"gate", required_argument, NULL, 'g'},         {NULL, 0, NULL, 0},
     };
     const char *interface = NULL;
-    const char *virtual_ip = NULL;
     int64_t user = getuid();
     bool valid = true;
     opterr = 0;
@@ -35,7 +34,7 @@ bool options_parse(struct options *options, struct address *address, int argc, c
         case 'k': options->inherit = true; break;
         case 'n': valid = inet_pton(AF_INET, optarg, &address->node_ip) == 1; break;
         case 'i': interface = optarg; break;
-        case 'a': virtual_ip = optarg; break;
+        case 'a': valid = interface != NULL && address_parse(address, interface, optarg); break;
         case 'u': valid = parse_number(optarg, &user) && user < UINT32_MAX; break;
         case 'g': options->gate = optarg; break;
         default: valid = false;
@@ -44,5 +43,5 @@ bool options_parse(struct options *options, struct address *address, int argc, c
     options->user = (uid_t)user;
     options->command = argv + optind;
     return valid && optind < argc && strcmp(argv[optind - 1], "--") == 0 && !(options->external && options->inherit)
-        && interface != NULL && virtual_ip != NULL && address_parse(address, interface, virtual_ip);
+        && address->count > 0 && (address->count == 1 || !options->external);
 }

@@ -134,7 +134,8 @@ groups:
       command: "mfsha status"
 
   - alert: MfshaArchiveStalled
-    expr: time() - mfsha_archive_last_success_timestamp_seconds > 3600 and (mfsha_hot_standby == 1 or mfsha_leader == 1)
+    expr: time() - mfsha_archive_last_success_timestamp_seconds > 3600 and on (job, instance)
+      (mfsha_hot_standby == 1 or mfsha_leader == 1 or mfsha_info{kind="remote"})
     for: 5m
     labels:
       severity: warning

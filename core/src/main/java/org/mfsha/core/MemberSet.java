@@ -16,22 +16,25 @@ public record MemberSet(List<Member> members) {
 
     /**
      * One member of the cluster.
-     *
-     * @param candidate whether the node may become the leader; otherwise it only votes
      * @param address the address at which other nodes reach the node; the core does not interpret it
      */
-    public record Member(NodeId id, boolean candidate, String address) {}
+    public record Member(NodeId id, NodeKind kind, String address) {}
 
     public MemberSet {
         members = List.copyOf(members);
         if (!members.isEmpty()) {
-            new Membership(members.getFirst().id(), ids(members, true), ids(members, false)); // Validates the list.
+            viewOf(members.getFirst().id(), members); // Validates the list.
         }
     }
 
-    private static List<NodeId> ids(List<Member> members, boolean candidates) {
+    private static Membership viewOf(NodeId self, List<Member> members) {
+        return new Membership(
+                self, ids(members, NodeKind.CANDIDATE), ids(members, NodeKind.WITNESS), ids(members, NodeKind.REMOTE));
+    }
+
+    private static List<NodeId> ids(List<Member> members, NodeKind kind) {
         return members.stream()
-                .filter(member -> member.candidate() == candidates)
+                .filter(member -> member.kind() == kind)
                 .map(Member::id)
                 .toList();
     }
@@ -41,9 +44,7 @@ public record MemberSet(List<Member> members) {
      * configuration itself if this set is {@link #CONFIGURED}.
      */
     public Membership toMembership(Membership configured) {
-        return members.isEmpty()
-                ? configured
-                : new Membership(configured.self(), ids(members, true), ids(members, false));
+        return members.isEmpty() ? configured : viewOf(configured.self(), members);
     }
 
     /** Returns whether every quorum of one membership shares a voter with every quorum of the other. */

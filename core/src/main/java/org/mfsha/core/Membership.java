@@ -6,16 +6,23 @@ import java.util.stream.Stream;
 /**
  * The members of the cluster, from the point of view of one node. Immutable.
  *
- * @param self this node; one of the voters, unless it was removed from the cluster
+ * @param self this node; one of the members, unless it was removed from the cluster
  * @param candidates nodes that may become the leader, in order of preference
  * @param witnesses nodes that only vote
+ * @param remotes the remote standbys, which only replicate
  */
-public record Membership(NodeId self, List<NodeId> candidates, List<NodeId> witnesses) {
+public record Membership(NodeId self, List<NodeId> candidates, List<NodeId> witnesses, List<NodeId> remotes) {
+    /** Creates a membership without remote standbys. */
+    public Membership(NodeId self, List<NodeId> candidates, List<NodeId> witnesses) {
+        this(self, candidates, witnesses, List.of());
+    }
+
     public Membership {
         candidates = List.copyOf(candidates);
         witnesses = List.copyOf(witnesses);
+        remotes = List.copyOf(remotes);
         List<NodeId> all =
-                Stream.concat(candidates.stream(), witnesses.stream()).toList();
+                Stream.of(candidates, witnesses, remotes).flatMap(List::stream).toList();
         if (candidates.isEmpty()) {
             throw new IllegalArgumentException("a cluster needs at least one candidate");
         }
@@ -24,7 +31,7 @@ public record Membership(NodeId self, List<NodeId> candidates, List<NodeId> witn
         }
     }
 
-    /** Returns all voters. Every node votes, including witnesses. */
+    /** Returns all voters. Candidates and witnesses vote; remote standbys do not. */
     public List<NodeId> voters() {
         return Stream.concat(candidates.stream(), witnesses.stream()).toList();
     }
@@ -34,6 +41,17 @@ public record Membership(NodeId self, List<NodeId> candidates, List<NodeId> witn
         return Stream.concat(candidates.stream(), witnesses.stream())
                 .filter(node -> !node.equals(self))
                 .toList();
+    }
+
+    /** Returns all nodes that follow this node when it is the leader: the other voters and the remote standbys. */
+    public List<NodeId> followers() {
+        return Stream.concat(peers().stream(), remotes.stream().filter(node -> !node.equals(self)))
+                .toList();
+    }
+
+    /** Returns whether the given node is a voter or a remote standby. */
+    public boolean isMember(NodeId node) {
+        return contains(node) || remotes.contains(node);
     }
 
     /** Returns whether the given node is a voter. */
@@ -56,7 +74,7 @@ public record Membership(NodeId self, List<NodeId> candidates, List<NodeId> witn
         return candidates.contains(self);
     }
 
-    /** Returns this node's rank: 0 for the preferred candidate, 1 for the next, and so on; -1 for a witness. */
+    /** Returns this node's rank: 0 for the preferred candidate, 1 for the next, and so on; -1 for any other node. */
     public int rank() {
         return candidates.indexOf(self);
     }

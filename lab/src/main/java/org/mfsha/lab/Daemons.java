@@ -110,7 +110,9 @@ final class Daemons {
     void mount(Host host, Path directory) throws IOException, InterruptedException {
         List<String> command =
                 new ArrayList<>(List.of(host.moosefs().program("mfsmount").toString(), directory.toString()));
-        command.addAll(List.of("-f", "-H", LabNetwork.VIRTUAL_IP, "-P"));
+        Path master = host.etc(HostFiles.MOUNT_HOST);
+        command.addAll(
+                List.of("-f", "-H", Files.exists(master) ? Files.readString(master) : LabNetwork.VIRTUAL_IP, "-P"));
         command.add(Integer.toString(spec.ports().clients()));
         Path password = host.etc(HostFiles.MOUNT_PASSWORD);
         if (Files.exists(password)) {

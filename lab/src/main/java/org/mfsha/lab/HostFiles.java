@@ -33,6 +33,7 @@ import org.mfsha.lab.system.Commands;
 final class HostFiles {
     static final String KEY = "mfsha.key";
     static final String MOUNT_PASSWORD = "mfsmount.password";
+    static final String MOUNT_HOST = "mfsmount.host";
     private static final String EMPTY_METADATA = "MFSM NEW";
 
     private final LabSpec spec;
@@ -102,6 +103,15 @@ final class HostFiles {
             if (host.kind() == HostKind.CANDIDATE) {
                 Files.write(host.etc("mfsexports.cfg"), exports);
             }
+        }
+    }
+
+    static void setMasterHost(Host host, String address) throws IOException {
+        if (host.kind() == HostKind.CLIENT) {
+            Files.writeString(host.etc(MOUNT_HOST), address);
+        } else {
+            Path cfg = host.etc("mfschunkserver.cfg");
+            Files.writeString(cfg, Files.readString(cfg).replaceFirst("MASTER_HOST = .*", "MASTER_HOST = " + address));
         }
     }
 

@@ -280,6 +280,11 @@ public final class Lab implements AutoCloseable {
         HostFiles.install(version, host(host));
     }
 
+    /** Makes a client or chunkserver connect to another address than the virtual IP from its next start. */
+    public void setMasterHost(String host, String address) throws IOException {
+        HostFiles.setMasterHost(host(host), address);
+    }
+
     /** Returns the processes on a host that match the selector. */
     public List<HostProcess> processes(String host, ProcessSelector selector) throws IOException {
         return host(host).processes(selector);

@@ -7,6 +7,7 @@ import static org.mfsha.linux.NativeFunction.POINTER;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -16,10 +17,15 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * Closing is idempotent, but no other thread may be using the descriptor at that time.
  */
 public final class FileDescriptor implements AutoCloseable {
+    private static final NativeFunction OPEN = NativeFunction.bind("open", INT, POINTER, INT);
     private static final NativeFunction READ = NativeFunction.bind("read", LONG, INT, POINTER, LONG);
     private static final NativeFunction WRITE = NativeFunction.bind("write", LONG, INT, POINTER, LONG);
     private static final NativeFunction CLOSE = NativeFunction.bind("close", INT, INT);
     private static final NativeFunction POLL = NativeFunction.bind("poll", INT, POINTER, LONG, INT);
+    private static final int O_WRONLY = 1;
+    private static final int O_NONBLOCK = 0x800;
+    private static final int O_CLOEXEC = 0x80000;
+    private static final int O_NOFOLLOW = System.getProperty("os.arch").equals("aarch64") ? 0x8000 : 0x20000;
     private static final short POLLIN = 1;
     private static final short POLLOUT = 4;
     private static final int POLLFD_BYTES = 8;
@@ -34,6 +40,18 @@ public final class FileDescriptor implements AutoCloseable {
     /** Takes ownership of a raw file descriptor. */
     public static FileDescriptor owning(long number) {
         return new FileDescriptor(Math.toIntExact(number));
+    }
+
+    /**
+     * Opens an existing file or named pipe for writing, without blocking (open(2)).
+     *
+     * @throws LinuxException with {@link Errno#ENXIO} for a pipe without a reader; also if the path is a symbolic link
+     */
+    public static FileDescriptor openForWriting(Path file) throws LinuxException {
+        try (Arena arena = Arena.ofConfined()) {
+            return owning(
+                    OPEN.call(arena.allocateFrom(file.toString()), O_WRONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC));
+        }
     }
 
     /** Returns the raw descriptor number, for use in native calls. */

@@ -2,10 +2,8 @@ package org.mfsha.linux;
 
 import static org.mfsha.linux.NativeFunction.INT;
 import static org.mfsha.linux.NativeFunction.LONG;
-import static org.mfsha.linux.NativeFunction.POINTER;
 
 import java.io.IOException;
-import java.lang.foreign.Arena;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -15,13 +13,9 @@ import java.nio.file.Path;
  * later. The size and content of the file do not change. Not thread-safe.
  */
 public final class Preallocation implements AutoCloseable {
-    private static final NativeFunction OPEN = NativeFunction.bind("open", INT, POINTER, INT);
     private static final NativeFunction SEEK = NativeFunction.bind("lseek", LONG, INT, LONG, INT);
     private static final NativeFunction ALLOCATE = NativeFunction.bind("fallocate", INT, INT, INT, LONG, LONG);
     private static final NativeFunction TRUNCATE = NativeFunction.bind("ftruncate", INT, INT, LONG);
-    private static final int O_WRONLY = 1;
-    private static final int O_CLOEXEC = 0x80000;
-    private static final int O_NOFOLLOW = System.getProperty("os.arch").equals("aarch64") ? 0x8000 : 0x20000;
     private static final int SEEK_END = 2;
     private static final int KEEP_SIZE = 1;
 
@@ -33,10 +27,7 @@ public final class Preallocation implements AutoCloseable {
 
     /** Opens an existing file. Fails if the path is a symbolic link. */
     public static Preallocation of(Path file) throws LinuxException {
-        try (Arena arena = Arena.ofConfined()) {
-            return new Preallocation(FileDescriptor.owning(
-                    OPEN.call(arena.allocateFrom(file.toString()), O_WRONLY | O_NOFOLLOW | O_CLOEXEC)));
-        }
+        return new Preallocation(FileDescriptor.openForWriting(file));
     }
 
     /** Returns whether the given path still refers to the open file. */

@@ -93,6 +93,7 @@ public final class Cli {
                 new SwitchoverCommand(),
                 new StepDownCommand(),
                 new FailoverCommand(),
+                new ForceNewClusterCommand(),
                 new SkipEntryCommand(),
                 new MaintenanceCommand(),
                 new MemberCommand(),

@@ -37,23 +37,25 @@ final class FailoverCommand implements Callable<Integer> {
         out.println(preview.format(Instant.now()));
         out.flush();
         if (!yes) {
-            confirm(preview.node());
+            confirmDataLoss(spec.name(), preview.node());
         }
         agent.executeWithProgress(out, Api.FAILOVER, new Api.Failover(preview.reason()), TIMEOUT);
         return ExitStatus.OK;
     }
 
-    private static void confirm(String node) throws CommandException {
+    /** Asks the operator to type the name of the node, and fails unless they do. */
+    static void confirmDataLoss(String command, String node) throws CommandException {
         Console console = Optional.ofNullable(System.console())
                 .filter(Console::isTerminal)
                 .orElseThrow(
                         () -> new CommandException(
                                 ExitStatus.FAILED,
-                                "failover cancelled: there is no terminal to ask for confirmation; use --yes to accept the data loss"));
+                                command
+                                        + " cancelled: there is no terminal to ask for confirmation; use --yes to accept the data loss"));
         String typed = Optional.ofNullable(console.readLine("Type %s to accept the data loss: ", node))
                 .orElse("");
         if (!typed.strip().equals(node)) {
-            throw new CommandException(ExitStatus.FAILED, "failover cancelled: the data loss was not confirmed");
+            throw new CommandException(ExitStatus.FAILED, command + " cancelled: the data loss was not confirmed");
         }
     }
 }

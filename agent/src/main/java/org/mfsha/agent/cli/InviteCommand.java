@@ -49,6 +49,9 @@ final class InviteCommand implements Callable<Integer> {
     @Option(names = "--witness", description = "with --for: the new node is a witness instead of a candidate")
     private boolean witness;
 
+    @Option(names = "--remote", description = "with --for: the new node is a remote standby instead of a candidate")
+    private boolean remote;
+
     @Spec
     private CommandSpec spec;
 
@@ -56,7 +59,7 @@ final class InviteCommand implements Callable<Integer> {
     public Integer call() throws CommandException {
         try {
             JoinToken current = JoinToken.from(agent.configFile());
-            String token = newNode.map(node -> current.including(MemberOptions.parseNode(spec, node, witness)))
+            String token = newNode.map(node -> current.including(MemberOptions.parseNode(spec, node, witness, remote)))
                     .orElse(current)
                     .text();
             if (file.isPresent()) {

@@ -12,9 +12,9 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "member",
-        description = "Add or remove a node without interrupting the service.",
+        description = "Add, remove or prefer a node without interrupting the service.",
         synopsisSubcommandLabel = "COMMAND",
-        subcommands = {MemberCommand.Add.class, MemberCommand.Remove.class})
+        subcommands = {MemberCommand.Add.class, MemberCommand.Remove.class, MemberCommand.Prefer.class})
 final class MemberCommand {
     @Command(
             name = "add",
@@ -38,14 +38,19 @@ final class MemberCommand {
                 description = "add the node as a witness, which only votes, instead of as a candidate")
         private boolean witness;
 
+        @Option(
+                names = "--remote",
+                description = "add the node as a remote standby, which only replicates, instead of as a candidate")
+        private boolean remote;
+
         @Spec
         private CommandSpec spec;
 
         @Override
         public Integer call() throws CommandException {
-            Node added = MemberOptions.parseNode(spec, node, witness);
+            Node added = MemberOptions.parseNode(spec, node, witness, remote);
             var request =
-                    new Api.AddMember(added.name(), added.addresses().toString(), witness, memberOptions.dryRun());
+                    new Api.AddMember(added.name(), added.addresses().toString(), added.kind(), memberOptions.dryRun());
             agent.executeWithProgress(spec.commandLine().getOut(), Api.MEMBER_ADD, request, MemberOptions.TIMEOUT);
             return ExitStatus.OK;
         }
@@ -72,6 +77,31 @@ final class MemberCommand {
         public Integer call() throws CommandException {
             var request = new Api.RemoveMember(node, memberOptions.dryRun());
             agent.executeWithProgress(spec.commandLine().getOut(), Api.MEMBER_REMOVE, request, MemberOptions.TIMEOUT);
+            return ExitStatus.OK;
+        }
+    }
+
+    @Command(
+            name = "prefer",
+            description =
+                    "Give a candidate the highest priority, by moving it to the front of CANDIDATES on every node. The leader changes only if FAILBACK_SECONDS is set. Clients are not affected.")
+    static final class Prefer implements Callable<Integer> {
+        @Mixin
+        private AgentOptions agent;
+
+        @Mixin
+        private MemberOptions memberOptions;
+
+        @Parameters(paramLabel = "NAME", description = "name of the candidate")
+        private String node;
+
+        @Spec
+        private CommandSpec spec;
+
+        @Override
+        public Integer call() throws CommandException {
+            var request = new Api.PreferMember(node, memberOptions.dryRun());
+            agent.executeWithProgress(spec.commandLine().getOut(), Api.MEMBER_PREFER, request, MemberOptions.TIMEOUT);
             return ExitStatus.OK;
         }
     }

@@ -5,11 +5,12 @@ import java.util.List;
 import java.util.Map;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.Node;
+import org.mfsha.core.NodeKind;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
-/** Options and helpers shared by {@code member add} and {@code member remove}. */
+/** Options and helpers shared by the subcommands of {@code member}. */
 final class MemberOptions {
     static final Duration TIMEOUT = Duration.ofSeconds(30);
 
@@ -23,9 +24,12 @@ final class MemberOptions {
     }
 
     /** Parses a node given as {@code NAME=ADDRESS}, or as {@code NAME@ADDRESS} like in the configuration file. */
-    static Node parseNode(CommandSpec spec, String text, boolean witness) {
-        List<Node> nodes =
-                ConfigReader.nodes(Map.of(witness ? "WITNESSES" : "CANDIDATES", text.replaceFirst("=", "@")));
+    static Node parseNode(CommandSpec spec, String text, boolean witness, boolean remote) {
+        if (witness && remote) {
+            throw new ParameterException(spec.commandLine(), "a node cannot be both --witness and --remote");
+        }
+        NodeKind kind = witness ? NodeKind.WITNESS : remote ? NodeKind.REMOTE : NodeKind.CANDIDATE;
+        List<Node> nodes = ConfigReader.nodes(Map.of(ConfigReader.keyListing(kind), text.replaceFirst("=", "@")));
         if (nodes.size() != 1) {
             throw new ParameterException(
                     spec.commandLine(),

@@ -32,7 +32,8 @@ final class StepDownCommand implements Callable<Integer> {
      * The roles in which a node only follows the leader. In every other role its mfsmaster is serving, is about to
      * serve, or may resume serving.
      */
-    private static final List<String> PASSIVE_ROLES = List.of("standby", "rebuilding", "maintenance", "witness");
+    private static final List<String> PASSIVE_ROLES =
+            List.of("standby", "rebuilding", "maintenance", "witness", "remote", "superseded");
 
     @Mixin
     private AgentOptions agent;

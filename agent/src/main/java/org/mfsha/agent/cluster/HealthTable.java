@@ -93,6 +93,6 @@ public final class HealthTable {
                 ? Optional.empty()
                 : Optional.of(
                         "the node has not yet fetched MooseFS configuration " + SharedConfig.generation(known)
-                                + " from another candidate; if no such candidate will return, update the node's files and run `mfsha apply` on it");
+                                + " from another candidate; if no such candidate will return, update the node's files and run `mfsha apply` on it, with --without-quorum if necessary");
     }
 }

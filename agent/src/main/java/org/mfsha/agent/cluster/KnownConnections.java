@@ -17,10 +17,10 @@ import org.mfsha.linux.BootClock;
  */
 public final class KnownConnections {
     private static final int CONNECTIONS_PER_MESSAGE = 100;
-    private static final int COUNT_BITS = 32;
 
     private final Map<Integer, List<ClientConnection>> parts = new HashMap<>();
-    private long batch;
+    private long epoch;
+    private long serial;
     private List<ClientConnection> current = List.of();
     private OptionalLong lastServedNanos = OptionalLong.empty();
 
@@ -29,12 +29,8 @@ public final class KnownConnections {
      * leader, has already arrived.
      */
     public synchronized void accept(Connections message) {
-        if (message.batch() < batch) {
+        if (!advanceTo(message.epoch(), message.serial())) {
             return;
-        }
-        if (message.batch() > batch) {
-            batch = message.batch();
-            parts.clear();
         }
         parts.put(message.part(), message.connections());
         if (parts.size() == message.parts()) {
@@ -44,16 +40,23 @@ public final class KnownConnections {
         }
     }
 
+    /** Starts collecting the given list if it is newer than the current one. Returns false if it is older. */
+    private boolean advanceTo(long newEpoch, long newSerial) {
+        int order = newEpoch == epoch ? Long.compare(newSerial, serial) : Long.compare(newEpoch, epoch);
+        if (order > 0) {
+            epoch = newEpoch;
+            serial = newSerial;
+            parts.clear();
+        }
+        return order >= 0;
+    }
+
     /**
      * Replaces the list with the connections that this node observes as the leader. Lists received for this or an
      * earlier epoch are ignored from now on.
      */
-    public synchronized void replace(long epoch, List<ClientConnection> connections, Duration stall) {
-        long nextEpochBatch = (epoch + 1) << COUNT_BITS;
-        if (batch < nextEpochBatch) {
-            batch = nextEpochBatch;
-            parts.clear();
-        }
+    public synchronized void replace(long leaderEpoch, List<ClientConnection> connections, Duration stall) {
+        advanceTo(leaderEpoch + 1, 0);
         current = List.copyOf(connections);
         lastServedNanos = OptionalLong.of(BootClock.nanos() - stall.toNanos());
     }
@@ -78,18 +81,18 @@ public final class KnownConnections {
      *
      * @param epoch the sender's epoch, which orders its lists after those of all earlier leaders, including the same
      *     node before a restart
-     * @param count the sequence number of the list within the epoch; increasing, starting at 1, and below 2^32
+     * @param count the sequence number of the list within the epoch; increasing, and starting at 1
      * @param stall see {@link Connections#stall}
      */
     public static List<Connections> toMessages(
             long epoch, long count, List<ClientConnection> connections, Duration stall) {
-        long batch = (epoch << COUNT_BITS) + count;
+
         int parts = Math.max(1, (connections.size() + CONNECTIONS_PER_MESSAGE - 1) / CONNECTIONS_PER_MESSAGE);
         List<Connections> messages = new ArrayList<>();
         for (int part = 0; part < parts; part++) {
             int from = part * CONNECTIONS_PER_MESSAGE;
             int to = Math.min(connections.size(), from + CONNECTIONS_PER_MESSAGE);
-            messages.add(new Connections(batch, part, parts, connections.subList(from, to), stall));
+            messages.add(new Connections(epoch, count, part, parts, connections.subList(from, to), stall));
         }
         return messages;
     }

@@ -22,11 +22,11 @@ import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.ConfigSource;
 import org.mfsha.agent.config.Node;
-import org.mfsha.agent.config.NodeKind;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.MemberSet.Member;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.NodeKind;
 
 /**
  * Tracks the current cluster membership. It comes from {@code mfsha.cfg} until a leader commits a different membership
@@ -102,9 +102,7 @@ public final class Members {
     public static MemberSet toMemberSet(List<Node> nodes) {
         return new MemberSet(nodes.stream()
                 .map(node -> new Member(
-                        new NodeId(node.name()),
-                        node.kind() == NodeKind.CANDIDATE,
-                        node.addresses().toString()))
+                        new NodeId(node.name()), node.kind(), node.addresses().toString()))
                 .toList());
     }
 
@@ -118,10 +116,11 @@ public final class Members {
                 .sorted(Comparator.comparing(Node::kind))
                 .toList();
         Map<String, String> values = new HashMap<>(config.source().values());
-        // This node's kind and primary address must match the configuration; its other addresses may have changed.
+        // This node's primary address must match the configuration, and it must still have a replica or none. A remote
+        // standby becomes a candidate when a new cluster is forced on it.
         Node self = nodes.stream()
                 .filter(node -> node.name().equals(old.self().name())
-                        && node.kind() == old.self().kind()
+                        && node.kind().hasReplica() == old.self().kind().hasReplica()
                         && node.hasAddress(old.self().addresses().primary()))
                 .findFirst()
                 .orElse(old.self());
@@ -132,10 +131,7 @@ public final class Members {
     }
 
     private static Node node(Member member) {
-        return new Node(
-                member.id().name(),
-                Addresses.parse(member.address()),
-                member.candidate() ? NodeKind.CANDIDATE : NodeKind.WITNESS);
+        return new Node(member.id().name(), Addresses.parse(member.address()), member.kind());
     }
 
     private static boolean isMember(Node node, MemberSet memberSet) {
@@ -182,7 +178,8 @@ public final class Members {
     }
 
     private static Map<String, String> configValues(ClusterConfig cluster) {
-        return Map.of("CANDIDATES", format(cluster.candidates()), "WITNESSES", format(cluster.witnesses()));
+        return Stream.of(NodeKind.values())
+                .collect(Collectors.toMap(ConfigReader::keyListing, kind -> format(cluster.nodes(kind))));
     }
 
     private static String format(List<Node> nodes) {

@@ -9,6 +9,7 @@ import org.mfsha.agent.cluster.codec.PeerMessage;
 import org.mfsha.agent.cluster.transport.Received;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.protocol.Event;
+import org.mfsha.core.protocol.Message;
 
 /**
  * Decodes datagrams from other nodes and dispatches them to the responsible components. Runs in the receiving thread
@@ -23,7 +24,7 @@ public final class MessageDispatcher implements Consumer<Received> {
     private final SenderFilter filter;
     private final PeerTable nonMembers = new PeerTable();
     private final HealthTable health = new HealthTable();
-    private volatile Consumer<Event.Received> electionListener = _ -> {};
+    private volatile Consumer<Event> electionListener = _ -> {};
 
     /** Decides from which nodes messages are accepted. */
     interface SenderFilter {
@@ -60,10 +61,10 @@ public final class MessageDispatcher implements Consumer<Received> {
     }
 
     /**
-     * Sets the receiver of election messages. Earlier messages are dropped, which the protocol tolerates like any
+     * Sets the receiver of election messages and of {@link Event.HeartbeatReceived}. Earlier messages are dropped, which the protocol tolerates like any
      * packet loss.
      */
-    public void setElectionListener(Consumer<Event.Received> listener) {
+    public void setElectionListener(Consumer<Event> listener) {
         electionListener = listener;
     }
 
@@ -76,8 +77,12 @@ public final class MessageDispatcher implements Consumer<Received> {
                 case PeerMessage.ElectionMessage(long settingsHash, long configVersion, var message) -> {
                     // A node with a different quorum or lease duration must neither vote for this node nor receive its
                     // vote.
-                    if (filter.acceptsFrom(from, settingsHash)) {
-                        health.configVersionExists(configVersion); // Before the core can count a vote.
+                    if (filter.acceptsFrom(from, settingsHash) || message instanceof Message.Superseded) {
+                        // Record it before the core can count a vote. A superseded cluster has its own configuration
+                        // versions.
+                        if (filter.contains(from) || message instanceof Message.Promise) {
+                            health.configVersionExists(configVersion);
+                        }
                         electionListener.accept(new Event.Received(from, message));
                     }
                 }
@@ -87,9 +92,10 @@ public final class MessageDispatcher implements Consumer<Received> {
                     } else {
                         nonMembers.accept(from, received.session(), status, filter.acceptsFrom(from, settingsHash));
                     }
+                    electionListener.accept(new Event.HeartbeatReceived(from));
                 }
                 case PeerMessage.PauseUpdate(long settingsHash, var notice) -> {
-                    if (filter.acceptsFrom(from, settingsHash)) {
+                    if (filter.contains(from) && filter.acceptsFrom(from, settingsHash)) {
                         pauses.accept(from, notice);
                     }
                 }

@@ -15,6 +15,7 @@ import java.util.function.LongFunction;
 import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.codec.PeerCodec;
 import org.mfsha.agent.cluster.codec.PeerMessage;
+import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.crypto.ClusterKey;
 import org.mfsha.agent.cluster.crypto.DatagramSecurity;
 import org.mfsha.agent.cluster.status.Problem;
@@ -45,7 +46,16 @@ public final class Network implements AutoCloseable {
             StreamLimits.DEFAULT.maxConnections(),
             StreamLimits.DEFAULT.maxUnauthenticated());
 
+    /** Allows for a long round trip and a lost packet. No takeover waits for a remote standby. */
+    private static final StreamLimits REMOTE_LIMITS = new StreamLimits(
+            Duration.ofSeconds(5),
+            Duration.ofSeconds(10),
+            StreamLimits.DEFAULT.requestTimeout(),
+            StreamLimits.DEFAULT.maxConnections(),
+            StreamLimits.DEFAULT.maxUnauthenticated());
+
     private final Members members;
+    private final PeerTable nonMembers;
     private final PeerFilter peerFilter;
 
     private final HealthTable health;
@@ -58,6 +68,7 @@ public final class Network implements AutoCloseable {
 
     private final DatagramTransport transport;
     private final StreamClient streams;
+    private final StreamClient remoteStreams;
 
     /**
      * Binds the agent's port and starts passing received datagrams to the dispatcher.
@@ -70,6 +81,7 @@ public final class Network implements AutoCloseable {
         this.peerFilter = peerFilter;
 
         this.health = dispatcher.health();
+        this.nonMembers = dispatcher.nonMembers();
         Node self = members.cluster().self();
         this.listenAddresses = members.cluster().agentAddresses(self);
         this.clientNetworkAddress = members.config()
@@ -82,6 +94,7 @@ public final class Network implements AutoCloseable {
                 new DatagramSecurity(key, self.name(), session, new SecureRandom()),
                 dispatcher);
         this.streams = new StreamClient(self.name(), key, REQUEST_LIMITS);
+        this.remoteStreams = new StreamClient(self.name(), key, REMOTE_LIMITS);
     }
 
     /** Sends an election message from this node's core. */
@@ -105,6 +118,16 @@ public final class Network implements AutoCloseable {
         }
     }
 
+    /**
+     * Sends a heartbeat to all other nodes, and to running remote standbys that are not members. Such a node may have missed its removal. It must see that the cluster is alive, or the operator could force a new cluster on it.
+     */
+    public void broadcastHeartbeat(PeerStatus status) {
+        broadcast(settingsHash -> new PeerMessage.Heartbeat(settingsHash, status));
+        for (NodeId node : nonMembers.reachableWithRole(Role.REMOTE)) {
+            send(node, new PeerMessage.Heartbeat(peerFilter.settingsHashFor(node), status));
+        }
+    }
+
     private void send(NodeId to, PeerMessage message) {
         transport.send(to.name(), PeerCodec.encode(message));
     }
@@ -121,7 +144,9 @@ public final class Network implements AutoCloseable {
 
     /** Sends a request to a node over the given link. */
     public InputStream request(NodeId node, Link link, String request, byte[] body) throws IOException {
-        return streams.request(node.name(), link, request, body);
+        ClusterConfig cluster = members.cluster();
+        boolean betweenVoters = cluster.self().kind().votes() && cluster.isVoter(node.name());
+        return (betweenVoters ? streams : remoteStreams).request(node.name(), link, request, body);
     }
 
     /**
@@ -159,10 +184,17 @@ public final class Network implements AutoCloseable {
      */
     public Optional<String> isolationReason() {
         return clientNetworkAddress
-                .filter(local -> Links.isCutOff(
-                        local, transport.links().values(), members.cluster().quorumSize()))
+                .filter(local ->
+                        Links.isCutOff(local, linksToVoters(), members.cluster().quorumSize()))
                 .map(local -> "a majority of the nodes is unreachable from " + local.getHostAddress()
                         + " in the client network");
+    }
+
+    private List<Links> linksToVoters() {
+        return transport.links().entrySet().stream()
+                .filter(peer -> members.cluster().isVoter(peer.getKey()))
+                .map(Map.Entry::getValue)
+                .toList();
     }
 
     /**
@@ -227,6 +259,7 @@ public final class Network implements AutoCloseable {
     @Override
     public void close() throws IOException {
         streams.close();
+        remoteStreams.close();
         transport.close();
     }
 }

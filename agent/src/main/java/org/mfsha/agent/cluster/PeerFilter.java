@@ -70,13 +70,15 @@ public final class PeerFilter implements MessageDispatcher.SenderFilter {
      * Returns whether a node that is about to be added has the same election settings as this node, apart from its own
      * membership entry.
      */
-    public boolean hasMatchingSettings(NodeId node) {
+    public boolean hasMatchingSettings(Node node) {
         Config config = members.config();
         var settingsWithNode = new ElectionSettings(
-                Stream.concat(config.cluster().nodes().stream().map(Node::name), Stream.of(node.name()))
+                Stream.concat(config.cluster().nodes().stream(), Stream.of(node))
+                        .filter(member -> member.kind().votes())
+                        .map(Node::name)
                         .toList(),
                 config.timing().leaseMillis());
-        return Optional.ofNullable(peerHashes.get(node))
+        return Optional.ofNullable(peerHashes.get(new NodeId(node.name())))
                 .filter(settingsHash -> settingsHash == leaseHash || settingsHash == settingsWithNode.settingsHash())
                 .isPresent();
     }

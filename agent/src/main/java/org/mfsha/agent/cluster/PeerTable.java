@@ -76,6 +76,15 @@ public final class PeerTable {
                 .toList();
     }
 
+    /** Returns the reachable peers that report the given role. */
+    synchronized List<NodeId> reachableWithRole(Role role) {
+        return lastSeen.entrySet().stream()
+                .filter(entry -> entry.getValue().isReachable()
+                        && entry.getValue().status().role().equals(role.label()))
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
     /** Returns the reachable peers whose settings hash differs from this node's. */
     public synchronized List<NodeId> mismatchedPeers() {
         return lastSeen.entrySet().stream()

@@ -1,5 +1,6 @@
 package org.mfsha.agent.cluster;
 
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.election.Coordinator.LeaderStage;
 
@@ -20,7 +21,11 @@ public enum Role {
     /** The node is in maintenance mode and must not become the leader. */
     MAINTENANCE("maintenance"),
     /** The node only votes. */
-    WITNESS("witness");
+    WITNESS("witness"),
+    /** The node is a remote standby, which only replicates. */
+    REMOTE("remote"),
+    /** A new cluster was forced without the node, so it no longer takes part in anything. */
+    SUPERSEDED("superseded");
 
     private final String label;
 
@@ -32,7 +37,8 @@ public enum Role {
         return label;
     }
 
-    public static Role of(Coordinator.View view, boolean candidate) {
+    /** Returns the role of the local node, which is of the given kind. */
+    public static Role of(Coordinator.View view, NodeKind kind) {
         if (view.leading().isPresent()) {
             LeaderStage stage = view.leading().get();
             return switch (stage) {
@@ -42,8 +48,11 @@ public enum Role {
                 case ELECTED, STARTING, SALVAGING -> PREPARING;
             };
         }
-        if (!candidate) {
-            return WITNESS;
+        if (view.voterState().isSuperseded()) {
+            return SUPERSEDED;
+        }
+        if (kind != NodeKind.CANDIDATE) {
+            return kind == NodeKind.WITNESS ? WITNESS : REMOTE;
         }
         if (view.campaignStage().isPresent()) {
             return PREPARING;

@@ -4,12 +4,13 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.core.NodeKind;
 
 /**
  * The configured membership and election mode of the cluster, and the identity of this node. Immutable.
  *
  * @param self this node
- * @param nodes all nodes including this one: the candidates in order of priority, then the witnesses
+ * @param nodes all nodes including this one: the candidates in order of priority, then the witnesses, then the remote standbys
  * @param agentPort the UDP and TCP port of every agent, 1 to 65535
  * @param election how the leader is elected
  * @param settleMillis with external election, how long a promotion waits for the failover managers to agree on which
@@ -27,12 +28,22 @@ public record ClusterConfig(Node self, List<Node> nodes, int agentPort, Election
 
     /** Returns the nodes that can run mfsmaster, in order of priority. */
     public List<Node> candidates() {
-        return nodes.stream().filter(node -> node.kind() == NodeKind.CANDIDATE).toList();
+        return nodes(NodeKind.CANDIDATE);
     }
 
-    /** Returns the nodes that only vote. */
-    public List<Node> witnesses() {
-        return nodes.stream().filter(node -> node.kind() == NodeKind.WITNESS).toList();
+    /** Returns the nodes of one kind. */
+    public List<Node> nodes(NodeKind kind) {
+        return nodes.stream().filter(node -> node.kind() == kind).toList();
+    }
+
+    /** Returns the candidates and the witnesses. */
+    public List<Node> voters() {
+        return nodes.stream().filter(node -> node.kind().votes()).toList();
+    }
+
+    /** Returns whether the named node is a candidate or a witness. */
+    public boolean isVoter(String name) {
+        return node(name).filter(node -> node.kind().votes()).isPresent();
     }
 
     /** Returns all nodes except this one. */
@@ -54,8 +65,8 @@ public record ClusterConfig(Node self, List<Node> nodes, int agentPort, Election
         return nodes.stream().filter(node -> node.name().equals(name)).findFirst();
     }
 
-    /** Returns the number of nodes in a quorum, which is more than half of all nodes. */
+    /** Returns the number of nodes in a quorum, which is more than half of the voters. */
     public int quorumSize() {
-        return nodes.size() / 2 + 1;
+        return voters().size() / 2 + 1;
     }
 }

@@ -1,5 +1,6 @@
 package org.mfsha.agent.config;
 
+import java.net.Inet4Address;
 import java.util.List;
 import java.util.Optional;
 
@@ -7,7 +8,7 @@ import java.util.Optional;
  * The complete, validated configuration of an agent. Immutable.
  *
  * @param cluster the membership and election mode
- * @param virtualIp the virtual IP; always present on a candidate, and on a witness only if its file sets it
+ * @param virtualIps the virtual IPs, with the primary one first; empty only on a witness
  * @param timing the election timeouts and intervals
  * @param master the mfsmaster settings; on a witness these paths need not exist
  * @param local mfsha's own paths and log level on this node
@@ -19,7 +20,7 @@ import java.util.Optional;
  */
 public record Config(
         ClusterConfig cluster,
-        Optional<VirtualIpConfig> virtualIp,
+        List<VirtualIpConfig> virtualIps,
         TimingConfig timing,
         MasterConfig master,
         LocalConfig local,
@@ -29,18 +30,29 @@ public record Config(
         List<ConfigProblem> warnings,
         ConfigSource source) {
     public Config {
+        virtualIps = List.copyOf(virtualIps);
         warnings = List.copyOf(warnings);
+    }
+
+    /** Returns the primary virtual IP, the only one that chunkservers and the agent itself use. */
+    public Optional<VirtualIpConfig> virtualIp() {
+        return virtualIps.stream().findFirst();
+    }
+
+    /** Returns the addresses of all virtual IPs. */
+    public List<Inet4Address> virtualIpAddresses() {
+        return virtualIps.stream().map(VirtualIpConfig::address).toList();
     }
 
     /** Returns a copy with a different cluster configuration and source. */
     public Config withCluster(ClusterConfig newCluster, ConfigSource newSource) {
-        return new Config(newCluster, virtualIp, timing, master, local, http, archive, hooks, warnings, newSource);
+        return new Config(newCluster, virtualIps, timing, master, local, http, archive, hooks, warnings, newSource);
     }
 
     /** Creates a configuration that has no source file. */
     public Config(
             ClusterConfig cluster,
-            Optional<VirtualIpConfig> virtualIp,
+            List<VirtualIpConfig> virtualIps,
             TimingConfig timing,
             MasterConfig master,
             LocalConfig local,
@@ -48,6 +60,6 @@ public record Config(
             ArchiveConfig archive,
             HooksConfig hooks,
             List<ConfigProblem> warnings) {
-        this(cluster, virtualIp, timing, master, local, http, archive, hooks, warnings, ConfigSource.NONE);
+        this(cluster, virtualIps, timing, master, local, http, archive, hooks, warnings, ConfigSource.NONE);
     }
 }

@@ -9,11 +9,15 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.mfsha.core.NodeKind;
 
 /** Validates configuration values against each other and against this host's files and network interfaces. */
 final class ConfigChecks {
     /** The size of sun_path is 108 bytes, including the terminating NUL (unix(7)). */
     static final int MAX_SOCKET_PATH_BYTES = 107;
+
+    /** A lower limit probably lacks its unit. */
+    private static final long MIN_DOWNLOAD_BYTES_PER_SECOND = 64 << 10;
 
     private final Settings settings;
     private final Host host;
@@ -28,23 +32,28 @@ final class ConfigChecks {
     void check(
             List<Node> nodes,
             Optional<Node> self,
-            Optional<VirtualIpConfig> address,
+            List<VirtualIpConfig> virtualIps,
             TimingConfig timing,
             MasterConfig master,
             LocalConfig local,
             HooksConfig hooks,
             ElectionMode election) {
         checkNodes(nodes);
-        checkVoters(nodes, election);
-        checkElectionMode(nodes, election);
+        checkVoters(nodes.stream().filter(node -> node.kind().votes()).toList(), election);
+        checkElectionMode(nodes, master, election);
         checkTiming(timing);
         checkLocal(local);
         self.ifPresent(this::checkSelf);
-        boolean candidate = self.map(node -> node.kind() == NodeKind.CANDIDATE).orElse(false);
-        if (candidate) {
+        if (self.filter(node -> node.kind().hasReplica()).isPresent()) {
             checkMaster(master, local);
             checkHooks(hooks);
-            address.ifPresent(virtualIp -> checkVirtualIp(virtualIp, nodes));
+            virtualIps.forEach(virtualIp -> checkVirtualIp(virtualIp, nodes));
+            if (virtualIps.size() > 1 && election == ElectionMode.EXTERNAL) {
+                settings.report(
+                        Key.VIRTUAL_IP,
+                        "several virtual IPs are not supported with ELECTION = external",
+                        "use one address, or set ELECTION = internal");
+            }
         }
     }
 
@@ -83,7 +92,7 @@ final class ConfigChecks {
     }
 
     private static Key keyOf(Node node) {
-        return node.kind() == NodeKind.CANDIDATE ? Key.CANDIDATES : Key.WITNESSES;
+        return Key.listing(node.kind());
     }
 
     private void checkVoters(List<Node> nodes, ElectionMode election) {
@@ -101,7 +110,7 @@ final class ConfigChecks {
         }
     }
 
-    private void checkElectionMode(List<Node> nodes, ElectionMode election) {
+    private void checkElectionMode(List<Node> nodes, MasterConfig master, ElectionMode election) {
         if (election != ElectionMode.EXTERNAL) {
             if (settings.isSet(Key.SETTLE_MILLIS)) {
                 String message = "SETTLE_MILLIS is set, but it applies only to ELECTION = external";
@@ -112,6 +121,15 @@ final class ConfigChecks {
         if (nodes.stream().anyMatch(node -> node.kind() == NodeKind.WITNESS)) {
             String message = "witnesses are not supported with ELECTION = external";
             settings.report(Key.WITNESSES, message, "remove WITNESSES, or set ELECTION = internal");
+        }
+        if (nodes.stream().anyMatch(node -> node.kind() == NodeKind.REMOTE)) {
+            String message = "remote standbys are not supported with ELECTION = external";
+            settings.report(Key.REMOTE_STANDBYS, message, "remove REMOTE_STANDBYS, or set ELECTION = internal");
+        }
+        if (master.failbackSeconds() > 0) {
+            String message = "FAILBACK_SECONDS is not supported with ELECTION = external";
+            settings.report(
+                    Key.FAILBACK_SECONDS, message, "remove it, and configure preemption in the failover manager");
         }
         if (settings.text(Key.SYNCHRONOUS).filter(mode -> !mode.equals("off")).isPresent()) {
             String message =
@@ -192,6 +210,10 @@ final class ConfigChecks {
             String message = "the guard program " + local.guardProgram() + " is not an executable file";
             settings.report(Key.GUARD_PROGRAM, message, "reinstall mfsha, or run `make build` in a source tree");
         }
+        if (master.downloadBytesPerSecond() > 0 && master.downloadBytesPerSecond() < MIN_DOWNLOAD_BYTES_PER_SECOND) {
+            String message = "DOWNLOAD_BYTES_PER_SECOND = " + master.downloadBytesPerSecond() + " is less than 64 KiB";
+            settings.report(Key.DOWNLOAD_BYTES_PER_SECOND, message, "use a value such as 10MiB, or 0 for no limit");
+        }
         if (overlaps(master.dataPath(), local.dataPath())) {
             String message =
                     "DATA_PATH = " + local.dataPath() + " and MASTER_DATA_PATH = " + master.dataPath() + " overlap";
@@ -226,7 +248,8 @@ final class ConfigChecks {
         if (virtualIp.interfaceName().isEmpty()) {
             settings.report(
                     Key.INTERFACE,
-                    "INTERFACE is not set, and no interface of this host has this node's address",
+                    "INTERFACE is not set for " + virtualIp.cidr()
+                            + ", and no interface of this host is in that subnet",
                     "set INTERFACE to the interface that should hold the virtual IP");
         } else if (!host.hasInterface(virtualIp.interfaceName())) {
             String message = "interface " + virtualIp.interfaceName() + " does not exist on this host";

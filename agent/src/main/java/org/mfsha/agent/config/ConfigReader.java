@@ -21,6 +21,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterPorts;
@@ -68,7 +69,7 @@ public final class ConfigReader {
         Settings settings = new Settings(file, ConfigParser.parse(file, text, problems), problems);
         List<Node> nodes = nodes(settings);
         Optional<Node> self = self(settings, nodes);
-        Optional<VirtualIpConfig> virtualIp = virtualIpConfig(settings, self);
+        List<VirtualIpConfig> virtualIps = VirtualIpSettings.parse(settings, self, host);
         TimingConfig timing = timing(settings);
         MasterConfig master = master(settings);
         LocalConfig local = local(settings);
@@ -83,12 +84,13 @@ public final class ConfigReader {
         ElectionMode election = election(settings);
         long settle = settings.number(Key.SETTLE_MILLIS);
         new ConfigChecks(settings, host, warnings)
-                .check(nodes, self, virtualIp, timing, master, local, hooks, election);
+                .check(nodes, self, virtualIps, timing, master, local, hooks, election);
         if (!problems.isEmpty() || self.isEmpty()) {
             throw new ConfigException(problems);
         }
         ClusterConfig cluster = new ClusterConfig(self.get(), nodes, port, election, settle);
-        return new Config(cluster, virtualIp, timing, master, local, http, archive, hooks, warnings, settings.source());
+        return new Config(
+                cluster, virtualIps, timing, master, local, http, archive, hooks, warnings, settings.source());
     }
 
     /**
@@ -156,17 +158,19 @@ public final class ConfigReader {
      */
     private static boolean differs(Key key, Config before, Config after) {
         return switch (key) {
-            case CANDIDATES ->
-                !Set.copyOf(before.cluster().candidates())
-                        .equals(Set.copyOf(after.cluster().candidates()));
-            case WITNESSES ->
-                !Set.copyOf(before.cluster().witnesses())
-                        .equals(Set.copyOf(after.cluster().witnesses()));
+            case CANDIDATES -> differs(NodeKind.CANDIDATE, before, after);
+            case WITNESSES -> differs(NodeKind.WITNESS, before, after);
+            case REMOTE_STANDBYS -> differs(NodeKind.REMOTE, before, after);
             default ->
                 !Objects.equals(
                         before.source().values().get(key.name()),
                         after.source().values().get(key.name()));
         };
+    }
+
+    private static boolean differs(NodeKind kind, Config before, Config after) {
+        return !Set.copyOf(before.cluster().nodes(kind))
+                .equals(Set.copyOf(after.cluster().nodes(kind)));
     }
 
     /**
@@ -251,7 +255,12 @@ public final class ConfigReader {
         return nodes(unchecked(settings));
     }
 
-    /** Returns the virtual IP from the given settings, or empty if it is missing or invalid. */
+    /** Returns the name of the setting that lists the nodes of a kind. */
+    public static String keyListing(NodeKind kind) {
+        return Key.listing(kind).name();
+    }
+
+    /** Returns the primary virtual IP from the given settings, or empty if it is missing or invalid. */
     public static Optional<Inet4Address> virtualIp(Map<String, String> settings) {
         return unchecked(settings)
                 .text(Key.VIRTUAL_IP)
@@ -271,9 +280,8 @@ public final class ConfigReader {
     }
 
     private static List<Node> nodes(Settings settings) {
-        return Stream.concat(
-                        settings.nodes(Key.CANDIDATES, NodeKind.CANDIDATE).stream(),
-                        settings.nodes(Key.WITNESSES, NodeKind.WITNESS).stream())
+        return Stream.of(NodeKind.values())
+                .flatMap(kind -> settings.nodes(Key.listing(kind), kind).stream())
                 .toList();
     }
 
@@ -283,52 +291,20 @@ public final class ConfigReader {
             settings.report(
                     Key.NODE_NAME,
                     "NODE_NAME is not set",
-                    "set it to this node's name as listed in CANDIDATES or WITNESSES");
+                    "set it to this node's name as listed in CANDIDATES, WITNESSES or REMOTE_STANDBYS");
             return Optional.empty();
         }
         Optional<Node> self =
                 nodes.stream().filter(node -> node.name().equals(name.get())).findFirst();
         if (self.isEmpty()) {
             String known = String.join(", ", nodes.stream().map(Node::name).toList());
-            String message = "NODE_NAME = " + name.get() + " is not listed in CANDIDATES or WITNESSES";
+            String message = "NODE_NAME = " + name.get() + " is not listed in CANDIDATES, WITNESSES or REMOTE_STANDBYS";
             settings.report(
                     Key.NODE_NAME,
                     message,
                     known.isEmpty() ? "add this node to one of those lists" : "use one of: " + known);
         }
         return self;
-    }
-
-    private Optional<VirtualIpConfig> virtualIpConfig(Settings settings, Optional<Node> self) {
-        boolean needed = self.map(node -> node.kind() == NodeKind.CANDIDATE).orElse(true);
-        Optional<String> text = settings.text(Key.VIRTUAL_IP);
-        if (text.isEmpty()) {
-            if (needed) {
-                settings.report(
-                        Key.VIRTUAL_IP,
-                        "VIRTUAL_IP is not set",
-                        "set it to an IPv4 address with a prefix length, such as 10.77.0.100/24");
-            }
-            return Optional.empty();
-        }
-        int slash = text.get().indexOf('/');
-        Optional<Inet4Address> address =
-                slash < 0 ? Optional.empty() : Settings.parseIpv4(text.get().substring(0, slash));
-        Optional<Long> prefix = slash < 0
-                ? Optional.empty()
-                : Settings.parseLong(text.get().substring(slash + 1)).filter(bits -> bits >= 1 && bits <= 32);
-        if (address.isEmpty() || prefix.isEmpty()) {
-            String message = "VIRTUAL_IP = " + text.get() + " is not in the form ADDRESS/PREFIX";
-            settings.report(
-                    Key.VIRTUAL_IP, message, "use an IPv4 address with a prefix length, such as 10.77.0.100/24");
-            return Optional.empty();
-        }
-        return Optional.of(new VirtualIpConfig(
-                address.get(),
-                Math.toIntExact(prefix.get()),
-                settings.text(Key.INTERFACE)
-                        .or(() -> self.flatMap(node -> host.interfaceOf(node, address)))
-                        .orElse("")));
     }
 
     private static TimingConfig timing(Settings settings) {
@@ -353,7 +329,9 @@ public final class ConfigReader {
                 settings.number(Key.VERIFY_HOURS),
                 settings.number(Key.REPLICATIONS_DELAY_SECONDS),
                 settings.number(Key.MAX_CLOCK_OFFSET_SECONDS),
-                synchronous(settings));
+                synchronous(settings),
+                settings.number(Key.FAILBACK_SECONDS),
+                settings.size(Key.DOWNLOAD_BYTES_PER_SECOND));
     }
 
     private static MasterPorts masterPorts(Settings settings, Path cfg) {

@@ -2,6 +2,7 @@ package org.mfsha.agent.config;
 
 import java.util.Locale;
 import java.util.Optional;
+import org.mfsha.core.NodeKind;
 
 /**
  * The keys of {@code mfsha.cfg}, with their defaults and, for numeric keys, their bounds. A default is given as it
@@ -12,6 +13,8 @@ enum Key {
     NODE_NAME(""),
     CANDIDATES(""),
     WITNESSES(""),
+    REMOTE_STANDBYS(""),
+    FAILBACK_SECONDS("0", 0, 604_800, true),
     AGENT_PORT("9430", 1, 65_535, false),
     HTTP_PORT("9431", 0, 65_535, false),
     HTTP_LISTEN("*"),
@@ -43,6 +46,7 @@ enum Key {
     // in use.
     MAX_CLOCK_OFFSET_SECONDS("30", 1, 1_000_000_000, true),
     SYNCHRONOUS("off", 0, 0, true),
+    DOWNLOAD_BYTES_PER_SECOND("0", 0, 0, true),
     ARCHIVE_KEEP_DAYS("30", 1, 36_500, true),
     ARCHIVE_MAX_SIZE("20GiB", 64L << 20, Long.MAX_VALUE, true),
     ARCHIVE_CHECKPOINT_HOURS("24", 1, 8_760, true),
@@ -83,6 +87,15 @@ enum Key {
 
     Optional<String> defaultText() {
         return defaultText.isEmpty() ? Optional.empty() : Optional.of(defaultText);
+    }
+
+    /** Returns the key that lists the nodes of a kind. */
+    static Key listing(NodeKind kind) {
+        return switch (kind) {
+            case CANDIDATE -> CANDIDATES;
+            case WITNESS -> WITNESSES;
+            case REMOTE -> REMOTE_STANDBYS;
+        };
     }
 
     static Optional<Key> byName(String name) {

@@ -22,6 +22,8 @@ import org.mfsha.moosefs.config.MasterPorts;
  * @param maxClockOffsetSeconds the maximum offset from the previous leader's clock at which this node may still take
  *     over
  * @param synchronous whether a change is acknowledged to clients only after the standbys have received it
+ * @param failbackSeconds how long a candidate with a higher priority must be a hot standby before the leader switches over to it; 0 disables failback
+ * @param downloadBytesPerSecond the rate limit for downloading checkpoints from the leader; 0 for no limit
  */
 public record MasterConfig(
         Path program,
@@ -35,4 +37,6 @@ public record MasterConfig(
         long verifyHours,
         long replicationsDelaySeconds,
         long maxClockOffsetSeconds,
-        SynchronousStandbys.Mode synchronous) {}
+        SynchronousStandbys.Mode synchronous,
+        long failbackSeconds,
+        long downloadBytesPerSecond) {}

@@ -2,23 +2,24 @@ package org.mfsha.agent.config;
 
 import java.net.Inet4Address;
 import java.net.InetAddress;
+import org.mfsha.core.NodeKind;
 
 /**
  * A configured member of the cluster. Immutable.
  *
  * @param name unique in the cluster and at most 32 characters long: a letter or digit, followed by letters, digits or
  *     {@code . _ -}
- * @param addresses the addresses on which the node's agent listens; a candidate has at least one IPv4 address
- * @param kind whether the node is a candidate or a witness
+ * @param addresses the addresses on which the node's agent listens; any node but a witness has at least one IPv4 address
+ * @param kind whether the node is a candidate, a witness or a remote standby
  */
 public record Node(String name, Addresses addresses, NodeKind kind) {
     /**
      * Validates the addresses.
      *
-     * @throws IllegalArgumentException if the node is a candidate and has no IPv4 address
+     * @throws IllegalArgumentException if the node runs mfsmaster and has no IPv4 address
      */
     public Node {
-        if (kind == NodeKind.CANDIDATE && addresses.ipv4().isEmpty()) {
+        if (kind.hasReplica() && addresses.ipv4().isEmpty()) {
             throw new IllegalArgumentException(
                     "a candidate must have an IPv4 address because mfsmaster does not support IPv6");
         }

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import org.mfsha.core.NodeKind;
 
 /**
  * Converts the raw values of a configuration file to typed values. An invalid value is recorded as a problem and

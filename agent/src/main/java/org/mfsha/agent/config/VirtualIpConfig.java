@@ -1,7 +1,9 @@
 package org.mfsha.agent.config;
 
 import java.net.Inet4Address;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * The settings of the virtual IP, at which clients reach the leader. The host name {@code mfsmaster} resolves to it.
@@ -38,5 +40,10 @@ public record VirtualIpConfig(Inet4Address address, int prefixLength, String int
     /** Returns the virtual IP in CIDR notation, as {@code ip address} prints it: {@code 10.77.0.100/24}. */
     public String cidr() {
         return address.getHostAddress() + "/" + prefixLength;
+    }
+
+    /** Returns the virtual IPs in CIDR notation, separated by commas. */
+    public static String format(List<VirtualIpConfig> virtualIps) {
+        return virtualIps.stream().map(VirtualIpConfig::cidr).collect(Collectors.joining(", "));
     }
 }

@@ -16,6 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.Node;
@@ -35,7 +36,7 @@ import org.mfsha.moosefs.files.ReplicaDir;
  * <ul>
  *   <li>{@code DATA_PATH} is the replica directory.
  *   <li>{@code MATOCL_LISTEN_HOST} and {@code MATOCS_LISTEN_HOST} are the virtual IP. If that address is not on an
- *       interface, mfsmaster cannot listen and exits.
+ *       interface, mfsmaster cannot listen and exits. With several virtual IPs, the client port is bound to all addresses instead, because mfsmaster accepts only one; the firewall then refuses clients at any other address.
  *   <li>{@code MATOML_LISTEN_PORT}, {@code MATOCS_LISTEN_PORT} and {@code MATOCL_LISTEN_PORT} retain the values they
  *       had when this agent started. mfsmaster rereads them on SIGHUP, but the agent continues to use the old values.
  *   <li>{@code MATOML_LISTEN_HOST} is the node address if the operator has restricted this setting. Standbys replicate
@@ -205,19 +206,20 @@ public final class MasterLauncher {
                 "--gate",
                 files.gate(replicaDir).toString(),
                 "--node-address",
-                nodeAddress().getHostAddress(),
-                "--interface",
-                virtualIpConfig.interfaceName(),
-                "--address",
-                virtualIpConfig.address().getHostAddress() + "/" + prefixLength(),
-                "--",
-                config.master().program().toString(),
-                "-f",
-                "-a",
-                "-c",
-                cfg.toString(),
-                "start"));
+                nodeAddress().getHostAddress()));
+        command.addAll(addressOptions());
+        command.addAll(List.of("--", config.master().program().toString(), "-f", "-a", "-c", cfg.toString(), "start"));
         return GuardedMaster.attach(kernel.startGuard(command), files.log(replicaDir), this::removeStaleVirtualIp);
+    }
+
+    private List<String> addressOptions() {
+        return config.virtualIps().stream()
+                .flatMap(virtualIp -> Stream.of(
+                        "--interface",
+                        virtualIp.interfaceName(),
+                        "--address",
+                        virtualIp.address().getHostAddress() + "/" + prefixLength(virtualIp)))
+                .toList();
     }
 
     /**
@@ -226,14 +228,14 @@ public final class MasterLauncher {
      * IP use the host's permanent address as their source. Otherwise mfsmaster would register a local chunkserver under
      * the virtual IP, which moves between hosts.
      */
-    private int prefixLength() {
+    private static int prefixLength(VirtualIpConfig virtualIp) {
         return Host.local().addresses().stream()
-                .filter(assigned -> assigned.interfaceName().equals(virtualIpConfig.interfaceName())
-                        && !assigned.address().equals(virtualIpConfig.address())
-                        && assigned.subnetContains(virtualIpConfig.address()))
+                .filter(assigned -> assigned.interfaceName().equals(virtualIp.interfaceName())
+                        && !assigned.address().equals(virtualIp.address())
+                        && assigned.subnetContains(virtualIp.address()))
                 .mapToInt(Host.AssignedAddress::prefixLength)
                 .findFirst()
-                .orElse(virtualIpConfig.prefixLength());
+                .orElse(virtualIp.prefixLength());
     }
 
     /**
@@ -298,14 +300,11 @@ public final class MasterLauncher {
         if (config.cluster().isExternal() || unmanagedMasterServing.getAsBoolean()) {
             return;
         }
-        Process guard = new ProcessBuilder(
-                        config.local().guardProgram().toString(),
-                        "--interface",
-                        virtualIpConfig.interfaceName(),
-                        "--address",
-                        virtualIpConfig.cidr(),
-                        "--",
-                        "/bin/true")
+        List<String> command =
+                new ArrayList<>(List.of(config.local().guardProgram().toString()));
+        command.addAll(addressOptions());
+        command.addAll(List.of("--", "/bin/true"));
+        Process guard = new ProcessBuilder(command)
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
@@ -339,7 +338,7 @@ public final class MasterLauncher {
         metaloggerPortOnAllAddresses = metaloggers.isWildcard();
         overrides.put(MasterConfigFile.METALOGGERS_HOST, metaloggers.effective());
         overrides.put(MasterConfigFile.CHUNKSERVERS_HOST, address);
-        overrides.put(MasterConfigFile.CLIENTS_HOST, address);
+        overrides.put(MasterConfigFile.CLIENTS_HOST, config.virtualIps().size() > 1 ? "*" : address);
         MasterConfigFile derived = ChangelogSaveMode.withForegroundWrites(configured.with(overrides));
         ConfigStore.writeForMaster(files.configuration(replicaDir), derived.text(), ownership());
         revisionsRead.put(replicaDir, written);

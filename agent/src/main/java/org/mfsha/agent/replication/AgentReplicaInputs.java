@@ -6,10 +6,12 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.core.NodeId;
 import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.core.replica.ReplicaCoordinator;
 import org.mfsha.core.replica.ReplicaInputs;
@@ -92,7 +94,13 @@ final class AgentReplicaInputs implements ReplicaInputs {
     public boolean mayCreateMetadata() {
         ClusterConfig nodes = config.get().cluster();
         List<PeerStatus> others = cluster.peers().reachable();
-        return others.size() == nodes.peers().size()
+        boolean allVotersReachable = nodes.peers().stream()
+                .filter(peer -> peer.kind().votes())
+                .allMatch(peer -> cluster.peers()
+                        .of(new NodeId(peer.name()))
+                        .filter(PeerTable.LastSeen::isReachable)
+                        .isPresent());
+        return allVotersReachable
                 && others.stream().allMatch(PeerStatus::blank)
                 && nodes.candidates().getFirst().equals(nodes.self());
     }

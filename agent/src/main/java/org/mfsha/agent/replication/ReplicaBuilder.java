@@ -25,6 +25,7 @@ import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.files.ReplicaDirAssembler;
 import org.mfsha.moosefs.files.ReplicaDirSource;
 import org.mfsha.moosefs.wire.CheckpointDownload;
+import org.mfsha.moosefs.wire.DownloadLimit;
 
 /**
  * Builds a new replica directory and starts a standby that loads it. This is slow, so it must not run on the core
@@ -41,9 +42,11 @@ final class ReplicaBuilder {
     private final ReplicaDirStore store;
     private final MasterLauncher launcher;
     private final LogFetchClient peers;
+    private final DownloadLimit downloadLimit;
     private final Progress progress = new Progress();
 
-    ReplicaBuilder(ReplicaDirStore store, MasterLauncher launcher, LogFetchClient peers) {
+    ReplicaBuilder(ReplicaDirStore store, MasterLauncher launcher, LogFetchClient peers, DownloadLimit downloadLimit) {
+        this.downloadLimit = downloadLimit;
         this.store = store;
         this.launcher = launcher;
         this.peers = peers;
@@ -162,6 +165,7 @@ final class ReplicaBuilder {
                     directory,
                     master,
                     DOWNLOAD_STEP_TIMEOUT,
+                    downloadLimit,
                     bytes -> progress.start(
                             "downloading the metadata", bytes, () -> FileReadTracker.directorySize(directory)));
         } finally {

@@ -41,6 +41,7 @@ import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.ReplicaStatus;
 import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.wire.DownloadLimit;
 
 /**
  * Owns a candidate's metadata: creates the components that manage it, reports its state, and handles the replication
@@ -56,6 +57,8 @@ public final class ReplicaController
 
     private volatile Config config;
     private final ReplicaDirStore store;
+    private final DownloadLimit downloadLimit =
+            new DownloadLimit(() -> config.master().downloadBytesPerSecond());
     private final ReplicaBuilder builder;
     private final MasterLauncher launcher;
     private final UnmanagedMaster unmanagedMaster;
@@ -83,7 +86,7 @@ public final class ReplicaController
         var rollback = new EpochRollback(store);
         this.config = config;
         this.store = store;
-        this.builder = new ReplicaBuilder(store, launcher, logFetchClient);
+        this.builder = new ReplicaBuilder(store, launcher, logFetchClient, downloadLimit);
         this.launcher = launcher;
         this.unmanagedMaster = unmanagedMaster;
         this.cluster = cluster;
@@ -112,6 +115,11 @@ public final class ReplicaController
                 shared, thread, standbyController, unmanagedMaster, rollback, virtualIp, knownConnections);
         this.leaderController = new LeaderController(
                 () -> this.config, roleChange, thread, store, launcher, virtualIp, knownConnections, cluster);
+    }
+
+    /** Returns the rate limit that all of this node's checkpoint downloads share. */
+    public DownloadLimit downloadLimit() {
+        return downloadLimit;
     }
 
     /** Returns the owner of the leader role. */

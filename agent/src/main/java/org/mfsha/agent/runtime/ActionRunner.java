@@ -27,6 +27,7 @@ final class ActionRunner {
     private final BiConsumer<NodeId, Message> network;
     private final Optional<ReplicaController> localReplica;
     private final TakeoverTimer takeoverTimer;
+    private final Consumer<NodeId> failBack;
     private Optional<CompletableFuture<Action.CommandResult>> pendingResult = Optional.empty();
     private String lastLogged = "";
 
@@ -35,12 +36,17 @@ final class ActionRunner {
         void save(Action.VoterState voterState) throws IOException;
     }
 
-    /** @param localReplica manages this node's metadata; empty on a witness */
+    /**
+     * @param localReplica manages this node's metadata; empty on a witness
+     * @param failBack starts a switchover to the given node without blocking
+     */
     ActionRunner(
             VoterStateStore voterStateStore,
             BiConsumer<NodeId, Message> network,
             Optional<ReplicaController> localReplica,
-            TakeoverTimer takeoverTimer) {
+            TakeoverTimer takeoverTimer,
+            Consumer<NodeId> failBack) {
+        this.failBack = failBack;
         this.voterStateStore = voterStateStore;
         this.network = network;
         this.localReplica = localReplica;
@@ -87,6 +93,7 @@ final class ActionRunner {
             case Action.Resume(long until) -> onLeader(leader -> leader.resume(until));
             case Action.BumpEpoch(Lineage lineage) -> onLeader(leader -> leader.bumpEpoch(lineage));
             case Action.Drain(long epoch) -> onLeader(leader -> leader.drain(epoch));
+            case Action.FailBack(NodeId target) -> failBack.accept(target);
             case Action.Undrain _ -> onLeader(LeaderController::undrain);
             case Action.AwaitAcks(long _, Set<NodeId> standbys) -> onLeader(leader -> leader.awaitAcks(standbys));
             case Action.Salvage(long epoch) -> onLeader(leader -> leader.salvage(epoch));

@@ -7,7 +7,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledExecutorService;
@@ -36,7 +35,6 @@ import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Node;
-import org.mfsha.agent.config.NodeKind;
 import org.mfsha.agent.config.TimingConfig;
 import org.mfsha.agent.replication.ReplicaController;
 import org.mfsha.agent.storage.ElectionSettings;
@@ -46,12 +44,14 @@ import org.mfsha.agent.storage.VoterStateFile;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.Timing;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.election.ElectionStateMachine;
 import org.mfsha.core.election.UnmanagedMasterVeto;
 import org.mfsha.core.external.ExternalCoordinator;
 import org.mfsha.core.protocol.Action.VoterState;
+import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.ReplicaStatus;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.ServiceManager;
@@ -100,7 +100,7 @@ public final class Agent implements AutoCloseable {
         this.inSyncWriter = new InSyncWriter(dataPath);
         long session = SessionNumber.next(dataPath);
         var settings = new ElectionSettings(
-                config.cluster().nodes().stream().map(Node::name).toList(),
+                config.cluster().voters().stream().map(Node::name).toList(),
                 config.timing().leaseMillis());
         ElectionSettingsChange settingsChange = checkSettingsChange(settings, voterState);
 
@@ -124,8 +124,8 @@ public final class Agent implements AutoCloseable {
                 failed);
 
         this.readiness = new ReadinessMonitor(cluster, inSyncWriter::writeTime);
-        boolean isCandidate = config.cluster().self().kind() == NodeKind.CANDIDATE;
-        Optional<Candidate> candidate = isCandidate
+        boolean hasReplica = config.cluster().self().kind().hasReplica();
+        Optional<Candidate> candidate = hasReplica
                 ? Optional.of(new Candidate(
                         config,
                         cluster,
@@ -135,7 +135,9 @@ public final class Agent implements AutoCloseable {
                 : Optional.empty();
         this.node = candidate.isPresent() ? candidate.get() : new Witness(config, cluster, readiness);
         Optional<ReplicaController> replica = candidate.map(Candidate::replica);
-        this.systemd = new SystemdNotifier(ServiceManager.fromEnvironment(System.getenv()), isCandidate);
+        this.systemd = new SystemdNotifier(
+                ServiceManager.fromEnvironment(System.getenv()),
+                () -> members.cluster().self().kind());
         var takeoverTimer = new TakeoverTimer();
         this.core = new CoreLoop(
                 cluster.events(),
@@ -154,7 +156,8 @@ public final class Agent implements AutoCloseable {
                         },
                         cluster.network()::send,
                         replica,
-                        takeoverTimer),
+                        takeoverTimer,
+                        this::failBack),
                 latest -> {
                     takeoverTimer.observe(latest);
                     view.set(latest);
@@ -214,10 +217,14 @@ public final class Agent implements AutoCloseable {
     }
 
     private static Membership membership(ClusterConfig cluster) {
-        Function<List<Node>, List<NodeId>> ids =
-                nodes -> nodes.stream().map(node -> new NodeId(node.name())).toList();
+        Function<NodeKind, List<NodeId>> ids = kind -> cluster.nodes(kind).stream()
+                .map(node -> new NodeId(node.name()))
+                .toList();
         return new Membership(
-                new NodeId(cluster.self().name()), ids.apply(cluster.candidates()), ids.apply(cluster.witnesses()));
+                new NodeId(cluster.self().name()),
+                ids.apply(NodeKind.CANDIDATE),
+                ids.apply(NodeKind.WITNESS),
+                ids.apply(NodeKind.REMOTE));
     }
 
     private static Timing timing(TimingConfig config) {
@@ -234,9 +241,12 @@ public final class Agent implements AutoCloseable {
         node.start(key, operations::handleForwarded);
         inSyncWriter.start();
         core.start();
-        dispatcher.setElectionListener(received -> {
-            cluster.network().registerPeers(received.message());
-            cluster.events().post(received);
+        configureFailback(config);
+        dispatcher.setElectionListener(event -> {
+            if (event instanceof Event.Received received) {
+                cluster.network().registerPeers(received.message());
+            }
+            cluster.events().post(event);
         });
         node.startBackgroundTasks();
         Workers.repeat(timer, HEARTBEAT_MILLIS, heartbeats::send);
@@ -255,7 +265,7 @@ public final class Agent implements AutoCloseable {
                 Level.INFO,
                 "agent started on {0} as a {1}; cluster nodes: {2}",
                 self(),
-                config.cluster().self().kind().name().toLowerCase(Locale.ROOT),
+                config.cluster().self().kind().label(),
                 config.cluster().nodes());
     }
 
@@ -264,6 +274,17 @@ public final class Agent implements AutoCloseable {
         Logging.setLevel(changed.local().logLevel());
         cluster.members().reconfigure(changed);
         node.reconfigure(cluster.members().config());
+        configureFailback(changed);
+    }
+
+    private void configureFailback(Config current) {
+        cluster.events()
+                .post(new Event.FailbackConfigured(
+                        TimeUnit.SECONDS.toNanos(current.master().failbackSeconds())));
+    }
+
+    private void failBack(NodeId target) {
+        operations.failBack(target);
     }
 
     /**

@@ -13,6 +13,7 @@ import org.mfsha.agent.admin.operations.FailoverOperation;
 import org.mfsha.agent.admin.operations.LostChangesOperation;
 import org.mfsha.agent.admin.operations.MaintenanceOperation;
 import org.mfsha.agent.admin.operations.MemberOperation;
+import org.mfsha.agent.admin.operations.NewClusterOperation;
 import org.mfsha.agent.admin.operations.OperationRouter;
 import org.mfsha.agent.admin.operations.PauseOperation;
 import org.mfsha.agent.admin.operations.ReloadOperation;
@@ -33,6 +34,7 @@ import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.rpc.OperationTable;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Node;
 import org.mfsha.core.NodeId;
 
 /** Creates the operations that this agent offers to its clients and to other nodes. Thread-safe. */
@@ -48,6 +50,7 @@ final class AgentOperations {
     private final SwitchoverOperation switchover;
     private final FailoverManagerOperations failoverManager;
     private final ReloadOperation reload;
+    private final SettingsOperation settings;
 
     /**
      * Creates the operations that this node executes itself.
@@ -67,6 +70,7 @@ final class AgentOperations {
         this.failoverManager = new FailoverManagerOperations(
                 cluster.core(), node::pollVirtualIp, node::hasUnmanagedMaster, Duration.ofMillis(promotionMillis));
         this.reload = new ReloadOperation(cluster.members()::config, reconfigure);
+        this.settings = new SettingsOperation(cluster.members()::config);
         var failover = new FailoverOperation(self, cluster.core(), node::lastEntryTimeSeconds);
 
         table.add(Api.STATUS, (_, _) -> status.collect());
@@ -77,6 +81,9 @@ final class AgentOperations {
         table.add(Api.LOST, new LostChangesOperation(self.name(), cluster.history()));
         table.add(Api.FAILOVER_PREVIEW, (_, _) -> failover.preview());
         table.add(Api.FAILOVER, failover);
+        var newCluster = new NewClusterOperation(cluster, node::lastEntryTimeSeconds);
+        table.add(Api.NEW_CLUSTER_PREVIEW, (_, _) -> newCluster.preview());
+        table.add(Api.NEW_CLUSTER, newCluster);
         table.add(Api.RELOAD, reload);
         failoverManager.addTo(table);
         node.addOperations(table, failoverManager);
@@ -101,10 +108,11 @@ final class AgentOperations {
         var member = new MemberOperation(members, peerFilter, peers, nonMembers, core);
         router.add(Api.MEMBER_ADD, member);
         router.add(Api.MEMBER_REMOVE, member);
+        router.add(Api.MEMBER_PREFER, member);
         var permits = new RestartPermits(members::cluster, peers);
         router.add(Api.RESTART_PERMIT, new RestartPermitOperation(self, cluster.view(), permits));
         router.add(Api.VERIFY, new VerifyOperation(members::cluster, node.verifyService(), node::notReadyReason));
-        router.add(Api.SETTINGS, new SettingsOperation(members::config));
+        router.add(Api.SETTINGS, settings);
     }
 
     /** Returns the operations of the control socket. */
@@ -115,6 +123,28 @@ final class AgentOperations {
     /** Executes an operation that another node has forwarded. */
     void handleForwarded(String request, InputStream body, OutputStream response) throws IOException {
         router.handle(request, body, response);
+    }
+
+    /**
+     * Starts a switchover to a candidate with a higher priority in the background. It is skipped during a recovery, which a second takeover would prolong. The core repeats the request after the next delay.
+     */
+    void failBack(NodeId target) {
+        if (node.recovery().filter(report -> report.status().active()).isEmpty()) {
+            switchover.failBack(target, () -> requireSamePriorities(target));
+        }
+    }
+
+    /** Two nodes that each consider the other preferred would switch over to each other forever. */
+    private void requireSamePriorities(NodeId target) throws OperationException {
+        List<String> local = cluster.members().cluster().candidates().stream()
+                .map(Node::name)
+                .toList();
+        List<String> remote = router.call(Api.SETTINGS, settings, new Api.ReadSettings(target.name()))
+                .candidates();
+        if (!local.equals(remote)) {
+            throw new OperationException("the order of CANDIDATES is " + local + " on this node, but " + remote + " on "
+                    + target + ": make it the same with `mfsha member prefer`");
+        }
     }
 
     /** Reloads the configuration on SIGHUP. */

@@ -53,7 +53,7 @@ import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.replica.SynchronousStandbys;
 
-/** A node that can become the leader. Groups its metadata, mfsmaster, the virtual IP and the operator's hooks. */
+/** A candidate or a remote standby: a node that can become the leader. Groups its metadata, mfsmaster, the virtual IP and the operator's hooks. */
 final class Candidate implements LocalNode {
     private static final Logger LOG = System.getLogger(Candidate.class.getName());
     private static final Duration VIRTUAL_IP_CHECK_INTERVAL = Duration.ofSeconds(3);
@@ -88,14 +88,14 @@ final class Candidate implements LocalNode {
         this.readiness = readiness;
         Path dataPath = config.local().dataPath();
         VirtualIpConfig virtualIpConfig = config.virtualIp().orElseThrow();
-        this.virtualIp = VirtualIp.open(virtualIpConfig, config.master().ports(), connections);
+        this.virtualIp = VirtualIp.open(config.virtualIps(), config.master().ports(), connections);
         this.maintenance = Maintenance.open(
                 dataPath.resolve("maintenance"), config.cluster().self().name());
         this.unmanagedMaster = new UnmanagedMaster(config);
         var launcher = new MasterLauncher(
                 config, dataPath.resolve("run"), unmanagedMaster::isRunning, MasterLauncher.Kernel.ofThisHost());
         this.virtualIpMonitor = new VirtualIpMonitor(
-                virtualIpConfig,
+                config.virtualIps(),
                 virtualIp,
                 launcher::nodeAddress,
                 cluster.peers(),
@@ -122,7 +122,7 @@ final class Candidate implements LocalNode {
         this.configSync = new ConfigSync(cluster, launcher, replica::reloadMaster);
         this.verifications = VerificationLog.open(dataPath.resolve("verifications.jsonl"));
         var progress = new Progress();
-        var verifier = new Verifier(store, launcher, progress);
+        var verifier = new Verifier(store, launcher, progress, replica.downloadLimit());
         verifier.deleteStaleWorkDirs();
         this.verifyService = new VerifyService(
                 replica,
@@ -146,7 +146,7 @@ final class Candidate implements LocalNode {
                 cluster.view(),
                 config.cluster().self().name(),
                 config.master().ports(),
-                /* candidate= */ true,
+                () -> cluster.members().cluster().self().kind(),
                 Optional.of(replica),
                 Optional.of(virtualIpMonitor),
                 Optional.of(maintenance),
@@ -237,13 +237,13 @@ final class Candidate implements LocalNode {
                 Api.ADOPT,
                 new AdoptOperation(
                         config, cluster, unmanagedMaster, this::notReadyReason, configSync, failoverManager));
-        operations.add(Api.APPLY, (_, _) -> applyConfig());
+        operations.add(Api.APPLY, (request, _) -> applyConfig(request.withoutQuorum()));
         operations.add(Api.SKIP_ENTRY, new SkipEntryOperation(replica.rejectedEntries()));
     }
 
-    private String applyConfig() throws OperationException {
+    private String applyConfig(boolean withoutQuorum) throws OperationException {
         try {
-            return configSync.apply();
+            return configSync.apply(withoutQuorum);
         } catch (IOException e) {
             throw new OperationException(String.valueOf(e.getMessage()));
         } catch (InterruptedException e) {

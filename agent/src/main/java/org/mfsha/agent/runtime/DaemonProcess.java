@@ -13,7 +13,6 @@ import org.mfsha.agent.admin.doctor.Severity;
 import org.mfsha.agent.cli.Daemon;
 import org.mfsha.agent.cli.ExitStatus;
 import org.mfsha.agent.config.Config;
-import org.mfsha.agent.config.NodeKind;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.ProcessProtection;
 
@@ -56,7 +55,7 @@ public final class DaemonProcess implements Daemon {
 
     /** Fails if the kernel of a candidate lacks a required feature, and logs the other findings about the host. */
     private static void checkHost(Config config) throws IOException {
-        if (config.cluster().self().kind() == NodeKind.CANDIDATE) {
+        if (config.cluster().self().kind().hasReplica()) {
             List<Finding> findings = new ArrayList<>(KernelCheck.ofThisHost().findings());
             String blockers = findings.stream()
                     .filter(finding -> finding.severity() == Severity.CRITICAL)

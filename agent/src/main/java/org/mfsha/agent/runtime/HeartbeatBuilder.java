@@ -1,6 +1,7 @@
 package org.mfsha.agent.runtime;
 
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.admin.operations.Maintenance;
@@ -11,6 +12,7 @@ import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.replication.ReplicaController;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.election.LogComparison.Verdict.Ineligible;
 import org.mfsha.linux.BootClock;
@@ -22,7 +24,7 @@ final class HeartbeatBuilder {
     private static final String BECOMING_READY = "the standby is becoming ready";
 
     private final CurrentView view;
-    private final boolean candidate;
+    private final Supplier<NodeKind> kind;
     private final Optional<ReplicaController> replica;
     private final Optional<VirtualIpMonitor> virtualIpMonitor;
     private final Optional<Maintenance> maintenance;
@@ -37,12 +39,13 @@ final class HeartbeatBuilder {
      * @param view the core's current view, updated by the core thread
      * @param self this node's name
      * @param ports the ports on which this node's mfsmaster listens when it serves
+     * @param kind supplies this node's kind, which changes if a new cluster is forced on a remote standby
      */
     HeartbeatBuilder(
             CurrentView view,
             String self,
             MasterPorts ports,
-            boolean candidate,
+            Supplier<NodeKind> kind,
             Optional<ReplicaController> replica,
             Optional<VirtualIpMonitor> virtualIpMonitor,
             Optional<Maintenance> maintenance,
@@ -50,7 +53,7 @@ final class HeartbeatBuilder {
         this.view = view;
         this.self = self;
         this.ports = ports;
-        this.candidate = candidate;
+        this.kind = kind;
         this.replica = replica;
         this.virtualIpMonitor = virtualIpMonitor;
         this.maintenance = maintenance;
@@ -60,17 +63,19 @@ final class HeartbeatBuilder {
     PeerStatus build() {
         Coordinator.View current = view.get();
         long now = BootClock.nanos();
+        Role role = Role.of(current, kind.get());
         Optional<String> maintenanceReason = maintenance.flatMap(Maintenance::blocker);
         boolean inMaintenance =
-                maintenanceReason.isPresent() && current.leading().isEmpty();
-        Optional<String> ineligible = ineligibleReason(current);
-        boolean hot = current.localStatus().hot() && ineligible.isEmpty();
+                maintenanceReason.isPresent() && current.leading().isEmpty() && role != Role.SUPERSEDED;
+        boolean mayTakeOver = kind.get() == NodeKind.CANDIDATE && role != Role.SUPERSEDED;
+        Optional<String> ineligible = ineligibleReason(current).filter(_ -> mayTakeOver);
+        boolean hot = mayTakeOver && current.localStatus().hot() && ineligible.isEmpty();
         String notReadyReason = notReadyReason(maintenanceReason, ineligible);
-        if (candidate && !hot && notReadyReason.isEmpty() && current.leading().isEmpty()) {
+        if (mayTakeOver && !hot && notReadyReason.isEmpty() && current.leading().isEmpty()) {
             notReadyReason = BECOMING_READY;
         }
         return new PeerStatus(
-                (inMaintenance ? Role.MAINTENANCE : Role.of(current, candidate)).label(),
+                (inMaintenance ? Role.MAINTENANCE : role).label(),
                 current.leader().isPresent() ? current.leaderEpoch() : 0,
                 current.localStatus().position(),
                 current.localStatus().metadataId(),

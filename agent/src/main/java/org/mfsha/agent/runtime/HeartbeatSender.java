@@ -33,7 +33,7 @@ final class HeartbeatSender {
             PeerMessage health = node.healthReport();
             cluster.network().broadcast(_ -> health);
             Optional<PauseNotice> pause = pauses.localNotice();
-            cluster.network().broadcast(settingsHash -> new PeerMessage.Heartbeat(settingsHash, now));
+            cluster.network().broadcastHeartbeat(now);
             pause.ifPresent(notice ->
                     cluster.network().broadcast(settingsHash -> new PeerMessage.PauseUpdate(settingsHash, notice)));
             node.recovery().ifPresent(report -> {

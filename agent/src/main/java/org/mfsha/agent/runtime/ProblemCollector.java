@@ -27,7 +27,6 @@ import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigProblem;
 import org.mfsha.agent.config.ConfigReader;
-import org.mfsha.agent.config.NodeKind;
 
 /** Collects the problems that need the operator's attention and that no single component reports. */
 final class ProblemCollector {
@@ -93,7 +92,7 @@ final class ProblemCollector {
                                     + " and this node ignore each other in elections because their CANDIDATES, WITNESSES or LEASE_MILLIS differ: make the settings identical and restart that node's agent"));
         }
         warnings.get().forEach(warning -> problems.add(ProblemId.AGENT_CONFIG_PROBLEM.problem(warning.toString())));
-        if (config.cluster().self().kind() == NodeKind.CANDIDATE) {
+        if (config.cluster().self().kind().hasReplica()) {
             Check masterConfig = MasterConfigCheck.of(
                     config.master(), config.cluster().self().masterAddress());
             addFindings(ProblemId.MASTER_CONFIG_PROBLEM, masterConfig, problems);
@@ -168,12 +167,20 @@ final class ProblemCollector {
                             node.name()
                                     + " is not reachable: check that its agent is running (`systemctl status mfsha` on that node), that its network is up, and that AGENT_PORT is open in all firewalls"));
         }
+        if (node.role().equals(Role.SUPERSEDED.label())) {
+            problems.add(
+                    new Problem(
+                            ProblemId.NODE_SUPERSEDED,
+                            node.name()
+                                    + " can no longer vote or serve, because a new cluster was forced without it: see \"When the old site returns\" in /usr/share/doc/mfsha/docs/how-to/second-site.md"));
+        }
         for (Degradation degradation : node.degradations()) {
             problems.add(new Problem(degradation.cause(), node.name() + " is degraded: " + degradation.message()));
         }
         node.notReadyReason()
                 .filter(_ -> node.reachable())
-                .map(reason -> ProblemId.STANDBY_NOT_READY.problem(node.name() + " is not a hot standby: " + reason))
+                .map(reason -> ProblemId.STANDBY_NOT_READY.problem(
+                        node.name() + (node.isRemote() ? " is not ready: " : " is not a hot standby: ") + reason))
                 .ifPresent(problems::add);
         if (node.lagEntries().orElse(0L) > MAX_LAG_ENTRIES) {
             problems.add(new Problem(
@@ -192,6 +199,9 @@ final class ProblemCollector {
 
     /** Returns the reason why the cluster has no leader. */
     static String noLeaderReason(ClusterConfig cluster, List<NodeStatus> nodes, Optional<PauseStatus> pause) {
+        if (nodes.stream().anyMatch(node -> node.role().equals(Role.SUPERSEDED.label()))) {
+            return "this cluster was superseded by `mfsha force-new-cluster` on another node";
+        }
         if (pause.isPresent()) {
             return "the cluster is paused " + pause.get().formatExpiry()
                     + ": no node takes over until the pause expires or `mfsha resume` is run";
@@ -199,15 +209,17 @@ final class ProblemCollector {
         List<String> missing = nodes.stream()
                 .filter(node -> !node.reachable())
                 .map(NodeStatus::name)
+                .filter(cluster::isVoter)
                 .toList();
         if (cluster.isExternal()) {
             return nodes.stream().noneMatch(NodeStatus::hot)
                     ? "no node is ready to become the leader"
                     : "the external failover manager has not promoted any reachable node: check its log, and run `mfsha external-check` on each node";
         }
-        int present = nodes.size() - missing.size();
+        int voters = cluster.voters().size();
+        int present = voters - missing.size();
         if (present < cluster.quorumSize()) {
-            return "only " + present + " of " + nodes.size() + " nodes are reachable, but a quorum requires "
+            return "only " + present + " of " + voters + " nodes are reachable, but a quorum requires "
                     + cluster.quorumSize() + "; unreachable: " + String.join(", ", missing);
         }
         boolean firstStart = nodes.stream().allMatch(node -> node.epoch() == 0);

@@ -26,7 +26,6 @@ import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.SynchronousStatus;
 import org.mfsha.agent.config.Node;
-import org.mfsha.agent.config.NodeKind;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator;
@@ -97,7 +96,9 @@ final class StatusCollector {
                         : Optional.of(ProblemCollector.noLeaderReason(members.cluster(), nodes, pause)),
                 Math.max(current.leaderEpoch(), current.voterState().accepted().epoch()),
                 local.leaseMillis(),
-                members.config().virtualIp().map(VirtualIpConfig::cidr),
+                members.config()
+                        .virtualIp()
+                        .map(_ -> VirtualIpConfig.format(members.config().virtualIps())),
                 virtualIpHolder,
                 nodes,
                 history.last(),
@@ -176,7 +177,7 @@ final class StatusCollector {
         if (lastSeen.isEmpty()) {
             return new NodeStatus(
                     node.name(),
-                    kind(node),
+                    node.kind().label(),
                     UNREACHABLE,
                     false,
                     false,
@@ -206,7 +207,7 @@ final class StatusCollector {
             Optional<Long> ageMillis,
             Optional<Long> skewMillis,
             Optional<Position> leaderPosition) {
-        boolean candidate = node.kind() == NodeKind.CANDIDATE;
+        boolean hasReplica = node.kind().hasReplica();
         boolean isLeader = status.role().equals(Role.LEADER.label());
         boolean hot = reachable && status.hot();
         String reason = reachable
@@ -214,14 +215,14 @@ final class StatusCollector {
                 : "no heartbeat received for " + ageMillis.orElse(0L) / 1_000 + " s";
         return new NodeStatus(
                 node.name(),
-                kind(node),
+                node.kind().label(),
                 reachable ? status.role() : UNREACHABLE,
                 reachable,
                 hot,
-                candidate && !hot && !isLeader && !reason.isEmpty() ? Optional.of(reason) : Optional.empty(),
+                hasReplica && !hot && !isLeader && !reason.isEmpty() ? Optional.of(reason) : Optional.empty(),
                 status.epoch(),
-                candidate && status.metadataId() != 0 ? Optional.of(status.position()) : Optional.empty(),
-                candidate && status.metadataId() != 0
+                hasReplica && status.metadataId() != 0 ? Optional.of(status.position()) : Optional.empty(),
+                hasReplica && status.metadataId() != 0
                         ? leaderPosition.map(at ->
                                 Math.max(0, at.version() - status.position().version()))
                         : Optional.empty(),
@@ -246,9 +247,5 @@ final class StatusCollector {
                         .isPresent())
                 .map(Node::name)
                 .findFirst();
-    }
-
-    private static String kind(Node node) {
-        return node.kind() == NodeKind.CANDIDATE ? "candidate" : "witness";
     }
 }

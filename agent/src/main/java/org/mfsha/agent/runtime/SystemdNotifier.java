@@ -5,7 +5,9 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.mfsha.agent.cluster.Role;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.linux.ServiceManager;
 
@@ -20,16 +22,16 @@ final class SystemdNotifier {
     private static final Duration DEFAULT_INTERVAL = Duration.ofSeconds(10);
 
     private final Optional<ServiceManager> manager;
-    private final boolean candidate;
+    private final Supplier<NodeKind> kind;
     private final long intervalNanos;
     private volatile boolean started;
     private String lastStatus = "";
     private long lastSentNanos;
 
     /** @param manager empty if no service manager expects notifications */
-    SystemdNotifier(Optional<ServiceManager> manager, boolean candidate) {
+    SystemdNotifier(Optional<ServiceManager> manager, Supplier<NodeKind> kind) {
         this.manager = manager;
-        this.candidate = candidate;
+        this.kind = kind;
         this.intervalNanos = manager.flatMap(ServiceManager::watchdogTimeout)
                 .map(watchdogTimeout -> watchdogTimeout.dividedBy(3))
                 .orElse(DEFAULT_INTERVAL)
@@ -65,7 +67,7 @@ final class SystemdNotifier {
     }
 
     private String formatStatus(Coordinator.View view) {
-        return Role.of(view, candidate).label()
+        return Role.of(view, kind.get()).label()
                 + view.leader()
                         .map(leader -> "; " + leader + " is the leader in epoch " + view.leaderEpoch())
                         .orElse("; no leader");

@@ -54,7 +54,10 @@ final class VirtualIpMonitor {
      */
     private static final long IDLE_POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    private final List<VirtualIpConfig> configs;
+    /** The first virtual IP. Claims of the others are found only by the periodic probe. */
     private final VirtualIpConfig config;
+
     private final VirtualIp virtualIp;
     private final Supplier<Inet4Address> nodeAddress;
     private final PeerTable peers;
@@ -62,11 +65,15 @@ final class VirtualIpMonitor {
     private final LongSupplier leaseUntil;
     private final long leaseNanos;
     private final UnmanagedMaster unmanagedMaster;
+    /** The virtual IP that another host claimed last. */
+    private volatile VirtualIpConfig claimed;
+
     private volatile String hardwareAddress;
     private volatile List<String> hardwareAddresses = List.of();
     private volatile Optional<String> conflictingHost = Optional.empty();
     private volatile Optional<String> portsInUse = Optional.empty();
     private volatile Optional<String> linkProblem = Optional.empty();
+    private volatile Optional<String> secondaryLinkProblem = Optional.empty();
     private volatile Optional<String> previousClaimant = Optional.empty();
 
     /** Whether the first check found no conflict, or a second check has completed. */
@@ -79,7 +86,7 @@ final class VirtualIpMonitor {
      * @param unmanagedMaster the unmanaged mfsmaster, which is allowed to listen on this node's ports
      */
     VirtualIpMonitor(
-            VirtualIpConfig config,
+            List<VirtualIpConfig> configs,
             VirtualIp virtualIp,
             Supplier<Inet4Address> nodeAddress,
             PeerTable peers,
@@ -87,7 +94,9 @@ final class VirtualIpMonitor {
             LongSupplier leaseUntil,
             Duration lease,
             UnmanagedMaster unmanagedMaster) {
-        this.config = config;
+        this.configs = configs;
+        this.config = configs.getFirst();
+        this.claimed = config;
         this.virtualIp = virtualIp;
         this.nodeAddress = nodeAddress;
         this.peers = peers;
@@ -99,7 +108,7 @@ final class VirtualIpMonitor {
     }
 
     /**
-     * Probes the virtual IP once, which takes 200 ms. A conflict is reported only if two consecutive probes find it:
+     * Probes each virtual IP once, which takes 200 ms per address. A conflict is reported only if two consecutive probes find it:
      * shortly after this agent starts or a node joins, the hardware address of a cluster node may still be unknown.
      */
     void check(CountDownLatch stopped) throws InterruptedException {
@@ -107,7 +116,7 @@ final class VirtualIpMonitor {
             checkLink();
             hardwareAddresses =
                     InterfaceAddresses.macs().stream().map(Object::toString).toList();
-            Optional<String> claimant = foreignClaimant(virtualIp.probeOwner(PROBE_TIMEOUT));
+            Optional<String> claimant = probeAll();
             if (claimant.isPresent() || previousClaimant.isPresent()) {
                 defend(stopped); // Also once after the claim ends: ARP caches may still hold it.
             }
@@ -118,7 +127,7 @@ final class VirtualIpMonitor {
                 LOG.log(
                         Level.ERROR,
                         "virtual IP {0} is in use by {1}, which is not the leader",
-                        config.cidr(),
+                        claimed.cidr(),
                         claimant.get());
             }
             conflictingHost = confirmed;
@@ -129,6 +138,21 @@ final class VirtualIpMonitor {
             initialCheckDone = true; // A failed check does not prevent this node from becoming the leader.
             LOG.log(Level.WARNING, "could not check which host uses the virtual IP: {0}", e.getMessage());
         }
+    }
+
+    /** Returns the first foreign host that claims any of the virtual IPs. */
+    private Optional<String> probeAll() throws IOException {
+        for (VirtualIpConfig each : configs) {
+            // A probe fails on an interface that is down, which is reported separately.
+            if (each.equals(config) || secondaryLinkProblem.isEmpty()) {
+                Optional<String> claimant = foreignClaimant(virtualIp.probeOwner(each, PROBE_TIMEOUT));
+                if (claimant.isPresent()) {
+                    claimed = each;
+                    return claimant;
+                }
+            }
+        }
+        return Optional.empty();
     }
 
     /**
@@ -166,9 +190,10 @@ final class VirtualIpMonitor {
     }
 
     private void checkLink() throws IOException {
+        secondaryLinkProblem = virtualIp.secondaryLinkProblem();
         Inet4Address local = nodeAddress.get();
         if (Host.local().hasAddress(local)) {
-            linkProblem = virtualIp.hasLink() ? Optional.empty() : Optional.of(virtualIp.linkDownMessage());
+            linkProblem = virtualIp.linkProblem();
         } else { // The node may still be reachable through another network.
             linkProblem = Optional.of("the node's host does not have the configured address " + local.getHostAddress()
                     + ": restore the address, or see `mfsha member --help`");
@@ -219,7 +244,7 @@ final class VirtualIpMonitor {
     Optional<Problem> problem() {
         return conflictingHost
                 .flatMap(this::nodeWith)
-                .map(name -> name + " has the virtual IP " + config.cidr()
+                .map(name -> name + " has the virtual IP " + claimed.cidr()
                         + " but is not the leader: start its agent, or remove the address from that host")
                 .map(ProblemId.VIRTUAL_IP_CONFLICT::problem);
     }
@@ -228,9 +253,11 @@ final class VirtualIpMonitor {
     Optional<String> blocker() {
         return conflictingHost
                 .filter(host -> nodeWith(host).isEmpty())
-                .map(host -> "the virtual IP " + config.cidr() + " is in use by " + host
+                .map(host -> "the virtual IP " + claimed.cidr() + " is in use by " + host
                         + ", which is not a node of this cluster: remove the address from that host")
                 .or(() -> linkProblem)
+                // A leader that reaches only some of the networks is better than none.
+                .or(() -> secondaryLinkProblem.filter(_ -> peers.hasLeaderWithVirtualIp()))
                 .or(() -> portsInUse)
                 .or(() -> peers.latestLeader().flatMap(leader -> portMismatch(leader, virtualIp.ports())))
                 .or(this::pendingCheckBlocker);
@@ -263,7 +290,7 @@ final class VirtualIpMonitor {
                 : previousClaimant
                         .filter(host -> nodeWith(host).isEmpty())
                         .map(host ->
-                                "the virtual IP " + config.cidr() + " may be in use by " + host + "; checking again");
+                                "the virtual IP " + claimed.cidr() + " may be in use by " + host + "; checking again");
     }
 
     /**

@@ -13,6 +13,7 @@ import org.mfsha.agent.cluster.rpc.Operation;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.rpc.OperationTable;
 import org.mfsha.agent.config.Config;
+import org.mfsha.core.NodeKind;
 
 /** A node that only votes. It has no metadata, and accepts no requests from other nodes. */
 final class Witness implements LocalNode {
@@ -25,7 +26,7 @@ final class Witness implements LocalNode {
                 cluster.view(),
                 config.cluster().self().name(),
                 config.master().ports(),
-                /* candidate= */ false,
+                () -> NodeKind.WITNESS,
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),

@@ -103,8 +103,8 @@ final class ConnectionMonitor {
      * reach this node over it, so none of them would take over.
      */
     private void switchOverIfIsolated() throws IOException {
-        Optional<String> reason =
-                virtualIp.hasLink() ? cluster.network().isolationReason() : Optional.of(virtualIp.linkDownMessage());
+        Optional<String> secondary = virtualIp.secondaryLinkProblem();
+        Optional<String> reason = virtualIp.linkProblem().or(() -> secondary).or(cluster.network()::isolationReason);
         failedLinkChecks = reason.isEmpty() ? 0 : failedLinkChecks + 1;
         boolean hadHotStandby = sawHotStandby;
         sawHotStandby = cluster.peers().hasHotStandby();

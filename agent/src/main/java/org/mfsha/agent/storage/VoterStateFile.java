@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -12,6 +13,7 @@ import java.util.stream.Collectors;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.MemberSet.Member;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.Pause;
@@ -35,7 +37,7 @@ public final class VoterStateFile {
      */
     private static final String NODES = "nodes";
 
-    private static final Pattern NODE = Pattern.compile("(candidate|witness):([^@]+)@([0-9a-f.:+]+)");
+    private static final Pattern NODE = Pattern.compile("(candidate|witness|remote):([^@]+)@([0-9a-f.:+]+)");
 
     private final Path file;
 
@@ -107,7 +109,10 @@ public final class VoterStateFile {
             if (!node.matches()) {
                 throw new IOException(file + ": '" + item + "' is not a valid member entry");
             }
-            members.add(new Member(new NodeId(node.group(2)), node.group(1).equals("candidate"), node.group(3)));
+            members.add(new Member(
+                    new NodeId(node.group(2)),
+                    NodeKind.valueOf(node.group(1).toUpperCase(Locale.ROOT)),
+                    node.group(3)));
         }
         return new MemberSet(members);
     }
@@ -130,8 +135,7 @@ public final class VoterStateFile {
         }
         if (!state.memberSet().equals(MemberSet.CONFIGURED)) {
             lines.add(state.memberSet().members().stream()
-                    .map(member ->
-                            (member.candidate() ? "candidate:" : "witness:") + member.id() + "@" + member.address())
+                    .map(member -> member.kind().label() + ":" + member.id() + "@" + member.address())
                     .collect(Collectors.joining(" ", NODES + " ", "")));
         }
         lines.addAll(LineageText.lines(state.accepted()));

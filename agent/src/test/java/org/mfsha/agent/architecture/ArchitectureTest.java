@@ -208,6 +208,9 @@ final class ArchitectureTest {
                 // Waits for the wall clock to reach a full second.
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.admin.operations.SwitchoverOperation")
                 .and()
+                // Limits a rate.
+                .doNotHaveFullyQualifiedName("org.mfsha.moosefs.wire.DownloadLimit")
+                .and()
                 // Polls for the restart permit, which depends on other hosts.
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.cli.StepDownCommand")
                 .and()

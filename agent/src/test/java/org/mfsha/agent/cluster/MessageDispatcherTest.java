@@ -23,6 +23,7 @@ import org.mfsha.core.protocol.Message;
 final class MessageDispatcherTest {
     private static final PeerMessage LEASE_DENIED = new PeerMessage.ElectionMessage(7, new Message.LeaseDenied(1, 2));
 
+    private boolean senderIsMember = true;
     private final PeerTable peers = new PeerTable();
     private final KnownConnections connections = new KnownConnections();
     private final PauseTracker pauses = new PauseTracker(Optional::empty);
@@ -30,7 +31,7 @@ final class MessageDispatcherTest {
             peers, pauses, connections, new RecoveryTracker(), new MessageDispatcher.SenderFilter() {
                 @Override
                 public boolean contains(NodeId node) {
-                    return true;
+                    return senderIsMember;
                 }
 
                 @Override
@@ -76,7 +77,9 @@ final class MessageDispatcherTest {
         receive(PeerCodec.encode(new PeerMessage.Heartbeat(8, PeerStatuses.of(Role.STANDBY, new Position(4, 9)))));
         receive(PeerCodec.encode(LEASE_DENIED));
 
-        assertThat(coreEvents).containsExactly(new Event.Received(new NodeId("b"), new Message.LeaseDenied(1, 2)));
+        assertThat(coreEvents)
+                .filteredOn(Event.Received.class::isInstance)
+                .containsExactly(new Event.Received(new NodeId("b"), new Message.LeaseDenied(1, 2)));
         assertThat(peers.mismatchedPeers()).containsExactly(new NodeId("b"));
 
         receive(PeerCodec.encode(new PeerMessage.Heartbeat(7, PeerStatuses.of(Role.STANDBY, new Position(4, 9)))));
@@ -84,9 +87,22 @@ final class MessageDispatcherTest {
     }
 
     @Test
+    void fencesAcrossClustersDespiteOtherSettingsAndIgnoresTheirConfigurationVersion() {
+        senderIsMember = false;
+        receive(PeerCodec.encode(new PeerMessage.Heartbeat(8, PeerStatuses.of(Role.STANDBY, new Position(4, 9)))));
+        receive(PeerCodec.encode(new PeerMessage.ElectionMessage(8, 99, new Message.Superseded(5))));
+
+        var sender = new NodeId("b");
+        assertThat(coreEvents)
+                .containsExactly(
+                        new Event.HeartbeatReceived(sender), new Event.Received(sender, new Message.Superseded(5)));
+        assertThat(dispatcher.health().knownConfigVersion()).isZero();
+    }
+
+    @Test
     void storesClientConnectionsSentByLeader() {
         var client = new ClientConnection(new InetSocketAddress("10.0.0.9", 4_000), 9421);
-        receive(PeerCodec.encode(new PeerMessage.Connections(1, 0, 1, List.of(client), Duration.ZERO)));
+        receive(PeerCodec.encode(new PeerMessage.Connections(1, 1, 0, 1, List.of(client), Duration.ZERO)));
 
         assertThat(connections.all()).containsExactly(client);
     }

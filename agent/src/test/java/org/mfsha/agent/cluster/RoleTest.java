@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.election.Coordinator.LeaderStage;
 import org.mfsha.core.protocol.ReplicaStatus;
 
@@ -19,28 +20,28 @@ final class RoleTest {
         "SALVAGING, preparing"
     })
     void mapsLeaderStageToRole(LeaderStage stage, String label) {
-        assertThat(Role.of(Views.leading(stage), true).label()).isEqualTo(label);
+        assertThat(Role.of(Views.leading(stage), NodeKind.CANDIDATE).label()).isEqualTo(label);
     }
 
     @Test
     void nonCandidateIsWitness() {
-        assertThat(Role.of(Views.idle(ReplicaStatus.EMPTY), false)).isEqualTo(Role.WITNESS);
-        assertThat(Role.of(Views.following("other"), false)).isEqualTo(Role.WITNESS);
+        assertThat(Role.of(Views.idle(ReplicaStatus.EMPTY), NodeKind.WITNESS)).isEqualTo(Role.WITNESS);
+        assertThat(Role.of(Views.following("other"), NodeKind.WITNESS)).isEqualTo(Role.WITNESS);
     }
 
     @Test
     void hotCandidateIsStandbyWithOrWithoutLeader() {
-        assertThat(Role.of(Views.idle(Views.HOT), true)).isEqualTo(Role.STANDBY);
-        assertThat(Role.of(Views.following("other"), true)).isEqualTo(Role.STANDBY);
+        assertThat(Role.of(Views.idle(Views.HOT), NodeKind.CANDIDATE)).isEqualTo(Role.STANDBY);
+        assertThat(Role.of(Views.following("other"), NodeKind.CANDIDATE)).isEqualTo(Role.STANDBY);
     }
 
     @Test
     void candidateWithoutHotStandbyIsRebuilding() {
-        assertThat(Role.of(Views.idle(ReplicaStatus.EMPTY), true)).isEqualTo(Role.REBUILDING);
+        assertThat(Role.of(Views.idle(ReplicaStatus.EMPTY), NodeKind.CANDIDATE)).isEqualTo(Role.REBUILDING);
     }
 
     @Test
     void campaigningCandidateIsPreparing() {
-        assertThat(Role.of(Views.campaigning("CatchUp"), true)).isEqualTo(Role.PREPARING);
+        assertThat(Role.of(Views.campaigning("CatchUp"), NodeKind.CANDIDATE)).isEqualTo(Role.PREPARING);
     }
 }

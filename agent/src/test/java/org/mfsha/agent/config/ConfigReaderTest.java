@@ -65,7 +65,9 @@ final class ConfigReaderTest {
                         24,
                         60,
                         30,
-                        SynchronousStandbys.Mode.OFF));
+                        SynchronousStandbys.Mode.OFF,
+                        0,
+                        0));
         assertThat(config.local())
                 .isEqualTo(new LocalConfig(
                         Path.of("/etc/mfs/mfsha.key"),
@@ -331,7 +333,7 @@ final class ConfigReaderTest {
             m2@10.77.0.12   | m2                | is not in the form NAME@ADDRESS
             m2@10.77.0.12   | m2@10.77.0.256    | 10.77.0.256' is not a valid IP address
             m2@10.77.0.12   | m 2@10.77.0.12    | is not a valid node name
-            m1@10.77.0.11,  | x@10.77.0.11,     | NODE_NAME = m1 is not listed in CANDIDATES or WITNESSES
+            m1@10.77.0.11,  | x@10.77.0.11,     | NODE_NAME = m1 is not listed in CANDIDATES, WITNESSES or
             10.77.0.100/24  | 10.77.0.12/24     | VIRTUAL_IP is also the address of node m2
             10.77.0.100/24  | 10.77.0.100       | is not in the form ADDRESS/PREFIX
             10.77.0.100/24  | 10.77.0.100/33    | is not in the form ADDRESS/PREFIX

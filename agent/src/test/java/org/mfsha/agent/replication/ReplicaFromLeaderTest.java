@@ -30,6 +30,7 @@ import org.mfsha.core.history.Lineage;
 import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.config.MasterPorts;
+import org.mfsha.moosefs.wire.DownloadLimit;
 
 /**
  * Tests building a replica from a real serving mfsmaster. A stubbed leader agent reports the epoch in which it serves.
@@ -60,7 +61,7 @@ final class ReplicaFromLeaderTest {
                     host.launcher(),
                     _ -> {});
             opened.add(standby);
-            var virtualIp = VirtualIp.open(host.virtualIp(), MasterPorts.DEFAULT, new KnownConnections());
+            var virtualIp = VirtualIp.open(List.of(host.virtualIp()), MasterPorts.DEFAULT, new KnownConnections());
             opened.add(virtualIp);
             opened.add(new Takeover(virtualIp, TIMEOUT, false)
                     .run(standby, FIRST, new LongLease(), host.store().leaderLog(7), false, new PhaseTimer())
@@ -110,11 +111,15 @@ final class ReplicaFromLeaderTest {
     private ReplicaBuilder builder(AvailableLog... replies) {
         Deque<AvailableLog> remaining = new ArrayDeque<>(List.of(replies));
         var handler = new LogFetchHandler(remaining::remove);
-        return new ReplicaBuilder(host.store(), host.launcher(), new LogFetchClient((_, _, body) -> {
-            var reply = new ByteArrayOutputStream();
-            handler.handle(new ByteArrayInputStream(body), reply);
-            return new ByteArrayInputStream(reply.toByteArray());
-        }));
+        return new ReplicaBuilder(
+                host.store(),
+                host.launcher(),
+                new LogFetchClient((_, _, body) -> {
+                    var reply = new ByteArrayOutputStream();
+                    handler.handle(new ByteArrayInputStream(body), reply);
+                    return new ByteArrayInputStream(reply.toByteArray());
+                }),
+                DownloadLimit.none());
     }
 
     private static AvailableLog serving(Lineage lineage) {

@@ -25,7 +25,6 @@ import org.mfsha.agent.config.HttpConfig;
 import org.mfsha.agent.config.LocalConfig;
 import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.config.Node;
-import org.mfsha.agent.config.NodeKind;
 import org.mfsha.agent.config.TimingConfig;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.master.MasterLauncher;
@@ -33,6 +32,7 @@ import org.mfsha.agent.master.MasterLauncher.Kernel;
 import org.mfsha.agent.storage.Ownership;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.EpochRecord.Reason;
 import org.mfsha.core.history.Lineage;
@@ -41,6 +41,7 @@ import org.mfsha.core.replica.Step;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.takeover.LostChange;
+import org.mfsha.moosefs.wire.DownloadLimit;
 
 final class ReplicaSourcesTest {
     private static final NodeId SELF = new NodeId("m1");
@@ -79,7 +80,7 @@ final class ReplicaSourcesTest {
         var self = new Node(SELF.name(), Addresses.parse("10.0.0.1"), NodeKind.CANDIDATE);
         var config = new Config(
                 new ClusterConfig(self, List.of(self), 9_500, ElectionMode.MAJORITY, 1_200),
-                Optional.of(new VirtualIpConfig((Inet4Address) InetAddress.getByName("10.0.0.100"), 24, "eth0")),
+                List.of(new VirtualIpConfig((Inet4Address) InetAddress.getByName("10.0.0.100"), 24, "eth0")),
                 new TimingConfig(500, 100, 500, 50),
                 new MasterConfig(
                         directory,
@@ -93,7 +94,9 @@ final class ReplicaSourcesTest {
                         24,
                         60,
                         30,
-                        SynchronousStandbys.Mode.OFF),
+                        SynchronousStandbys.Mode.OFF,
+                        0,
+                        0),
                 new LocalConfig(directory, directory, directory, directory, System.Logger.Level.INFO),
                 new HttpConfig(self.masterAddress(), 0),
                 new ArchiveConfig(30, 1L << 30, 24, 60),
@@ -104,7 +107,8 @@ final class ReplicaSourcesTest {
                 new MasterLauncher(config, directory, () -> false, Kernel.ofThisHost()),
                 new LogFetchClient((_, _, _) -> {
                     throw new IOException("request to the leader");
-                }));
+                }),
+                DownloadLimit.none());
         return new ReplicaSources(new UnmanagedMaster(config), builder, (epoch, changes) -> {
             assertThat(epoch).isEqualTo(8);
             lost.addAll(changes);

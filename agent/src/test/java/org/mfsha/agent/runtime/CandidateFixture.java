@@ -50,7 +50,6 @@ import org.mfsha.agent.config.HttpConfig;
 import org.mfsha.agent.config.LocalConfig;
 import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.config.Node;
-import org.mfsha.agent.config.NodeKind;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.TimingConfig;
 import org.mfsha.agent.config.VirtualIpConfig;
@@ -62,6 +61,7 @@ import org.mfsha.agent.storage.Ownership;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
@@ -160,8 +160,8 @@ final class CandidateFixture implements AutoCloseable {
         var unmanaged = new UnmanagedMaster(config);
         this.replica = new ReplicaController(
                 config, store, launcher, virtualIp, knownConnections, unmanaged, cluster, Optional::empty);
-        this.runner =
-                new ActionRunner(_ -> {}, (_, message) -> sent.add(message), Optional.of(replica), new TakeoverTimer());
+        this.runner = new ActionRunner(
+                _ -> {}, (_, message) -> sent.add(message), Optional.of(replica), new TakeoverTimer(), _ -> {});
         Thread.ofPlatform().daemon().name("fake-metalogger-port").start(this::replyToBarriers);
         replica.start();
         awaitStandby();
@@ -339,7 +339,7 @@ final class CandidateFixture implements AutoCloseable {
         Path noProgram = Path.of("/bin/true");
         return new Config(
                 new ClusterConfig(self, List.of(other, self), agentPort, values.election(), 1_200),
-                Optional.of(new VirtualIpConfig(Inet4Address.ofLiteral("192.0.2.100"), 24, "fake0")),
+                List.of(new VirtualIpConfig(Inet4Address.ofLiteral("192.0.2.100"), 24, "fake0")),
                 new TimingConfig(500, 100, 500, 50),
                 new MasterConfig(
                         noProgram,
@@ -353,7 +353,9 @@ final class CandidateFixture implements AutoCloseable {
                         24,
                         60,
                         30,
-                        values.sync()),
+                        values.sync(),
+                        0,
+                        0),
                 new LocalConfig(root, root.resolve("data"), root, noProgram, System.Logger.Level.INFO),
                 new HttpConfig(self.masterAddress(), 0),
                 new ArchiveConfig(30, 1L << 30, 24, 60),

@@ -236,7 +236,8 @@ final class CoreLoopTest {
                 stateFile::save,
                 (to, message) -> sent.add(new SentMessage(to, message, promised(stateFile))),
                 Optional.empty(),
-                new TakeoverTimer());
+                new TakeoverTimer(),
+                _ -> {});
         var events = new EventQueue();
         var loop = new CoreLoop(
                 events,

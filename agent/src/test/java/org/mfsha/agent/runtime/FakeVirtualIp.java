@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.mfsha.agent.cluster.codec.ClientConnection;
+import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.linux.net.ReplyQueue;
 import org.mfsha.linux.net.TransparentProxy;
@@ -29,13 +30,13 @@ final class FakeVirtualIp implements VirtualIp {
     }
 
     @Override
-    public boolean hasLink() {
-        return hasLink;
+    public Optional<String> linkProblem() {
+        return hasLink ? Optional.empty() : Optional.of("the link is down");
     }
 
     @Override
-    public String linkDownMessage() {
-        return "the link is down";
+    public Optional<String> secondaryLinkProblem() {
+        return Optional.empty();
     }
 
     @Override
@@ -143,7 +144,7 @@ final class FakeVirtualIp implements VirtualIp {
     }
 
     @Override
-    public Optional<String> probeOwner(Duration timeout) {
+    public Optional<String> probeOwner(VirtualIpConfig probed, Duration timeout) {
         throw new UnsupportedOperationException();
     }
 

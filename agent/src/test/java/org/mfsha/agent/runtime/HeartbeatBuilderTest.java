@@ -13,6 +13,7 @@ import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.Views;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.InSyncSet;
 import org.mfsha.moosefs.config.MasterPorts;
@@ -20,6 +21,8 @@ import org.mfsha.moosefs.config.MasterPorts;
 class HeartbeatBuilderTest {
     @TempDir
     private Path directory;
+
+    private NodeKind kind = NodeKind.CANDIDATE;
 
     @Test
     void reportsStandbyAsHotOnlyWhenItIsInInSyncSet() throws IOException {
@@ -34,12 +37,22 @@ class HeartbeatBuilderTest {
         assertThat(after.notReadyReason()).isEmpty();
     }
 
+    @Test
+    void neverReportsRemoteStandbyAsHot() throws IOException {
+        kind = NodeKind.REMOTE;
+
+        assertThat(buildHeartbeat(InSyncSet.UNKNOWN))
+                .returns("remote", PeerStatus::role)
+                .returns(false, PeerStatus::hot);
+        assertThat(buildHeartbeat(inSync("other")).notReadyReason()).isEmpty();
+    }
+
     private PeerStatus buildHeartbeat(InSyncSet inSync) throws IOException {
         return new HeartbeatBuilder(
                         new CurrentView(Views.following("other", inSync)),
                         Views.SELF.name(),
                         MasterPorts.DEFAULT,
-                        true,
+                        () -> kind,
                         Optional.empty(),
                         Optional.empty(),
                         Optional.empty(),

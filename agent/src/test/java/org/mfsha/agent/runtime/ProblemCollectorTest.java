@@ -41,8 +41,8 @@ import org.mfsha.agent.config.HttpConfig;
 import org.mfsha.agent.config.LocalConfig;
 import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.config.Node;
-import org.mfsha.agent.config.NodeKind;
 import org.mfsha.agent.config.TimingConfig;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.moosefs.config.MasterPorts;
 
@@ -318,7 +318,7 @@ final class ProblemCollectorTest {
     private Config config(List<ConfigProblem> warnings) throws UnknownHostException {
         return new Config(
                 cluster(),
-                Optional.empty(),
+                List.of(),
                 new TimingConfig(500, 100, 500, 50),
                 new MasterConfig(
                         NOWHERE,
@@ -332,7 +332,9 @@ final class ProblemCollectorTest {
                         1,
                         1,
                         30,
-                        SynchronousStandbys.Mode.OFF),
+                        SynchronousStandbys.Mode.OFF,
+                        0,
+                        0),
                 new LocalConfig(NOWHERE, directory, NOWHERE, NOWHERE, System.Logger.Level.INFO),
                 new HttpConfig(Inet4Address.ofLiteral("127.0.0.1"), 0),
                 new ArchiveConfig(1, 1, 1, 1),

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.cluster.Views;
+import org.mfsha.core.NodeKind;
 import org.mfsha.linux.LinuxException;
 import org.mfsha.linux.NativeSocket;
 import org.mfsha.linux.ServiceManager;
@@ -46,7 +47,7 @@ final class SystemdNotifierTest {
 
     private SystemdNotifier notifierWithWatchdogTimeout(String micros) throws LinuxException {
         Map<String, String> environment = Map.of("NOTIFY_SOCKET", directory + "/notify", "WATCHDOG_USEC", micros);
-        return new SystemdNotifier(ServiceManager.fromEnvironment(environment), true);
+        return new SystemdNotifier(ServiceManager.fromEnvironment(environment), () -> NodeKind.CANDIDATE);
     }
 
     private Optional<String> received() throws LinuxException {

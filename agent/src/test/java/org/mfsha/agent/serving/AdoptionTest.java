@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -57,7 +59,7 @@ final class AdoptionTest {
             Path directory = host.store().runDirectory().resolve("old");
             host.startUnmanagedMaster(directory);
             unmanaged = MasterProcess.find(directory).orElseThrow();
-            virtualIp = open(VirtualIp.open(host.virtualIp(), MasterPorts.DEFAULT, new KnownConnections()));
+            virtualIp = open(VirtualIp.open(List.of(host.virtualIp()), MasterPorts.DEFAULT, new KnownConnections()));
             var metaloggers = new InetSocketAddress(InetAddress.getLoopbackAddress(), 9419);
             Path download = Files.createDirectories(host.store().runDirectory().resolve("download"));
             assertThat(CheckpointDownload.into(download, metaloggers, TIMEOUT))
@@ -98,6 +100,21 @@ final class AdoptionTest {
             assertServes();
             assertThat(hasVirtualIp()).isTrue();
         });
+    }
+
+    @Test
+    void waitsForExitOfUnmanagedMasterIfKernelCannotCloseItsSockets() throws Exception {
+        VirtualIp real = virtualIp;
+        InvocationHandler withoutSockDestroy = (_, method, arguments) -> {
+            if (method.getName().equals("freePorts")) {
+                throw new IOException("the kernel lacks CONFIG_INET_DIAG_DESTROY");
+            }
+            return method.invoke(real, arguments);
+        };
+        virtualIp = (VirtualIp) Proxy.newProxyInstance(
+                VirtualIp.class.getClassLoader(), new Class<?>[] {VirtualIp.class}, withoutSockDestroy);
+
+        standbyReplacesUnmanagedMasterWithoutRemovingVirtualIp();
     }
 
     @Test

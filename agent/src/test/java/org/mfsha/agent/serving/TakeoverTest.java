@@ -345,7 +345,7 @@ final class TakeoverTest {
     }
 
     private VirtualIp openVirtualIp() throws IOException {
-        var virtualIp = VirtualIp.open(host.virtualIp(), MasterPorts.DEFAULT, new KnownConnections());
+        var virtualIp = VirtualIp.open(List.of(host.virtualIp()), MasterPorts.DEFAULT, new KnownConnections());
         opened.add(virtualIp);
         return virtualIp;
     }

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.MemberSet.Member;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.protocol.Action.VoterState;
@@ -72,8 +73,8 @@ final class VoterStateFileTest {
     @Test
     void membershipSurvivesRestart() throws IOException {
         var members = new MemberSet(List.of(
-                new Member(new NodeId("m1"), true, "10.0.0.1"),
-                new Member(new NodeId("w.1"), false, "10.0.0.3+fd00::3")));
+                new Member(new NodeId("m1"), NodeKind.CANDIDATE, "10.0.0.1"),
+                new Member(new NodeId("w.1"), NodeKind.WITNESS, "10.0.0.3+fd00::3")));
         for (Pause pause : List.of(Pause.NONE, new Pause(3, 61, "note"))) {
             var state = new VoterState(12, LINEAGE, members, pause);
             new VoterStateFile(file()).save(state);

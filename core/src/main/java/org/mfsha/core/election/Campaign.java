@@ -78,7 +78,10 @@ final class Campaign extends Role {
 
     /** Returns the time at which this node starts a campaign if nothing changes, or empty if it would not start one. */
     private Optional<Long> nextCampaignAt() {
-        if (!context.members.isCandidate() || state.campaign.isPresent() || context.voter.isPaused()) {
+        if (!context.members.isCandidate()
+                || state.campaign.isPresent()
+                || context.voter.isPaused()
+                || state.voter.voterState().isSuperseded()) {
             return Optional.empty();
         }
         if (state.leadership.isPresent()) {
@@ -261,8 +264,8 @@ final class Campaign extends Role {
         CampaignState next = campaign.withStage(accepting, now + electionTimeout(), now + timing.retryNanos());
         state.campaign = Optional.of(next);
         sendAccepts(next, accepting, memberSet);
-        previousMembers.peers().stream() // Notify removed nodes too; their replies do not count.
-                .filter(node -> !context.members.contains(node))
+        previousMembers.followers().stream() // Notify removed nodes too; their replies do not count.
+                .filter(node -> !context.members.isMember(node))
                 .forEach(node -> context.send(
                         node, new Message.Accept(campaign.epoch(), 1, lineage, state.localStatus, memberSet)));
         context.voter.update(

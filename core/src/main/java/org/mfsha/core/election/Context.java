@@ -23,6 +23,7 @@ final class Context extends Actions {
     final Campaign campaign;
     final Leader leader;
     final PauseControl pause;
+    final NewCluster newCluster;
     private final Membership configured;
 
     /**
@@ -41,6 +42,7 @@ final class Context extends Actions {
         this.campaign = new Campaign(this);
         this.leader = new Leader(this);
         this.pause = new PauseControl(this);
+        this.newCluster = new NewCluster(this);
     }
 
     /** Returns the given member set from this node's point of view. */

@@ -16,7 +16,7 @@ import org.mfsha.core.protocol.Message;
 /**
  * The state machine of one node in the internal election: takes an event and returns actions. Not thread-safe; the
  * runtime calls it from a single thread. It passes each event to the roles of the node: {@link Voter},
- * {@link Follower}, {@link Campaign}, {@link Leader} and {@link PauseControl}.
+ * {@link Follower}, {@link Campaign}, {@link Leader}, {@link PauseControl} and {@link NewCluster}.
  *
  * <p>Times are nanoseconds of a monotonic clock that includes time spent suspended ({@code CLOCK_BOOTTIME} on Linux).
  */
@@ -64,7 +64,14 @@ public final class Coordinator implements ElectionStateMachine {
     private static void dispatch(Context context, Event event) {
         switch (event) {
             case Event.Tick _ -> {}
-            case Event.Received(NodeId from, Message message) -> receive(context, from, message);
+            case Event.Received(NodeId from, Message message) -> {
+                if (!context.newCluster.intercept(from, message)) {
+                    receive(context, from, message);
+                }
+            }
+            case Event.HeartbeatReceived(NodeId node) -> context.newCluster.onHeartbeatReceived(node);
+            case Event.NewClusterRequested request -> context.newCluster.onRequest(request);
+            case Event.FailbackConfigured(long delayNanos) -> context.leader.failback.onConfigured(delayNanos);
             case Event.LocalStatusChanged(var status) -> context.state.updateLocalStatus(status);
             case Event.TailFetched(var status) -> {
                 context.state.updateLocalStatus(status);
@@ -132,6 +139,7 @@ public final class Coordinator implements ElectionStateMachine {
             case Message.Paused paused -> context.campaign.onPaused(from, paused);
             case Message.PauseEnded ended -> context.voter.onPauseEnded(from, ended);
             case Message.Resign(var resignation) -> context.follower.onResignation(resignation);
+            case Message.Superseded _ -> {} // This node is blank, or belongs to the new cluster.
         }
     }
 

@@ -68,6 +68,13 @@ final class Follower extends Role {
         }
     }
 
+    /** Stops following the current leader, if there is one. */
+    void leave() {
+        if (state.follower.leader().isPresent()) {
+            loseLeader();
+        }
+    }
+
     private void loseLeader() {
         state.follower = state.follower.withoutLeader();
         context.emit(new Action.LoseLeader());

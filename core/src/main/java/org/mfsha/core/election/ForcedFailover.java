@@ -30,6 +30,12 @@ final class ForcedFailover extends Role {
     }
 
     private Optional<String> blocker(String loss) {
+        if (state.voter.voterState().isSuperseded()) {
+            return Optional.of(NewCluster.SUPERSEDED);
+        }
+        if (context.members.remotes().contains(context.members.self())) {
+            return Optional.of("this node is a remote standby: see `mfsha force-new-cluster --help`");
+        }
         if (context.follower.hasLiveLeader() || state.leadership.isPresent()) {
             return Optional.of(state.follower.leader().orElse(context.members.self())
                     + " is the leader, so no failover is needed");

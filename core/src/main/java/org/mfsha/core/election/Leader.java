@@ -20,17 +20,19 @@ import org.mfsha.core.protocol.Resignation;
 
 /**
  * The leader role, from the election to the resignation. Renews the lease, ensures that mfsmaster serves only while the
- * lease is valid, and handles the failure of mfsmaster. Delegates to {@link Switchover}, {@link MembershipChange} and
+ * lease is valid, and handles the failure of mfsmaster. Delegates to {@link Switchover}, {@link Failback}, {@link MembershipChange} and
  * {@link InSyncTracker}.
  */
 final class Leader extends Role {
     final Switchover switchover;
+    final Failback failback;
     final MembershipChange membershipChange;
     final InSyncTracker inSyncTracker;
 
     Leader(Context context) {
         super(context);
         this.switchover = new Switchover(context);
+        this.failback = new Failback(context);
         this.membershipChange = new MembershipChange(context);
         this.inSyncTracker = new InSyncTracker(context);
     }
@@ -53,6 +55,7 @@ final class Leader extends Role {
             var startPosition = new Position(
                     lineage.withoutLast().epoch(), state.localStatus.position().version());
             state.leadership = Optional.of(LeaderState.elected(lineage, memberSet, startPosition, lease));
+            failback.reset();
         }
         leaseRenewed();
     }
@@ -160,26 +163,33 @@ final class Leader extends Role {
     }
 
     void renew() {
-        LeaderState next = nextRound(state.leadership.orElseThrow());
+        LeaderState leadership = state.leadership.orElseThrow();
+        LeaderState next = nextRound(leadership, now + renewInterval(leadership));
         boolean leased = next.holdsLease(now);
         Pause pause = next.pauseState().toMessage(timing, now);
         if (state.voter.promised() == next.epoch()) { // Apply the pause to the local voter before sending it.
             context.voter.onPauseUpdate(pause);
             context.pause.onConfirmed(context.members.self(), pause.serial());
         }
-        context.broadcast(new Renew(
-                next.epoch(), next.lease().round(), leased, state.localStatus, pause, inSyncTracker.refresh()));
+        // Remote standbys learn of the leader in this way. Their grants do not count.
+        context.send(
+                context.members.followers(),
+                new Renew(
+                        next.epoch(), next.lease().round(), leased, state.localStatus, pause, inSyncTracker.refresh()));
         if (context.members.peers().isEmpty()) {
             leaseRenewed();
         }
+        failback.check();
     }
 
     /**
      * Starts a new round of lease requests. This node grants its own request immediately, unless it has promised
      * another epoch.
+     *
+     * @param renewAt the time of the next request to all nodes
      */
-    private LeaderState nextRound(LeaderState leadership) {
-        Lease requested = leadership.lease().nextRound(now, now + renewInterval(leadership));
+    private LeaderState nextRound(LeaderState leadership, long renewAt) {
+        Lease requested = leadership.lease().nextRound(now, renewAt);
         boolean grantsOwnRequest = state.voter.promised() == leadership.epoch();
         if (grantsOwnRequest) {
             context.voter.grant(leadership.epoch());
@@ -227,9 +237,12 @@ final class Leader extends Role {
         });
     }
 
-    /** Sends the current epoch record to a voter that missed it. */
+    /**
+     * Sends the current epoch record to a node that missed it. This must not postpone the next renewal: a distant node denies many requests before the record arrives, and the lease would expire.
+     */
     private void resendAccept(NodeId voter) {
-        LeaderState next = nextRound(state.leadership.orElseThrow());
+        LeaderState leadership = state.leadership.orElseThrow();
+        LeaderState next = nextRound(leadership, leadership.lease().renewAt());
         long round = next.lease().round();
         context.send(voter, new Accept(next.epoch(), round, next.lineage(), state.localStatus, next.memberSet()));
     }

@@ -3,6 +3,7 @@ package org.mfsha.core.election;
 import java.util.Optional;
 import org.mfsha.core.Timing;
 import org.mfsha.core.election.LeaderState.Stage;
+import org.mfsha.core.history.Generation;
 import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.InSyncSet;
 import org.mfsha.core.protocol.ReplicaStatus;
@@ -42,6 +43,7 @@ final class NodeState {
      */
     int undecidedVotes;
 
+    Failback.Timers failback = Failback.Timers.DISABLED;
     Optional<CampaignState> campaign = Optional.empty();
 
     Optional<LeaderState> leadership = Optional.empty();
@@ -53,8 +55,11 @@ final class NodeState {
         this.voter = VotingState.started(voterState, now);
         this.follower = FollowerState.started(now);
         this.backoff = CampaignBackoff.started(now);
-        this.inSync = inSync;
-        this.inSyncAtStart = inSync;
+        // The set is persisted asynchronously, so it may predate a forced new cluster.
+        boolean obsolete = Generation.of(inSync.epoch())
+                < Generation.of(voterState.accepted().epoch());
+        this.inSync = obsolete ? InSyncSet.UNKNOWN : inSync;
+        this.inSyncAtStart = this.inSync;
         this.highestSeen = Math.max(voterState.promised(), voterState.accepted().epoch());
     }
 
@@ -68,6 +73,7 @@ final class NodeState {
         this.inSyncAtStart = other.inSyncAtStart;
         this.hasAllAcked = other.hasAllAcked;
         this.undecidedVotes = other.undecidedVotes;
+        this.failback = other.failback;
         this.campaign = other.campaign;
         this.leadership = other.leadership;
         this.resignationNotice = other.resignationNotice;

@@ -45,6 +45,11 @@ final class Switchover extends Role {
         }
     }
 
+    /** Returns whether a switchover to the given node would be accepted now. */
+    boolean isPossibleTo(NodeId target) {
+        return choose(Optional.of(target)) instanceof Choice.Successor;
+    }
+
     private Choice choose(Optional<NodeId> requestedTarget) {
         Optional<String> blocker = blocker();
         if (blocker.isPresent()) {

@@ -79,7 +79,12 @@ public final class ExternalCoordinator implements ElectionStateMachine {
 
     private static void dispatch(ExternalContext context, Event event) {
         switch (event) {
-            case Event.Tick _, Event.MasterResponsive _, Event.LeaseShortened _, Event.SyncStandbysChanged _ -> {}
+            case Event.Tick _,
+                    Event.MasterResponsive _,
+                    Event.LeaseShortened _,
+                    Event.SyncStandbysChanged _,
+                    Event.HeartbeatReceived _,
+                    Event.FailbackConfigured _ -> {}
             case Event.Received(NodeId from, Message message) ->
                 ExternalMessage.of(message)
                         .filter(_ -> context.members.isPeer(from))

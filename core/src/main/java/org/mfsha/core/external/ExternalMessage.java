@@ -32,8 +32,12 @@ sealed interface ExternalMessage {
                 Optional.of(serves ? new AlreadyServing(messageEpoch, epoch) : new Outdated(messageEpoch, epoch));
             case Message.Accept accept -> Optional.of(new Announcement(accept.lineage(), accept.status()));
             case Message.Resign(Resignation resignation) -> Optional.of(new Resign(resignation));
-            case Message.Renew _, Message.Grant _, Message.LeaseDenied _, Message.Paused _, Message.PauseEnded _ ->
-                Optional.empty();
+            case Message.Renew _,
+                    Message.Grant _,
+                    Message.LeaseDenied _,
+                    Message.Paused _,
+                    Message.PauseEnded _,
+                    Message.Superseded _ -> Optional.empty();
         };
     }
 

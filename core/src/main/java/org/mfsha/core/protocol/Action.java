@@ -3,6 +3,7 @@ package org.mfsha.core.protocol;
 import java.util.Set;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.history.Generation;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 
@@ -87,6 +88,11 @@ public sealed interface Action {
     record Undrain(long epoch) implements Action {}
 
     /**
+     * Asks the runtime to return the leadership to a candidate with a higher priority, as if the operator had requested that switchover. There is no result.
+     */
+    record FailBack(NodeId target) implements Action {}
+
+    /**
      * Reports that a quorum knows the given synchronous standbys. From now on, replies to clients need acknowledgements
      * from these standbys only.
      */
@@ -131,5 +137,10 @@ public sealed interface Action {
 
         /** The state of a node that has never voted. */
         public static final VoterState INITIAL = new VoterState(0, Lineage.EMPTY);
+
+        /** Returns whether a new cluster was forced without this node. The condition is permanent. */
+        public boolean isSuperseded() {
+            return accepted.epoch() > 0 && Generation.of(promised) > Generation.of(accepted.epoch());
+        }
     }
 }

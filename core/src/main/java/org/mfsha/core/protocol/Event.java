@@ -1,5 +1,6 @@
 package org.mfsha.core.protocol;
 
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.mfsha.core.MemberSet;
@@ -13,6 +14,16 @@ public sealed interface Event {
 
     /** A message has arrived from another node. */
     record Received(NodeId from, Message message) implements Event {}
+
+    /** A heartbeat has arrived from a node that has the cluster key. It need not be a member. */
+    record HeartbeatReceived(NodeId node) implements Event {}
+
+    /**
+     * The failback setting was loaded or has changed. Failback is disabled until the first such event.
+     *
+     * @param delayNanos how long a candidate with a higher priority must be ready before the leader switches over to it; 0 disables failback
+     */
+    record FailbackConfigured(long delayNanos) implements Event {}
 
     /** This node's log position or readiness has changed. */
     record LocalStatusChanged(ReplicaStatus status) implements Event {}
@@ -97,6 +108,20 @@ public sealed interface Event {
      * @param loss the description of the loss that the operator has accepted, from {@code Coordinator.View.ineligible}
      */
     record FailoverRequested(String loss) implements Command {}
+
+    /**
+     * Forces a new cluster that consists only of this node, because the quorum is permanently lost.
+     *
+     * @param address this node's address in the new membership
+     * @param reachable the replica status of each other member that is running
+     * @param confirmed the log position at which the operator has agreed to continue; empty to only check that the request would be accepted
+     */
+    record NewClusterRequested(String address, Map<NodeId, ReplicaStatus> reachable, Optional<Position> confirmed)
+            implements Command {
+        public NewClusterRequested {
+            reachable = Map.copyOf(reachable);
+        }
+    }
 
     /**
      * Requests a pause, which disables automatic failover for a limited time.

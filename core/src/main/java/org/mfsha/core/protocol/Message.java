@@ -181,6 +181,13 @@ public sealed interface Message {
     record PauseEnded(long epoch, long serial) implements Message {}
 
     /**
+     * Notifies a node that a new cluster was forced. A node with state from an earlier generation must never vote or serve again; any other node ignores the message.
+     *
+     * @param epoch an epoch of the new cluster
+     */
+    record Superseded(long epoch) implements Message {}
+
+    /**
      * A voter's latest lease grant.
      *
      * @param epoch the epoch of the grant; {@link #UNKNOWN} after a restart, when it may have been any epoch

@@ -12,6 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.Membership;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.election.LeaderState.Stage;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
@@ -20,7 +21,7 @@ import org.mfsha.core.protocol.InSyncSet;
 
 final class LeaderStateTest {
     private static final Lineage FIRST = lineage(record(1, A, 101));
-    private static final MemberSet OTHER = new MemberSet(List.of(new MemberSet.Member(A, true, "")));
+    private static final MemberSet OTHER = new MemberSet(List.of(new MemberSet.Member(A, NodeKind.CANDIDATE, "")));
 
     private final Lease lease = new Lease(LeaseTracker.EMPTY, 0, 0, 0);
     private final LeaderState elected = LeaderState.elected(FIRST, MemberSet.CONFIGURED, new Position(0, 101), lease);

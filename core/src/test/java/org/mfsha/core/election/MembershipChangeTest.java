@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.MemberSet.Member;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Action.CommandResult;
@@ -58,7 +59,7 @@ final class MembershipChangeTest {
 
     private static MemberSet memberSet(NodeId... nodes) {
         return new MemberSet(List.of(nodes).stream()
-                .map(node -> new Member(node, !node.equals(W), ""))
+                .map(node -> new Member(node, node.equals(W) ? NodeKind.WITNESS : NodeKind.CANDIDATE, ""))
                 .toList());
     }
 

@@ -20,7 +20,7 @@ record Envelope(int from, int to, Message message) {
     /** Returns whether the message is a reply to a request. */
     boolean isReply() {
         return switch (message) {
-            case Grant _, LeaseDenied _, Promise _, VoteDenied _, Paused _ -> true;
+            case Grant _, LeaseDenied _, Promise _, VoteDenied _, Paused _, Message.Superseded _ -> true;
             case Renew _, Propose _, Accept _, Resign _, PauseEnded _ -> false;
         };
     }

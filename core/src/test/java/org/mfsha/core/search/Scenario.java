@@ -7,6 +7,7 @@ import org.mfsha.core.MemberSet;
 import org.mfsha.core.MemberSet.Member;
 import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.Timing;
 import org.mfsha.core.election.Flaw;
 import org.mfsha.core.election.NormalizedState.NodeSettings;
@@ -138,7 +139,7 @@ record Scenario(
     }
 
     private Member member(NodeId name) {
-        return new Member(name, isCandidate(node(name)), "");
+        return new Member(name, isCandidate(node(name)) ? NodeKind.CANDIDATE : NodeKind.WITNESS, "");
     }
 
     static int node(NodeId name) {

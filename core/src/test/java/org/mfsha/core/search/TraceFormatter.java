@@ -44,6 +44,7 @@ final class TraceFormatter {
             case Message.Paused(long epoch, long promised, long remaining, var _) ->
                 "vote denied for epoch " + epoch + ", paused for the leader of epoch " + promised + ", "
                         + remaining / Flaw.ONE_UNIT + " remaining";
+            case Message.Superseded(long epoch) -> "superseded by epoch " + epoch;
             case Message.PauseEnded(long epoch, long serial) ->
                 "pause of epoch " + epoch + " has ended (" + serial + ")";
             case Message.Accept(long epoch, long round, var _, var _, var _) -> "accept " + epoch + " (" + round + ")";

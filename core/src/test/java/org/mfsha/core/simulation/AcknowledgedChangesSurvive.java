@@ -104,6 +104,7 @@ final class AcknowledgedChangesSurvive implements Invariant {
             return;
         }
         List<SimNode> holders = world.allNodes().stream()
+                .filter(SimNode::isCandidate) // No election waits for a remote standby.
                 .filter(other -> other.runtime()
                         .replica()
                         .filter(replica -> ledger.heldBy(replica.log()) > local)

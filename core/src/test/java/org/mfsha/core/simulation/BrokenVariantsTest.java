@@ -9,6 +9,8 @@ import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.protocol.Message;
 import org.mfsha.core.simulation.ElectionModel.Kind;
 import org.mfsha.core.simulation.SimSettings.Fault;
 
@@ -187,6 +189,18 @@ final class BrokenVariantsTest {
      */
     private static Optional<String> firstViolation(Supplier<ProtocolMutation> variant, String pattern) {
         return firstViolation(Kind.INTERNAL, variant, pattern);
+    }
+
+    @Test
+    void detectsOldSiteThatIgnoresForcedCluster() {
+        ProtocolMutation ignoresFence = new ProtocolMutation() {
+            @Override
+            public Message incoming(NodeId from, NodeId to, Message message) {
+                return message instanceof Message.Superseded ? new Message.Superseded(0) : message;
+            }
+        };
+        assertThat(firstViolation(Kind.SECOND_SITE, () -> ignoresFence, "S12.*not fenced"))
+                .isPresent();
     }
 
     private static Optional<String> firstViolation(Kind kind, Supplier<ProtocolMutation> variant, String pattern) {

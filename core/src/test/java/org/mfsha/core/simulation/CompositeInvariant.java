@@ -11,10 +11,15 @@ import org.mfsha.core.protocol.Message.Renew;
 
 /** Forwards each callback to all invariants in a list. */
 final class CompositeInvariant implements Invariant {
-    private final List<Invariant> invariants;
+    private List<Invariant> invariants;
 
     CompositeInvariant(List<Invariant> invariants) {
         this.invariants = List.copyOf(invariants);
+    }
+
+    /** Stops checking, because the run continues with events that the invariants exclude. */
+    void clear() {
+        invariants = List.of();
     }
 
     private void notifyEach(Consumer<Invariant> callback) {

@@ -2,6 +2,7 @@ package org.mfsha.core.simulation;
 
 import java.util.List;
 import org.mfsha.core.Membership;
+import org.mfsha.core.NodeId;
 import org.mfsha.core.election.ElectionStateMachine;
 import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.InSyncSet;
@@ -10,7 +11,7 @@ import org.mfsha.core.replica.SynchronousStandbys;
 /** Defines how the leader is elected in a simulation, and which invariants apply. */
 interface ElectionModel {
     /**
-     * The election mode of a run: the values of the {@code ELECTION} setting, and two variants of the internal
+     * The election mode of a run: the values of the {@code ELECTION} setting, and three variants of the internal
      * election.
      */
     enum Kind {
@@ -21,7 +22,9 @@ interface ElectionModel {
         /** Internal election, with nodes added and removed during the run. */
         CHANGING,
         /** Internal election with synchronous replication. */
-        SYNCHRONOUS;
+        SYNCHRONOUS,
+        /** Internal election with failback and a remote standby, followed by the loss of the primary site. */
+        SECOND_SITE;
 
         /** Multiplier that decorrelates consecutive seeds, whose first random values would otherwise be similar. */
         private static final long SEED_MULTIPLIER = 0x9E37_79B9_7F4A_7C15L;
@@ -39,6 +42,7 @@ interface ElectionModel {
                 case SYNCHRONOUS ->
                     INTERNAL.generateSettings(random, seed)
                             .withRandomWallClockSteps(new SeededRandom(~seed * SEED_MULTIPLIER));
+                case SECOND_SITE -> SYNCHRONOUS.generateSettings(random, seed).withoutLostData();
                 case CHANGING ->
                     SYNCHRONOUS
                             .generateSettings(random, seed)
@@ -50,6 +54,7 @@ interface ElectionModel {
             return switch (this) {
                 case INTERNAL, CHANGING -> new InternalElection(world, SynchronousStandbys.Mode.OFF);
                 case EXTERNAL -> new ExternalElection(world);
+                case SECOND_SITE -> new SecondSite(world);
                 case SYNCHRONOUS -> new InternalElection(world, SynchronousStandbys.Mode.ON);
             };
         }
@@ -125,4 +130,12 @@ interface ElectionModel {
 
     /** Called when a node's agent has started and begins to process events. */
     default void onAgentStarted(SimNode node) {}
+
+    /** Returns the remote standbys to add to the cluster. */
+    default List<NodeId> remotes() {
+        return List.of();
+    }
+
+    /** Runs further steps at the end of a run in which the cluster has converged. */
+    default void afterSteadyState() {}
 }

@@ -13,7 +13,7 @@ import org.mfsha.core.simulation.Ledger.Durability;
  * Models internal election: the agents elect the leader by quorum. There is a single history, and the acknowledged
  * entries are recorded so that the invariants can check that they survive.
  */
-final class InternalElection implements ElectionModel {
+class InternalElection implements ElectionModel {
     private static final long FIRST_ELECTION_TIMEOUT = 4_000 * SeededRandom.MILLI;
 
     private final Simulation world;
@@ -95,6 +95,7 @@ final class InternalElection implements ElectionModel {
         for (SimNode node : world.nodes()) {
             if (node != leader
                     && node.isResponsive()
+                    && node.isCandidate()
                     && node.runtime().isHot()
                     && node.runtime().replication().isConnectedTo(leader)
                     && world.isMember(node, leader)
@@ -121,7 +122,9 @@ final class InternalElection implements ElectionModel {
                 && world.leader()
                         .filter(this::servesLatestEpoch)
                         .filter(leader -> !node.isCandidate()
-                                || world.nodes().stream().anyMatch(other -> other != node && isUpToDate(other, leader)))
+                                || world.nodes().stream()
+                                        .anyMatch(other ->
+                                                other != node && other.isCandidate() && isUpToDate(other, leader)))
                         .isPresent();
     }
 

@@ -8,6 +8,7 @@ import org.mfsha.core.MemberSet;
 import org.mfsha.core.MemberSet.Member;
 import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.protocol.Event.MembershipChangeRequested;
 
 /**
@@ -109,6 +110,6 @@ final class MembershipChanger {
     }
 
     private static Member member(SimNode node) {
-        return new Member(node.id(), node.isCandidate(), "");
+        return new Member(node.id(), node.isCandidate() ? NodeKind.CANDIDATE : NodeKind.WITNESS, "");
     }
 }

@@ -342,7 +342,7 @@ final class SimLeaderController {
         afterStop = Optional.empty();
         service.stop();
         starting.ifPresent(this::rollBack);
-        runtime.replication().stopFollowing();
+        runtime.replication().stopStandby(); // A deposed leader already follows its successor.
         runtime.reportStatus();
         waiting.forEach(Runnable::run);
     }

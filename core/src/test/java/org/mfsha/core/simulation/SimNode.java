@@ -88,6 +88,11 @@ final class SimNode {
         return members.isCandidate();
     }
 
+    /** Returns whether the node is a candidate or a remote standby. */
+    boolean hasReplica() {
+        return isCandidate() || members.remotes().contains(id);
+    }
+
     SimMasterService service() {
         return service;
     }
@@ -455,6 +460,9 @@ final class SimNode {
                 world.stats().count(reply.accepted() ? ClusterEvent.COMMAND_ACCEPTED : ClusterEvent.COMMAND_REJECTED);
                 replyHandler.accept(reply);
             }
+            case Action.FailBack(NodeId target) ->
+                runtime.schedule(
+                        random.millis(0, 1_000), () -> deliver(new Event.SwitchoverRequested(Optional.of(target))));
             case Action.LogMessage _ -> {}
             default -> runtime.execute(action);
         }

@@ -270,6 +270,14 @@ record SimSettings(
         return withFaults(newFaults, meanFaultIntervalMillis);
     }
 
+    /** Removes the faults after which only the operator can restore a leader. */
+    SimSettings withoutLostData() {
+        var newFaults = EnumSet.noneOf(Fault.class);
+        newFaults.addAll(faults);
+        newFaults.removeAll(List.of(Fault.WIPED_DISK, Fault.REPLICA_LOST));
+        return withFaults(newFaults, meanFaultIntervalMillis);
+    }
+
     private static int longFaultIntervalMillis(SeededRandom random) {
         return random.oneOf(List.of(1_000, 3_000));
     }

@@ -122,7 +122,7 @@ final class SimStandbyController implements ReplicaInputs {
     }
 
     /** Marks the standby's mfsmaster as stopped, cancels any replica build, and stops replicating. */
-    private void stopStandby() {
+    void stopStandby() {
         hot = false;
         building = false;
         buildGeneration++;
@@ -157,7 +157,7 @@ final class SimStandbyController implements ReplicaInputs {
     }
 
     private void poll(int incarnation) {
-        if (node.incarnation() != incarnation || !node.isCandidate()) {
+        if (node.incarnation() != incarnation || !node.hasReplica()) {
             return;
         }
         if (node.isResponsive()) {

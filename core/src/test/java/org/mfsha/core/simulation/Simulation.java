@@ -60,9 +60,9 @@ final class Simulation {
     private void build() {
         List<NodeId> candidates = names("c", settings.candidates());
         List<NodeId> witnesses = names("w", settings.witnesses());
-        new Membership(candidates.getFirst(), candidates, witnesses)
-                .voters()
-                .forEach(id -> addNode(new Membership(id, candidates, witnesses)));
+        Stream.of(candidates, witnesses, election.remotes())
+                .flatMap(List::stream)
+                .forEach(id -> addNode(new Membership(id, candidates, witnesses, election.remotes())));
         var data = new SimChangelog();
         IntStream.range(0, INITIAL_ENTRIES).forEach(_ -> data.append(newEntryId()));
         election.onInitialData(data);
@@ -97,6 +97,7 @@ final class Simulation {
         boolean converged = isConverged() && !isPaused();
         runFor(STEADY_STATE_DURATION);
         require(!converged || isConverged(), "L1: the leader was lost without a fault");
+        election.afterSteadyState();
         stats.recordRun(time);
     }
 

@@ -80,14 +80,14 @@ class MembershipLabTest {
             workload.printStalls("refused membership commands", startNanos);
             long changeStart = System.nanoTime();
             assertThat(runExpectingSuccess(WITNESS, "member", "add", added))
-                    .contains("m3 is now added", "1 of 4 nodes can fail");
+                    .contains("m3 is now added", "1 of 4 voters can fail");
             workload.printStalls("node added", changeStart);
             assertThat(runExpectingSuccess(WITNESS, "member", "add", added)).contains("is already a member");
             cluster.awaitHot(NEW_NODE);
             assertThat(runExpectingRefusal(other, "member", "remove", leader)).contains("`mfsha switchover` first");
             changeStart = System.nanoTime();
             assertThat(runExpectingSuccess(NEW_NODE, "member", "remove", other))
-                    .contains(other + " is now removed", "1 of 3 nodes can fail");
+                    .contains(other + " is now removed", "1 of 3 voters can fail");
             workload.printStalls("node removed", changeStart);
             cluster.awaitProblem(other, "was removed from the cluster");
 

@@ -31,31 +31,32 @@ class RemoteWitnessLabTest extends SharedClusterTests {
 
     @Override
     protected Cluster startCluster() throws Exception {
+        return Cluster.start(
+                Cluster.spec(), cluster -> insertSlowLink(cluster.lab().host("w1"), directory));
+    }
+
+    /**
+     * Inserts a slow link between a host and the network. The original interface of the host becomes the far end of that link.
+     *
+     * @param directory a temporary directory
+     */
+    static void insertSlowLink(Host host, Path directory) throws IOException, InterruptedException {
         Path script = directory.resolve(SCRIPT);
         try (InputStream text = RemoteWitnessLabTest.class.getResourceAsStream(SCRIPT)) {
             Files.copy(text, script);
         }
-        return Cluster.start(
-                Cluster.spec(), cluster -> insertSlowLink(cluster.lab().host("w1"), script));
-    }
-
-    /**
-     * Inserts a slow link between the witness and the network. The original interface of the witness becomes the far
-     * end of that link.
-     */
-    private static void insertSlowLink(Host witness, Path script) throws IOException, InterruptedException {
-        NetworkNamespace namespace = witness.namespace();
+        NetworkNamespace namespace = host.namespace();
         namespace.ip("link", "set", "eth0", "down");
         namespace.ip("addr", "flush", "dev", "eth0");
         namespace.ip("link", "set", "eth0", "name", "line");
         namespace.ip("link", "add", "eth0", "type", "veth", "peer", "name", "house");
-        namespace.ip("addr", "add", witness.address() + "/24", "dev", "eth0");
+        namespace.ip("addr", "add", host.address() + "/24", "dev", "eth0");
         for (String device : List.of("line", "house", "eth0")) {
             namespace.ip("link", "set", device, "up");
         }
         // Reply to ARP requests only on the interface that has the requested address.
         Commands.run(namespace.inside(List.of("sh", "-c", "echo 1 >/proc/sys/net/ipv4/conf/all/arp_ignore")));
-        Path log = witness.logDirectory().resolve("slow-link.log");
+        Path log = host.logDirectory().resolve("slow-link.log");
         Commands.start(
                 namespace.inside(List.of(
                         "/usr/bin/python3",

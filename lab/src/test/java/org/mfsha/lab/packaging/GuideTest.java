@@ -32,6 +32,7 @@ final class GuideTest {
                 "docs/how-to/troubleshooting.md",
                 "docs/how-to/networks.md",
                 "docs/how-to/proxmox.md",
+                "docs/how-to/second-site.md",
                 "docs/reference/sizing.md",
                 "docs/how-to/external-election.md"
             })

@@ -9,6 +9,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -62,8 +63,6 @@ public final class PipeGate implements Gate {
     private static final int BUFFER_BYTES = 64 * 1024;
 
     private static final NativeFunction MKFIFO = NativeFunction.bind("mkfifo", INT, POINTER, INT);
-    private static final NativeFunction OPEN = NativeFunction.bind("open", INT, POINTER, INT);
-    private static final int O_WRONLY_NONBLOCK_CLOEXEC = 0x1 | 0x800 | 0x80000;
 
     private enum Step {
         FIRST_PROBE,
@@ -78,6 +77,9 @@ public final class PipeGate implements Gate {
     private final byte[] stub;
     private final CountDownLatch ended = new CountDownLatch(1);
     private final CompletableFuture<Void> finished = new CompletableFuture<>();
+    /** Kept open, because the owner of the data directory could put another file under its name. */
+    private Optional<FileChannel> tripwire = Optional.empty();
+
     private Step step = Step.FIRST_PROBE;
     private String acceptedLink = "";
     private volatile Optional<Thread> feeder = Optional.empty();
@@ -136,7 +138,10 @@ public final class PipeGate implements Gate {
             createPipe(link);
             Files.createSymbolicLink(changelog.resolveSibling(link), INHERITED_DIRECTORY.resolve(link));
         }
-        makeReadable(Files.write(changelog.resolveSibling(TRIPWIRE), stub, StandardOpenOption.CREATE_NEW));
+        Path invalid = changelog.resolveSibling(TRIPWIRE);
+        tripwire = Optional.of(FileChannel.open(invalid, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE));
+        Channels.newOutputStream(tripwire.get()).write(stub);
+        makeReadable(invalid);
         Files.move(changelog, changelog.resolveSibling(HIDDEN_CHANGELOG), ATOMIC_MOVE);
     }
 
@@ -155,6 +160,9 @@ public final class PipeGate implements Gate {
     }
 
     private void removeFiles() throws IOException {
+        if (tripwire.isPresent()) {
+            tripwire.get().close();
+        }
         Path hidden = changelog.resolveSibling(HIDDEN_CHANGELOG);
         if (Files.exists(hidden, LinkOption.NOFOLLOW_LINKS)) {
             Files.move(hidden, changelog, ATOMIC_MOVE);
@@ -204,11 +212,7 @@ public final class PipeGate implements Gate {
             try (FileDescriptor _ = opened.get()) {
                 replace(acceptedLink, ENTRIES);
                 Files.delete(directory.resolve(other));
-                Files.write(
-                        changelog.resolveSibling(TRIPWIRE),
-                        new byte[0],
-                        StandardOpenOption.TRUNCATE_EXISTING,
-                        LinkOption.NOFOLLOW_LINKS);
+                tripwire.orElseThrow().truncate(0);
                 step = Step.OPEN_FOR_REPLAY;
             }
         }
@@ -238,9 +242,8 @@ public final class PipeGate implements Gate {
 
     /** Opens a pipe for writing. That succeeds only if a reader has it open or is blocked opening it (fifo(7)). */
     private Optional<FileDescriptor> openIfReaderPresent(String name) throws LinuxException {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment path = arena.allocateFrom(directory.resolve(name).toString());
-            return Optional.of(FileDescriptor.owning(OPEN.call(path, O_WRONLY_NONBLOCK_CLOEXEC)));
+        try {
+            return Optional.of(FileDescriptor.openForWriting(directory.resolve(name)));
         } catch (LinuxException e) {
             if (e.errno() != Errno.ENXIO) {
                 throw e;

@@ -13,8 +13,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Manages the nftables rules that drop or delay packets of the MooseFS ports at the virtual IP. The rules are in a
- * dedicated table that is named after the virtual IP, because a host may have several. A mount on this host is treated
+ * Manages the nftables rules that drop or delay packets of the MooseFS ports at the virtual IPs. The rules are in a dedicated table that is named after the first virtual IP, because a host may serve several file systems. A mount on this host is treated
  * like any other client, except that it does not need {@link Rule#SUPPRESS_CLOSE}. Requires CAP_NET_ADMIN. Not
  * thread-safe.
  */
@@ -34,7 +33,11 @@ public final class Firewall implements AutoCloseable {
          * metadata. The rule expires {@link #BLOCK_TIMEOUT} after the last {@link #apply}, so that the service stays
          * available if the agent dies.
          */
-        BLOCK_INCOMING
+        BLOCK_INCOMING,
+        /**
+         * Resets connections to the client port at any address other than the virtual IPs. Needed if mfsmaster listens on all addresses: such connections would bypass the other rules, including synchronous replication.
+         */
+        REFUSE_OTHER_ADDRESSES
     }
 
     /** The time after which {@link Rule#BLOCK_INCOMING} expires. */
@@ -70,7 +73,9 @@ public final class Firewall implements AutoCloseable {
     private static final String FAMILY = "inet ";
     private static final String QUEUE_CHAIN = "reply_queue";
 
+    /** The virtual IP, or the set of all virtual IPs, as an nft expression. */
     private final String virtualIp;
+
     /** The table name, prefixed with its family. */
     private final String name;
 
@@ -87,15 +92,21 @@ public final class Firewall implements AutoCloseable {
     /** The ports on which mfsmaster listens at the virtual IP. */
     public record Ports(int metaloggers, int chunkservers, int clients) {}
 
-    private Firewall(Inet4Address virtualIp, Ports ports) {
-        this.virtualIp = virtualIp.getHostAddress();
-        this.name = FAMILY + "mfsha-" + this.virtualIp;
+    private Firewall(List<Inet4Address> virtualIps, Ports ports) {
+        this.virtualIp = anyOf(virtualIps);
+        this.name = FAMILY + "mfsha-" + virtualIps.getFirst().getHostAddress();
         this.ports = ports;
     }
 
-    /** Creates an empty table for the virtual IP, replacing any table left behind by a previous agent process. */
-    public static Firewall open(Inet4Address virtualIp, Ports ports) throws IOException {
-        Firewall firewall = new Firewall(virtualIp, ports);
+    /** Returns the nft expression that matches any of the addresses. */
+    static String anyOf(List<Inet4Address> addresses) {
+        String list = addresses.stream().map(Inet4Address::getHostAddress).collect(Collectors.joining(", "));
+        return addresses.size() == 1 ? list : "{ " + list + " }";
+    }
+
+    /** Creates an empty table for one or more virtual IPs, replacing any table left behind by a previous agent process. */
+    public static Firewall open(List<Inet4Address> virtualIps, Ports ports) throws IOException {
+        Firewall firewall = new Firewall(virtualIps, ports);
         Nft.apply(deleteTableScript(firewall.name) + firewall.tableScript(EnumSet.noneOf(Rule.class)));
         return firewall;
     }
@@ -117,7 +128,7 @@ public final class Firewall implements AutoCloseable {
 
     /** Fails if the nft program or the kernel rejects any rule that a candidate requires. */
     public static void checkRules() throws IOException {
-        var dummy = new Firewall(Inet4Address.ofLiteral("0.0.0.0"), new Ports(1, 2, 3));
+        var dummy = new Firewall(List.of(Inet4Address.ofLiteral("0.0.0.0")), new Ports(1, 2, 3));
         dummy.dropsUnqueuedReplies = true;
         dummy.resetOrphaned(Set.of(new InetSocketAddress(Inet4Address.ofLiteral("0.0.0.0"), 1)));
         Nft.check(dummy.tableScript(EnumSet.allOf(Rule.class)));
@@ -264,6 +275,10 @@ public final class Firewall implements AutoCloseable {
                 """.formatted(name));
         if (!connected.isEmpty()) {
             text.append("add element " + name + " connected { " + connected + " }\n");
+        }
+        if (rules.contains(Rule.REFUSE_OTHER_ADDRESSES)) {
+            text.append("add rule " + name + " incoming tcp dport " + ports.clients + " ip daddr != " + virtualIp
+                    + " reject with tcp reset\n");
         }
         appendHostedRules(text);
         if (rules.contains(Rule.BLOCK_INCOMING)) {

@@ -43,9 +43,9 @@ public record HostedNetworks(List<Subnet> subnets) {
     /**
      * Reads the main routing table (route(8), /proc/net/route).
      *
-     * @param clientsInterface the interface of the virtual IP
+     * @param clientsInterfaces the interfaces of the virtual IP
      */
-    public static HostedNetworks read(String clientsInterface) throws IOException {
+    public static HostedNetworks read(List<String> clientsInterfaces) throws IOException {
         List<Route> routes = Files.readAllLines(Path.of("/proc/thread-self/net/route")).stream()
                 .skip(1)
                 .map(HostedNetworks::parse)
@@ -56,7 +56,7 @@ public record HostedNetworks(List<Subnet> subnets) {
                 .collect(Collectors.toSet());
         return new HostedNetworks(routes.stream()
                 .filter(route -> !route.interfaceName().equals("*")) // Blackhole and unreachable routes.
-                .filter(route -> !route.interfaceName().equals(clientsInterface))
+                .filter(route -> !clientsInterfaces.contains(route.interfaceName()))
                 .filter(route -> !uplinks.contains(route.interfaceName()))
                 .map(Route::destination)
                 .toList());

@@ -54,11 +54,12 @@ public final class TcpConnections {
 
     private TcpConnections() {}
 
-    /** Returns the established connections to a local address on any of the given ports (proc_net(5), tcp). */
-    public static List<Connection> established(Inet4Address local, Set<Integer> ports) throws IOException {
+    /** Returns the established connections to any of the local addresses on any of the given ports (proc_net(5), tcp). */
+    public static List<Connection> established(List<Inet4Address> local, Set<Integer> ports) throws IOException {
         return established(
                 Path.of("/proc/thread-self"),
-                connection -> connection.local().getAddress().equals(local)
+                connection -> connection.local().getAddress() instanceof Inet4Address address
+                        && local.contains(address)
                         && ports.contains(connection.local().getPort()));
     }
 

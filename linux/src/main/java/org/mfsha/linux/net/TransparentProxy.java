@@ -16,6 +16,7 @@ import java.nio.ByteOrder;
 import java.nio.channels.NetworkChannel;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
+import java.util.List;
 import java.util.Optional;
 import org.mfsha.linux.Errno;
 import org.mfsha.linux.LinuxException;
@@ -70,9 +71,10 @@ public final class TransparentProxy implements AutoCloseable {
      * Starts to intercept connections. They wait in the listener's backlog until they are accepted.
      *
      * @param server an IPv4 address and port; the address need not be assigned yet
+     * @param addresses all addresses at which clients reach the server; upstream connections always use {@code server}
      * @throws IOException if the kernel refuses any step; nothing is intercepted then
      */
-    public static TransparentProxy open(InetSocketAddress server) throws IOException {
+    public static TransparentProxy open(InetSocketAddress server, List<Inet4Address> addresses) throws IOException {
         var proxy = new TransparentProxy(server, ServerSocketChannel.open(StandardProtocolFamily.INET));
         try {
             setOption(proxy.listener, SOL_IP, IP_TRANSPARENT, 1);
@@ -86,7 +88,7 @@ public final class TransparentProxy implements AutoCloseable {
                     "could not add the recovery proxy's route", route(RTM_NEWROUTE, CREATE_EXCLUSIVE_ACK, server));
             changeRouting(
                     "could not add the recovery proxy's routing rule", rule(RTM_NEWRULE, CREATE_EXCLUSIVE_ACK, server));
-            Nft.apply(table(server, proxy.listener.socket().getLocalPort()));
+            Nft.apply(table(server, addresses, proxy.listener.socket().getLocalPort()));
             return proxy;
         } catch (IOException e) {
             try {
@@ -101,7 +103,8 @@ public final class TransparentProxy implements AutoCloseable {
     /** Fails if this host lacks the socket option or the nftables expression for the interception. Changes nothing. */
     public static void check() throws IOException {
         warmUp();
-        Nft.check(table(new InetSocketAddress(Inet4Address.ofLiteral("0.0.0.0"), 1), 1));
+        Inet4Address any = Inet4Address.ofLiteral("0.0.0.0");
+        Nft.check(table(new InetSocketAddress(any, 1), List.of(any), 1));
     }
 
     /** Links the native call that {@link #open} needs, which takes tens of milliseconds the first time. */
@@ -198,7 +201,7 @@ public final class TransparentProxy implements AutoCloseable {
      * Returns the nft script for the proxy's table. The second rule keeps upstream packets, which carry client source
      * addresses, on this host when the server's address moves away.
      */
-    private static String table(InetSocketAddress server, int listenerPort) {
+    private static String table(InetSocketAddress server, List<Inet4Address> addresses, int listenerPort) {
         return """
                 add table %1$s
                 add chain %1$s intercept { type filter hook prerouting priority -150; policy accept; }
@@ -207,7 +210,7 @@ public final class TransparentProxy implements AutoCloseable {
                 add rule %1$s confine %2$s tcp sport %3$s oifname != lo drop
                 """.formatted(
                         tableName(server),
-                        "ip daddr " + server.getAddress().getHostAddress() + " tcp dport " + server.getPort(),
+                        "ip daddr " + Firewall.anyOf(addresses) + " tcp dport " + server.getPort(),
                         FIRST_PORT + "-" + LAST_PORT,
                         Integer.toString(listenerPort));
     }

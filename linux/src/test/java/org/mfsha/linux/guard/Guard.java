@@ -42,6 +42,17 @@ final class Guard implements AutoCloseable {
         return startWith(List.of("--node-address", nodeAddress), network, command);
     }
 
+    /** Starts a guard with further pairs of --interface and --address after the usual one. */
+    static Guard startWithMoreAddresses(Network network, List<String> more, List<String> command) throws Exception {
+        List<String> all = new ArrayList<>(
+                List.of(binary().toString(), "--interface", "e0", "--address", Network.VIRTUAL_IP + "/24"));
+        all.addAll(more);
+        all.add("--");
+        all.addAll(command);
+        return new Guard(network.start(
+                new ProcessBuilder(Network.in(network.server(), all)).redirectError(ProcessBuilder.Redirect.DISCARD)));
+    }
+
     /** Starts a guard that leaves the virtual IP to an external failover manager. */
     static Guard startWithFailoverManager(Network network, List<String> command) throws Exception {
         return startWith(List.of("--external-address", "--node-address", "10.0.0.1"), network, command);

@@ -2,6 +2,7 @@ package org.mfsha.linux.guard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.mfsha.linux.Await;
@@ -61,6 +62,29 @@ class GuardAddressTest extends GuardFixture {
     private void assertVirtualIpIsListedAfter(String nodeAddress) throws Exception {
         assertThat(network.ip(network.server(), "-o", "-4", "addr", "show", "dev", "e0"))
                 .containsSubsequence(nodeAddress + "/", Network.VIRTUAL_IP + "/");
+    }
+
+    @Test
+    void addsRestoresAndFencesAllVirtualIpsTogetherDespiteMissingInterface() throws Exception {
+        List<String> more = List.of(
+                "--interface",
+                "missing0",
+                "--address",
+                "10.1.0.100/24",
+                "--interface",
+                "lo",
+                "--address",
+                "10.2.0.100/32");
+        try (Guard guard = Guard.startWithMoreAddresses(network, more, SLEEP)) {
+            guard.serve(SHORT_LEASE_MILLIS);
+            network.ip(network.server(), "addr", "del", "10.2.0.100/32", "dev", "lo");
+            assertThat(guard.nextEvent()).isEqualTo("address-restored");
+            assertThat(network.hasAddress(network.server(), "10.2.0.100")).isTrue();
+
+            assertThat(guard.nextEvent()).startsWith("suspended lease ");
+            assertThat(hasVirtualIp()).isFalse();
+            assertThat(network.hasAddress(network.server(), "10.2.0.100")).isFalse();
+        }
     }
 
     @Test

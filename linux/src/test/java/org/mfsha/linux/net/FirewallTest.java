@@ -32,7 +32,7 @@ class FirewallTest extends ConnectionFixture {
 
     @Test
     void suppressCloseRuleHidesServerCloseFromClient() throws Exception {
-        firewall = onServer(() -> Firewall.open(virtualIp, PORTS));
+        firewall = onServer(() -> Firewall.open(List.of(virtualIp), PORTS));
         onServer(() -> {
             firewall.apply(EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE));
             return true;
@@ -51,7 +51,7 @@ class FirewallTest extends ConnectionFixture {
 
     @Test
     void detectsFlushedRulesetAndReinstallsRules() throws Exception {
-        firewall = onServer(() -> Firewall.open(virtualIp, PORTS));
+        firewall = onServer(() -> Firewall.open(List.of(virtualIp), PORTS));
         assertThat(onServer(firewall::isInstalled)).isTrue();
 
         Network.run(
@@ -69,7 +69,7 @@ class FirewallTest extends ConnectionFixture {
 
     @Test
     void blockedClientDataArrivesAfterRuleIsRemoved() throws Exception {
-        firewall = onServer(() -> Firewall.open(virtualIp, PORTS));
+        firewall = onServer(() -> Firewall.open(List.of(virtualIp), PORTS));
         onServer(() -> {
             firewall.apply(EnumSet.of(Firewall.Rule.BLOCK_INCOMING));
             return true;
@@ -86,7 +86,7 @@ class FirewallTest extends ConnectionFixture {
 
     @Test
     void blockIncomingRuleExpiresIfAgentNeverRemovesIt() throws Exception {
-        firewall = onServer(() -> Firewall.open(virtualIp, PORTS));
+        firewall = onServer(() -> Firewall.open(List.of(virtualIp), PORTS));
         onServer(() -> {
             firewall.apply(EnumSet.of(Firewall.Rule.BLOCK_INCOMING));
             return true;
@@ -99,7 +99,7 @@ class FirewallTest extends ConnectionFixture {
 
     @Test
     void orphanedConnectionIsResetByTickleOnlyAfterClientsAreUnblocked() throws Exception {
-        firewall = onServer(() -> Firewall.open(virtualIp, PORTS));
+        firewall = onServer(() -> Firewall.open(List.of(virtualIp), PORTS));
         onServer(() -> {
             firewall.resetOrphaned(Set.of(peer()));
             firewall.suppressResetsTo(Set.of(peer()));
@@ -124,11 +124,11 @@ class FirewallTest extends ConnectionFixture {
 
     @Test
     void firewallForAnotherVirtualIpDoesNotAffectExistingRules() throws Exception {
-        firewall = onServer(() -> Firewall.open(virtualIp, PORTS));
+        firewall = onServer(() -> Firewall.open(List.of(virtualIp), PORTS));
         onServer(() -> {
             firewall.apply(EnumSet.of(Firewall.Rule.BLOCK_INCOMING));
             Inet4Address another = (Inet4Address) InetAddress.getByName("10.0.0.101");
-            try (Firewall otherFirewall = Firewall.open(another, PORTS)) {
+            try (Firewall otherFirewall = Firewall.open(List.of(another), PORTS)) {
                 otherFirewall.apply(EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE));
             }
             return true;
@@ -141,7 +141,7 @@ class FirewallTest extends ConnectionFixture {
     @Test
     void closingFirewallDeletesTable() throws Exception {
         onServer(() -> {
-            Firewall.open(virtualIp, PORTS).close();
+            Firewall.open(List.of(virtualIp), PORTS).close();
             return true;
         });
         assertThat(Network.run("ip", "netns", "exec", network.server(), "nft", "list", "tables"))

@@ -7,6 +7,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.mfsha.linux.Network;
@@ -16,14 +17,14 @@ class HostedConnectionsTest extends ConnectionFixture {
     @Test
     void hostedNetworksExcludeTheClientsInterfaceAndUplinks() throws Exception {
         InetAddress peer = client.getLocalAddress();
-        assertThat(onServer(() -> HostedNetworks.read("e0")).subnets()).isEmpty();
-        HostedNetworks hosted = onServer(() -> HostedNetworks.read("lo"));
+        assertThat(onServer(() -> HostedNetworks.read(List.of("e0"))).subnets()).isEmpty();
+        HostedNetworks hosted = onServer(() -> HostedNetworks.read(List.of("lo")));
         assertThat(hosted.of(peer).orElseThrow()).hasToString("10.0.0.0/24");
         assertThat(hosted.of(InetAddress.getByName("10.0.1.2"))).isEmpty();
 
         network.ip(network.server(), "route", "add", "10.9.0.0/16", "via", "10.0.0.254");
         network.ip(network.server(), "route", "add", "blackhole", "10.8.0.0/16");
-        assertThat(onServer(() -> HostedNetworks.read("lo")).subnets()).isEmpty();
+        assertThat(onServer(() -> HostedNetworks.read(List.of("lo"))).subnets()).isEmpty();
     }
 
     @Test
@@ -82,7 +83,7 @@ class HostedConnectionsTest extends ConnectionFixture {
         network.ip(network.server(), "link", "set", "e2", "up");
         network.ip(network.server(), "route", "add", Network.VIRTUAL_IP, "dev", "e1");
         onServer(() -> Files.writeString(Path.of("/proc/sys/net/ipv4/ip_forward"), "1"));
-        firewall = onServer(() -> Firewall.open(virtualIp, PORTS));
+        firewall = onServer(() -> Firewall.open(List.of(virtualIp), PORTS));
         firewall.suppressResetsTo(Set.of(peer()));
         applyHosted(hosted, rules);
     }

@@ -13,6 +13,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,7 +32,7 @@ class ReplyQueueTest extends ConnectionFixture {
     private ReplyQueue openReplyQueue(Path directory, Firewall.Ports ports) throws Exception {
         Path changelog = directory.resolve("changelog.0.mfs");
         Files.writeString(changelog, "7: 100|A()\n");
-        firewall = onServer(() -> Firewall.open(virtualIp, ports));
+        firewall = onServer(() -> Firewall.open(List.of(virtualIp), ports));
         return onServer(() -> {
             ReplyQueue queue = ReplyQueue.open(changelog, 7);
             firewall.queueReplies(Optional.of(queue));
@@ -107,7 +108,7 @@ class ReplyQueueTest extends ConnectionFixture {
 
     @Test
     void dropsRepliesWhenQueueIsRequiredButMissing() throws Exception {
-        firewall = onServer(() -> Firewall.open(virtualIp, PORTS));
+        firewall = onServer(() -> Firewall.open(List.of(virtualIp), PORTS));
         onServer(() -> {
             assertThat(firewall.dropUnqueuedReplies(true)).isTrue();
             assertThat(firewall.dropUnqueuedReplies(true)).isTrue(); // Returns true until the setting is applied.

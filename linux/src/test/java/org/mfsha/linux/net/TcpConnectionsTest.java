@@ -7,6 +7,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.StandardProtocolFamily;
 import java.nio.channels.ServerSocketChannel;
+import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -14,9 +15,9 @@ import org.junit.jupiter.api.Test;
 class TcpConnectionsTest extends ConnectionFixture {
     @Test
     void listsEstablishedConnectionsOnGivenPorts() throws Exception {
-        assertThat(onServer(() -> TcpConnections.established(virtualIp, Set.of(PORT))))
+        assertThat(onServer(() -> TcpConnections.established(List.of(virtualIp), Set.of(PORT))))
                 .containsExactly(new TcpConnections.Connection(new InetSocketAddress(virtualIp, PORT), peer()));
-        assertThat(onServer(() -> TcpConnections.established(virtualIp, Set.of(9420))))
+        assertThat(onServer(() -> TcpConnections.established(List.of(virtualIp), Set.of(9420))))
                 .isEmpty();
     }
 

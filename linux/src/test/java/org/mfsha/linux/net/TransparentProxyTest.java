@@ -42,7 +42,7 @@ final class TransparentProxyTest {
     @BeforeEach
     void intercept() throws Exception {
         network = closeAfterTest(new Network());
-        proxy = onServer(() -> TransparentProxy.open(SERVER));
+        proxy = onServer(() -> TransparentProxy.open(SERVER, List.of(VIRTUAL_IP)));
         closeAfterTest(proxy.listener());
         network.ip(network.server(), "addr", "add", Network.VIRTUAL_IP + "/24", "dev", "e0");
         server = closeAfterTest(onServer(() -> ServerSocketChannel.open(StandardProtocolFamily.INET)
@@ -92,7 +92,7 @@ final class TransparentProxyTest {
     @Test
     void clientSeesOnlyTheCloseThatIsMadeVisible() throws Exception {
         onServer(() -> {
-            Firewall.open(VIRTUAL_IP, new Firewall.Ports(9419, 9420, 9421))
+            Firewall.open(List.of(VIRTUAL_IP), new Firewall.Ports(9419, 9420, 9421))
                     .apply(EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE));
             return true;
         });
@@ -126,7 +126,7 @@ final class TransparentProxyTest {
     @Test
     void replacesTheRulesOfADeadProcessAndLeavesNothingBehind() throws Exception {
         proxy.listener().close();
-        proxy = onServer(() -> TransparentProxy.open(SERVER));
+        proxy = onServer(() -> TransparentProxy.open(SERVER, List.of(VIRTUAL_IP)));
         connect(network.client());
         accept();
 

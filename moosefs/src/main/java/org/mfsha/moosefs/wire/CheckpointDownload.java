@@ -39,8 +39,10 @@ public final class CheckpointDownload {
     private final PacketChannel channel;
     private final Path directory;
     private final Duration stepTimeout;
+    private final DownloadLimit limit;
 
-    private CheckpointDownload(PacketChannel channel, Path directory, Duration stepTimeout) {
+    private CheckpointDownload(PacketChannel channel, Path directory, Duration stepTimeout, DownloadLimit limit) {
+        this.limit = limit;
         this.channel = channel;
         this.directory = directory;
         this.stepTimeout = stepTimeout;
@@ -72,18 +74,23 @@ public final class CheckpointDownload {
      *     directory
      */
     public static Result into(Path directory, InetSocketAddress master, Duration stepTimeout) throws IOException {
-        return into(directory, master, stepTimeout, _ -> {});
+        return into(directory, master, stepTimeout, DownloadLimit.none(), _ -> {});
     }
 
     /**
-     * Like {@link #into(Path, InetSocketAddress, Duration)}, but also reports the size of the checkpoint.
+     * Like {@link #into(Path, InetSocketAddress, Duration)}, but limits the rate and reports the size of the checkpoint.
      *
      * @param sizeListener receives the size in bytes before the transfer starts
      */
-    public static Result into(Path directory, InetSocketAddress master, Duration stepTimeout, LongConsumer sizeListener)
+    public static Result into(
+            Path directory,
+            InetSocketAddress master,
+            Duration stepTimeout,
+            DownloadLimit limit,
+            LongConsumer sizeListener)
             throws IOException {
         try (PacketChannel channel = PacketChannel.connect(master, stepTimeout, MetaloggerClient.MAX_PAYLOAD_BYTES)) {
-            return new CheckpointDownload(channel, directory, stepTimeout).run(sizeListener);
+            return new CheckpointDownload(channel, directory, stepTimeout, limit).run(sizeListener);
         }
     }
 
@@ -106,7 +113,8 @@ public final class CheckpointDownload {
      */
     public static Optional<CheckpointInfo> probe(InetSocketAddress master, Duration stepTimeout) throws IOException {
         try (PacketChannel channel = PacketChannel.connect(master, stepTimeout, MetaloggerClient.MAX_PAYLOAD_BYTES)) {
-            CheckpointDownload download = new CheckpointDownload(channel, Path.of(""), stepTimeout);
+            CheckpointDownload download =
+                    new CheckpointDownload(channel, Path.of(""), stepTimeout, DownloadLimit.none());
             long size = download.start(CHECKPOINT);
             if (size < HEADER_BYTES) {
                 return Optional.empty();
@@ -127,10 +135,10 @@ public final class CheckpointDownload {
      *
      * @throws IOException if the master has no checkpoint, or for the same reasons as {@link #into}
      */
-    public static MetadataFile checkpointInto(Path directory, InetSocketAddress master, Duration stepTimeout)
-            throws IOException {
+    public static MetadataFile checkpointInto(
+            Path directory, InetSocketAddress master, Duration stepTimeout, DownloadLimit limit) throws IOException {
         try (PacketChannel channel = PacketChannel.connect(master, stepTimeout, MetaloggerClient.MAX_PAYLOAD_BYTES)) {
-            return new CheckpointDownload(channel, directory, stepTimeout).downloadCheckpointOnly();
+            return new CheckpointDownload(channel, directory, stepTimeout, limit).downloadCheckpointOnly();
         }
     }
 
@@ -206,7 +214,7 @@ public final class CheckpointDownload {
         try (FileChannel out = FileChannel.open(
                 part, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
             for (long offset = 0; offset < size; ) {
-                int length = (int) Math.min(BLOCK_BYTES, size - offset);
+                int length = limit.acquire((int) Math.min(BLOCK_BYTES, size - offset));
                 ByteBuffer block = block(offset, length);
                 while (block.hasRemaining()) {
                     out.write(block);

@@ -125,7 +125,8 @@ class CheckpointDownloadTest {
             FakeMaster.writePacket(out, Packet.DOWNLOAD_INFO, new byte[] {(byte) 0xff});
             Thread.sleep(LONG_TIMEOUT);
         })) {
-            assertThatThrownBy(() -> CheckpointDownload.checkpointInto(directory, master.address(), LONG_TIMEOUT))
+            assertThatThrownBy(() -> CheckpointDownload.checkpointInto(
+                            directory, master.address(), LONG_TIMEOUT, DownloadLimit.none()))
                     .hasMessageContaining("has no metadata file to download");
         }
     }

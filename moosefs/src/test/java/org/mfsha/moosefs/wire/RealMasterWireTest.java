@@ -138,7 +138,8 @@ class RealMasterWireTest {
             master.stop();
             master.start();
             Path target = Files.createDirectory(directory.resolve("target"));
-            MetadataFile checkpoint = CheckpointDownload.checkpointInto(target, master.metaloggers(), LONG_TIMEOUT);
+            MetadataFile checkpoint =
+                    CheckpointDownload.checkpointInto(target, master.metaloggers(), LONG_TIMEOUT, DownloadLimit.none());
             assertThat(CheckpointDownload.probe(master.metaloggers(), LONG_TIMEOUT))
                     .contains(new CheckpointDownload.CheckpointInfo(
                             checkpoint.version(), checkpoint.metadataId(), checkpoint.sizeBytes()));

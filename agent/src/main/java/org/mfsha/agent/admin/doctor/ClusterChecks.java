@@ -66,8 +66,8 @@ public final class ClusterChecks {
 
     private void compareCandidates(ClusterConfig cluster, List<Check> checks) {
         Map<String, NodeFiles> filesByNode = new LinkedHashMap<>();
-        for (Node candidate : cluster.candidates()) {
-            if (!isReachable(candidate)) {
+        for (Node candidate : cluster.nodes()) {
+            if (!candidate.kind().hasReplica() || !isReachable(candidate)) {
                 continue; // The agent's status already reports unreachable nodes.
             }
             try {

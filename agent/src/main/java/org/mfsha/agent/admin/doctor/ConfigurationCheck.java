@@ -19,7 +19,7 @@ public record ConfigurationCheck(List<ConfigProblem> problems, String electionSu
     /** Creates the check for a configuration that was read without errors. */
     static ConfigurationCheck of(Config config) {
         ClusterConfig cluster = config.cluster();
-        int voters = cluster.nodes().size();
+        int voters = cluster.voters().size();
         String electionSummary = cluster.isExternal()
                 ? "external election"
                 : voters + " voters, " + (voters - cluster.quorumSize()) + " may fail";

@@ -39,7 +39,11 @@ record ContainerExportsCheck(Path file, List<String> entries, List<Inet4Address>
     static Optional<Check> of(Config config, VirtualIpConfig virtualIp) throws IOException {
         var master = new InetSocketAddress(
                 virtualIp.address(), config.master().ports().clients());
-        List<Mount> mounts = mounts(HostedNetworks.read(virtualIp.interfaceName()), master);
+        List<Mount> mounts = mounts(
+                HostedNetworks.read(config.virtualIps().stream()
+                        .map(VirtualIpConfig::interfaceName)
+                        .toList()),
+                master);
         if (mounts.isEmpty()) {
             return Optional.empty();
         }

@@ -17,12 +17,12 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Node;
-import org.mfsha.agent.config.NodeKind;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.master.InstallationFiles;
 import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.master.MasterProgram;
 import org.mfsha.agent.master.MemoryRequirement;
+import org.mfsha.core.NodeKind;
 import org.mfsha.linux.net.Listeners;
 import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.moosefs.config.MasterConfigFile;
@@ -72,14 +72,16 @@ public final class HostChecks {
         Node self = config.cluster().self();
         checks.add(ConfigurationCheck.of(config));
         checks.add(KeyCheck.of(config.local().keyFile()));
-        if (self.kind() == NodeKind.CANDIDATE) {
+        if (self.kind().hasReplica()) {
             collectCandidateChecks();
         }
         tryCheck("voter state", () -> VoterStateCheck.of(config.local().dataPath()));
         if (!agentState.isRunning()) {
             tryCheck("ports", this::ports);
         }
-        Optional<Inet4Address> virtualIp = config.virtualIp().map(VirtualIpConfig::address);
+        // The virtual IP of a remote standby is not in use, and need not be that of the leader.
+        Optional<VirtualIpConfig> inUse = config.virtualIp().filter(_ -> self.kind() != NodeKind.REMOTE);
+        Optional<Inet4Address> virtualIp = inUse.map(VirtualIpConfig::address);
         if (UnitsCheck.instanceName(config.source().file()).isEmpty()) {
             virtualIp.ifPresent(address -> checks.add(
                     new NameResolutionCheck(resolver.resolve(NameResolutionCheck.DEFAULT_MASTER_HOST), address)));
@@ -99,7 +101,7 @@ public final class HostChecks {
             if (Files.exists(cfg)) {
                 tryCheck(
                         cfg.toString(),
-                        () -> ChunkserverConfigCheck.of(cfg, MasterConfigFile.read(cfg), resolver, config.virtualIp()));
+                        () -> ChunkserverConfigCheck.of(cfg, MasterConfigFile.read(cfg), resolver, inUse));
             }
         }
     }
@@ -117,9 +119,8 @@ public final class HostChecks {
                 "mfsmaster",
                 () -> VersionsCheck.ofHost(
                         self, MasterProgram.version(config.master().program())));
-        config.virtualIp()
-                .map(VirtualIpConfig::address)
-                .ifPresent(virtualIp -> tryCheck("network configuration", () -> BootAddressCheck.of(ROOT, virtualIp)));
+        config.virtualIpAddresses()
+                .forEach(virtualIp -> tryCheck("network configuration", () -> BootAddressCheck.of(ROOT, virtualIp)));
         checkOldestClient();
         tryCheck("disk", this::disk);
         checks.add(EmergencySavesCheck.of(ROOT, cfg));
@@ -190,7 +191,7 @@ public final class HostChecks {
     }
 
     private Check ports() throws IOException {
-        boolean candidate = config.cluster().self().kind() == NodeKind.CANDIDATE;
+        boolean candidate = config.cluster().self().kind().hasReplica();
         int agentPort = config.cluster().agentPort();
         Set<Integer> ports = new TreeSet<>(Set.of(agentPort));
         if (candidate) {
@@ -241,8 +242,7 @@ public final class HostChecks {
     /** Adds the check only if it finds stranded peers, because most hosts have no unmanaged mfsmaster. */
     private void checkStrandedPeers() {
         try {
-            StrandedPeersCheck check = StrandedPeersCheck.of(
-                    config.master().ports(), config.virtualIp().orElseThrow().address());
+            StrandedPeersCheck check = StrandedPeersCheck.of(config.master().ports(), config.virtualIpAddresses());
             if (!check.peers().isEmpty()) {
                 checks.add(check);
             }

@@ -42,12 +42,12 @@ public record NodeFiles(String node, String version, Map<SettingsFile, String> t
         return Optional.ofNullable(texts.get(file));
     }
 
-    /** Converts this record to the result of {@link Api#SETTINGS}. */
-    public Api.MasterSettings toSettings() {
+    /** Converts this record and the node's list of candidates to the result of {@link Api#SETTINGS}. */
+    public Api.MasterSettings toSettings(List<String> candidates) {
         List<Api.NamedText> files = texts.entrySet().stream()
                 .map(entry -> new Api.NamedText(entry.getKey().defaultName(), entry.getValue()))
                 .toList();
-        return new Api.MasterSettings(node, version, files);
+        return new Api.MasterSettings(node, version, files, candidates);
     }
 
     /** Reverses {@link #toSettings}. Files that this version of mfsha does not know are ignored. */

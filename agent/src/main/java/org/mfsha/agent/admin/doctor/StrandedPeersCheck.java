@@ -25,15 +25,17 @@ public record StrandedPeersCheck(List<String> peers, Inet4Address virtualIp) imp
     }
 
     /** Reads this host's TCP connections. A peer that is disconnected at this moment is not found. */
-    public static StrandedPeersCheck of(MasterPorts ports, Inet4Address virtualIp) throws IOException {
-        return of(TcpConnections.established(Path.of("/proc/thread-self"), _ -> true), ports, virtualIp);
+    public static StrandedPeersCheck of(MasterPorts ports, List<Inet4Address> virtualIps) throws IOException {
+        return of(TcpConnections.established(Path.of("/proc/thread-self"), _ -> true), ports, virtualIps);
     }
 
-    static StrandedPeersCheck of(List<Connection> connections, MasterPorts ports, Inet4Address virtualIp) {
+    static StrandedPeersCheck of(List<Connection> connections, MasterPorts ports, List<Inet4Address> virtualIps) {
         Map<Integer, String> kinds = Map.of(ports.clients(), "client", ports.chunkservers(), "chunkserver");
         Map<String, Long> counts = connections.stream()
                 .filter(connection -> kinds.containsKey(connection.local().getPort())
-                        && !connection.local().getAddress().equals(virtualIp))
+                        && virtualIps.stream()
+                                .limit(connection.local().getPort() == ports.clients() ? virtualIps.size() : 1)
+                                .noneMatch(connection.local().getAddress()::equals))
                 .collect(Collectors.groupingBy(
                         connection -> kinds.get(connection.local().getPort()) + " "
                                 + connection.remote().getAddress().getHostAddress() + " connects to "
@@ -44,7 +46,7 @@ public record StrandedPeersCheck(List<String> peers, Inet4Address virtualIp) imp
                 counts.entrySet().stream()
                         .map(peer -> peer.getKey() + (peer.getValue() > 1 ? " (" + peer.getValue() + " times)" : ""))
                         .toList(),
-                virtualIp);
+                virtualIps.getFirst());
     }
 
     @Override

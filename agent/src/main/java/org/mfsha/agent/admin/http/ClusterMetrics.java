@@ -20,7 +20,7 @@ final class ClusterMetrics {
     static final List<Metric> ALL = List.of(
             gauges(
                     "mfsha_info",
-                    "Always 1. The labels contain the node name, the node kind (candidate or witness) and the mfsha version.",
+                    "Always 1. The labels contain the node name, the node kind (candidate, witness or remote) and the mfsha version.",
                     snapshot -> List.of(Sample.of(1)
                             .withLabel("node", snapshot.status().node())
                             .withLabel("kind", snapshot.self().kind())

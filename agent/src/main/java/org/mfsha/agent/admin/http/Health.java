@@ -1,5 +1,6 @@
 package org.mfsha.agent.admin.http;
 
+import java.util.List;
 import java.util.Optional;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.Status;
@@ -56,7 +57,7 @@ final class Health {
     static Result standby(Snapshot snapshot, Optional<Long> maxLag) {
         NodeStatus self = snapshot.self();
         if (!self.kind().equals(CANDIDATE)) {
-            return Result.fail(self.name() + " is a witness");
+            return Result.fail(self.name() + (self.isRemote() ? " is a remote standby" : " is a witness"));
         }
         if (snapshot.isLeader()) {
             return Result.fail(self.name() + " is the leader");
@@ -82,26 +83,45 @@ final class Health {
     /** Checks that this node is a witness and can reach a quorum. */
     static Result witness(Snapshot snapshot) {
         NodeStatus self = snapshot.self();
-        if (self.kind().equals(CANDIDATE)) {
-            return Result.fail(self.name() + " is a candidate");
+        if (self.kind().equals(CANDIDATE) || self.isRemote()) {
+            return Result.fail(self.name() + (self.isRemote() ? " is a remote standby" : " is a candidate"));
         }
-        int nodes = snapshot.status().nodes().size();
-        long reachable =
-                snapshot.status().nodes().stream().filter(NodeStatus::reachable).count();
+        if (self.role().equals("superseded")) {
+            return Result.fail(self.name() + " belongs to a cluster that was superseded");
+        }
+        List<NodeStatus> voters = snapshot.status().nodes().stream()
+                .filter(node -> !node.isRemote())
+                .toList();
+        int nodes = voters.size();
+        long reachable = voters.stream().filter(NodeStatus::reachable).count();
         return new Result(
                 reachable > nodes / 2,
                 self.name() + " is a witness and can reach " + reachable + " of " + nodes + " nodes");
     }
 
-    /** Checks that this node can persist votes and is fulfilling its role as leader, hot standby or witness. */
+    /** Checks that this node can persist votes and is fulfilling its role as leader, hot standby, witness or remote standby. */
     static Result ready(Snapshot snapshot, Optional<Long> maxLag) {
         if (snapshot.diskProblem().isPresent()) {
             return Result.fail(snapshot.diskProblem().get());
+        }
+        if (snapshot.self().isRemote()) {
+            return remote(snapshot.self(), maxLag);
         }
         if (!snapshot.self().kind().equals(CANDIDATE)) {
             return witness(snapshot);
         }
         return snapshot.isLeader() ? leader(snapshot) : standby(snapshot, maxLag);
+    }
+
+    private static Result remote(NodeStatus self, Optional<Long> maxLag) {
+        if (self.notReadyReason().isPresent() || self.lagEntries().isEmpty()) {
+            return Result.fail(self.name() + " is not replicating: "
+                    + self.notReadyReason().orElse("no leader is reachable"));
+        }
+        long lag = self.lagEntries().get();
+        return new Result(
+                lag <= maxLag.orElse(lag),
+                self.name() + " is a remote standby with a lag of " + lag + " changelog entries");
     }
 
     /** Checks that the agent's core thread is running, regardless of the state of the cluster. */

@@ -107,7 +107,7 @@ public final class WebServer implements AutoCloseable {
                 .flatMap(node -> node.addresses().all().stream())
                 .map(this::origin)
                 .collect(Collectors.toCollection(HashSet::new));
-        config.virtualIp().ifPresent(virtualIp -> origins.add(origin(virtualIp.address())));
+        config.virtualIps().forEach(virtualIp -> origins.add(origin(virtualIp.address())));
         return new Routes(
                 snapshots,
                 new Overview(statusHistory, config.timing().leaseMillis(), agents),

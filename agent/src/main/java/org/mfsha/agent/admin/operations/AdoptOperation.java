@@ -133,6 +133,7 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
     private void requireEveryNode() throws OperationException {
         List<String> missing = cluster.peers().stream()
                 .map(Node::name)
+                .filter(cluster::isVoter)
                 .filter(name -> peers.of(new NodeId(name))
                         .filter(PeerTable.LastSeen::isReachable)
                         .isEmpty())
@@ -146,9 +147,7 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
     /** Fails with a list of the clients and chunkservers that the adoption would disconnect, if there are any. */
     private void requireNoStrandedPeers() throws OperationException {
         try {
-            List<Finding> findings = StrandedPeersCheck.of(
-                            config.master().ports(),
-                            config.virtualIp().orElseThrow().address())
+            List<Finding> findings = StrandedPeersCheck.of(config.master().ports(), config.virtualIpAddresses())
                     .findings();
             if (!findings.isEmpty()) {
                 throw new OperationException("could not adopt mfsmaster: "

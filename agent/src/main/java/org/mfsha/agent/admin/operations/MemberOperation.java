@@ -18,10 +18,11 @@ import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.config.Addresses;
+import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.Node;
-import org.mfsha.agent.config.NodeKind;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.protocol.Event;
 
@@ -66,6 +67,7 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
     public String run(Api.MemberChange request, Caller caller) throws OperationException {
         return switch (request) {
             case Api.AddMember add -> addOrUpdate(node(add), add.dryRun(), caller::progress);
+            case Api.PreferMember(String name, boolean dryRun) -> prefer(member(name), dryRun, caller::progress);
             case Api.RemoveMember(String name, boolean dryRun) -> remove(member(name), dryRun, caller::progress);
         };
     }
@@ -75,6 +77,16 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
                 .node(name)
                 .orElseThrow(() -> new OperationException(
                         "unknown node " + name + "; the cluster nodes are " + names(nodes().stream())));
+    }
+
+    private String prefer(Node node, boolean dryRun, Consumer<String> progress) throws OperationException {
+        if (node.kind() != NodeKind.CANDIDATE) {
+            throw new OperationException(node.name() + " is not a candidate; the candidates are "
+                    + names(members.cluster().candidates().stream()));
+        }
+        List<Node> after =
+                Stream.concat(Stream.of(node), nodes().stream()).distinct().toList();
+        return changeMembership(after, node.name(), "the preferred candidate", dryRun, progress);
     }
 
     private String addOrUpdate(Node node, boolean dryRun, Consumer<String> progress) throws OperationException {
@@ -89,13 +101,13 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
             if (samePrimaryAddress && existing.get().kind() == node.kind()) {
                 return changeAddresses(existing.get(), node, dryRun, progress);
             }
-            if (samePrimaryAddress && existing.get().kind() == NodeKind.WITNESS) {
-                throw new OperationException(
-                        name
-                                + " is a witness: to change its addresses, also specify --witness; to make it a candidate, remove it first");
+            if (samePrimaryAddress && existing.get().kind() != NodeKind.CANDIDATE) {
+                String kind = existing.get().kind().label();
+                throw new OperationException(name + " is a " + kind + " node: to change its addresses, also specify --"
+                        + kind + "; to change its kind, remove it first");
             }
             throw new OperationException(name + " is already a member of the cluster, as the "
-                    + existing.get().kind().name().toLowerCase(java.util.Locale.ROOT) + " " + existing.get()
+                    + existing.get().kind().label() + " " + existing.get()
                     + ": remove that node first, or choose another name");
         }
         return add(node, dryRun, progress);
@@ -103,10 +115,7 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
 
     private static Node node(Api.AddMember request) throws OperationException {
         try {
-            return new Node(
-                    request.node(),
-                    Addresses.parse(request.addresses()),
-                    request.witness() ? NodeKind.WITNESS : NodeKind.CANDIDATE);
+            return new Node(request.node(), Addresses.parse(request.addresses()), request.kind());
         } catch (IllegalArgumentException e) {
             throw new OperationException(request.node() + ": " + e.getMessage());
         }
@@ -135,10 +144,7 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
 
     /** Rejects addresses that would make the configuration invalid, so that no agent could restart. */
     private void validateAddresses(Node node) throws OperationException {
-        if (members.config()
-                .virtualIp()
-                .filter(virtualIp -> node.hasAddress(virtualIp.address()))
-                .isPresent()) {
+        if (members.config().virtualIpAddresses().stream().anyMatch(node::hasAddress)) {
             throw new OperationException("the virtual IP cannot be used as a node's address");
         }
         for (Node other : nodes()) {
@@ -155,12 +161,13 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
 
     private String add(Node node, boolean dryRun, Consumer<String> progress) throws OperationException {
         validateAddresses(node);
+        SupersededNames.requireUnused(members.config(), node.name());
         requireReady(node);
         List<Node> after = Stream.concat(nodes().stream(), Stream.of(node))
                 .sorted(Comparator.comparing(Node::kind))
                 .toList();
-        String next = node.kind() == NodeKind.CANDIDATE && !dryRun
-                ? "; it is now copying the metadata, and `mfsha status` shows when it is a hot standby"
+        String next = node.kind().hasReplica() && !dryRun
+                ? "; it is now copying the metadata, and `mfsha status` shows when it is ready"
                 : "";
         return changeMembership(after, node.name(), "added", dryRun, progress) + next;
     }
@@ -173,17 +180,28 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
             String host = Addresses.format(node.addresses().primary());
             throw new OperationException(
                     "no heartbeat received from " + node + ". Set up that host as a node and start its agent first:\n"
-                            + "  mfsha invite --for " + node + (node.kind() == NodeKind.WITNESS ? " --witness" : "")
+                            + "  mfsha invite --for " + node
+                            + (node.kind() == NodeKind.CANDIDATE
+                                    ? ""
+                                    : " --" + node.kind().label())
                             + " | ssh root@" + host + " mfsha join\n"
                             + "  ssh root@" + host + " systemctl enable --now mfsha\n"
                             + "Then run this command again");
         }
-        boolean witness = status.get().role().equals(Role.WITNESS.label());
-        if (!peerFilter.hasMatchingSettings(id) || witness != (node.kind() == NodeKind.WITNESS)) {
+        String role = status.get().role();
+        if (role.equals(Role.SUPERSEDED.label())) {
+            throw new OperationException(
+                    node.name()
+                            + " belongs to a cluster that was superseded: move its DATA_PATH out of the way, and set it up again under a new name");
+        }
+        NodeKind kind = role.equals(Role.WITNESS.label())
+                ? NodeKind.WITNESS
+                : role.equals(Role.REMOTE.label()) ? NodeKind.REMOTE : NodeKind.CANDIDATE;
+        if (!peerFilter.hasMatchingSettings(node) || kind != node.kind()) {
             throw new OperationException(
                     node.name() + " is running, but its configuration does not match: its mfsha.cfg must list "
                             + names(nodes().stream())
-                            + " and itself, as a " + (node.kind() == NodeKind.WITNESS ? "witness" : "candidate")
+                            + " and itself, in " + ConfigReader.keyListing(node.kind())
                             + ", and have the same LEASE_MILLIS. `mfsha invite --for " + node
                             + "` generates a matching configuration");
         }
@@ -200,10 +218,12 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
             throw new OperationException(node.name() + " is the leader: run `mfsha switchover` first, then try again");
         }
         List<Node> after = nodes().stream().filter(other -> !other.equals(node)).toList();
-        if (isReachable(node)
-                && after.size() < MIN_NODES) { // Removing an unreachable node does not reduce fault tolerance.
-            throw new OperationException("only " + names(after.stream()) + " would remain, and a cluster of "
-                    + after.size() + " nodes cannot tolerate a failure: add another node first");
+        List<Node> voters = voters(after);
+        if (node.kind().votes()
+                && isReachable(node)
+                && voters.size() < MIN_NODES) { // Removing an unreachable node does not reduce fault tolerance.
+            throw new OperationException("only " + names(voters.stream()) + " would remain, and a cluster of "
+                    + voters.size() + " nodes cannot tolerate a failure: add another node first");
         }
         boolean hot = isHot(node);
         if (hot && after.stream().noneMatch(this::isHot)) {
@@ -236,12 +256,13 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
             throw new OperationException(
                     "the node names and addresses exceed the size limit of messages between agents: use a shorter name or fewer addresses");
         }
-        int toleratedFailures = nodes.size() - (nodes.size() / 2 + 1);
+        int voters = voters(nodes).size();
+        int toleratedFailures = voters - (voters / 2 + 1);
         if (!dryRun) {
             progress.accept("proposing the new membership to the nodes");
         }
-        String outcome = names(nodes.stream()) + "; " + toleratedFailures + " of " + nodes.size()
-                + " nodes can fail without loss of quorum";
+        String outcome = names(nodes.stream()) + "; " + toleratedFailures + " of " + voters
+                + " voters can fail without loss of quorum";
         boolean changedOnline = members.wasChangedOnline();
         if (!changedOnline) { // Commit the current membership first, as the fallback if the change fails.
             propose(Members.toMemberSet(nodes()), dryRun);
@@ -281,5 +302,9 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
 
     private static String names(Stream<Node> nodes) {
         return nodes.map(Node::name).collect(Collectors.joining(", "));
+    }
+
+    private static List<Node> voters(List<Node> nodes) {
+        return nodes.stream().filter(node -> node.kind().votes()).toList();
     }
 }

@@ -54,6 +54,12 @@ public final class OperationRouter {
         forwarded.add(type, operation);
     }
 
+    /** Executes a routed operation on behalf of this agent itself. */
+    public <Q extends Record, R> R call(OperationType<Q, R> type, RoutedOperation<? super Q, R> operation, Q request)
+            throws OperationException {
+        return route(type, operation, request, Caller.LOCAL);
+    }
+
     /** Executes a local client's request on the target node, which may be this node. */
     <Q extends Record, R> R route(
             OperationType<Q, R> type, RoutedOperation<? super Q, R> operation, Q request, Caller client)

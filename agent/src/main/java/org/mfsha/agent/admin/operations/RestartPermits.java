@@ -84,12 +84,15 @@ public final class RestartPermits {
 
     private static boolean isReady(LastSeen peer) {
         String role = peer.status().role();
-        return peer.status().hot() || role.equals(Role.WITNESS.label()) || role.equals(Role.MAINTENANCE.label());
+        return peer.status().hot()
+                || role.equals(Role.WITNESS.label())
+                || role.equals(Role.REMOTE.label())
+                || role.equals(Role.MAINTENANCE.label());
     }
 
     private void requireQuorumWithout(String node) throws OperationException {
         ClusterConfig current = cluster.get();
-        var others = current.nodes().stream()
+        var others = current.voters().stream()
                 .map(Node::name)
                 .filter(name -> !name.equals(node))
                 .filter(name -> name.equals(current.self().name())
@@ -97,7 +100,7 @@ public final class RestartPermits {
                 .toList();
         if (!current.isExternal() && others.size() < current.quorumSize()) {
             throw new OperationException("the quorum depends on this node: without it, only "
-                    + String.join(", ", others) + " of the " + current.nodes().size()
+                    + String.join(", ", others) + " of the " + current.voters().size()
                     + " nodes would be reachable, but a quorum requires " + current.quorumSize());
         }
     }

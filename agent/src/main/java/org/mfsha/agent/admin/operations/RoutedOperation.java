@@ -5,8 +5,8 @@ import org.mfsha.agent.cluster.rpc.Operation;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Node;
-import org.mfsha.agent.config.NodeKind;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.NodeKind;
 
 /**
  * An operation that can be requested on any node and is executed on one specific node. {@link OperationRouter} forwards

@@ -7,6 +7,7 @@ import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Node;
 import org.mfsha.core.NodeId;
 
 /**
@@ -30,7 +31,9 @@ public final class SettingsOperation implements RoutedOperation<Api.ReadSettings
         Config local = config.get();
         try {
             return NodeFiles.readLocal(local.cluster().self().name(), local.master())
-                    .toSettings();
+                    .toSettings(local.cluster().candidates().stream()
+                            .map(Node::name)
+                            .toList());
         } catch (IOException | RuntimeException e) {
             throw new OperationException("could not read the mfsmaster settings: " + e.getMessage());
         }

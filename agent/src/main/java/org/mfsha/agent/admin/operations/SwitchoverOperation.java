@@ -1,8 +1,11 @@
 package org.mfsha.agent.admin.operations;
 
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.mfsha.agent.admin.hooks.HookService;
@@ -14,6 +17,7 @@ import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.protocol.Event;
@@ -29,6 +33,7 @@ import org.mfsha.core.protocol.Event;
  * <p>The operator's hooks run first and can veto the switchover, except during an agent shutdown.
  */
 public final class SwitchoverOperation implements RoutedOperation<Api.Switchover, String> {
+    private static final Logger LOG = System.getLogger(SwitchoverOperation.class.getName());
     private static final long SECOND_MILLIS = 1_000;
     /** The time from the start of a switchover until the new mfsmaster listens, plus a margin. */
     private static final long LEAD_TIME_MILLIS = 350;
@@ -41,6 +46,7 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
     private final CoreClient core;
     private final Optional<HookService> hooks;
     private final TakeoverHistory history;
+    private final AtomicBoolean failingBack = new AtomicBoolean();
     private final Function<String, List<Degradation>> degradations;
 
     /**
@@ -109,6 +115,27 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
                             view -> view.leading().isEmpty() && view.leader().isPresent(), OUTCOME_TIMEOUT);
         } catch (OperationException e) {
             return false;
+        }
+    }
+
+    /**
+     * Starts a switchover to a candidate with a higher priority in the background, unless the previous one is still running. The outcome is logged. As for the operator, a degraded target is refused and hooks can veto it.
+     *
+     * @param precondition checked first, in the background
+     */
+    public void failBack(NodeId target, Precondition precondition) {
+        if (failingBack.compareAndSet(false, true)) {
+            Workers.startVirtual("failback", () -> {
+                try {
+                    precondition.check();
+                    LOG.log(Level.INFO, "failback: switching over to {0}, which has a higher priority", target);
+                    switchOver(Optional.of(target), false, _ -> {});
+                } catch (OperationException e) {
+                    LOG.log(Level.WARNING, "failback to {0} did not succeed: {1}", target, e.getMessage());
+                } finally {
+                    failingBack.set(false);
+                }
+            });
         }
     }
 
@@ -230,5 +257,11 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
         } catch (IllegalArgumentException e) {
             throw new OperationException(e.getMessage());
         }
+    }
+
+    /** A further condition for a failback. */
+    public interface Precondition {
+        /** Fails with the reason why the failback must not start. */
+        void check() throws OperationException;
     }
 }

@@ -11,6 +11,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -45,19 +46,26 @@ public final class ClientPathProbe {
      * @throws IOException if a port is in use, or the leader does not connect
      */
     public static void respond(
-            InetAddress address, int clientPort, int chunkserverPort, Predicate<InetAddress> isNode, OutputStream ready)
+            InetAddress address, List<Integer> ports, Predicate<InetAddress> isNode, OutputStream ready)
             throws IOException {
-        try (ServerSocket clients = new ServerSocket(clientPort, 0, address);
-                ServerSocket chunkservers = new ServerSocket(chunkserverPort, 0, address)) {
+        List<ServerSocket> listeners = new ArrayList<>();
+        try {
+            for (int port : ports) {
+                listeners.add(new ServerSocket(port, 0, address));
+            }
             ready.write(0);
             ready.flush();
-            for (ServerSocket listener : List.of(clients, chunkservers)) {
+            for (ServerSocket listener : listeners) {
                 try (Socket socket = accept(listener, isNode)) {
                     socket.setSoTimeout((int) TIMEOUT.toMillis());
                     for (int size : List.of(1, LARGE_BYTES)) {
                         socket.getOutputStream().write(read(socket.getInputStream(), size));
                     }
                 }
+            }
+        } finally {
+            for (ServerSocket listener : listeners) {
+                listener.close();
             }
         }
     }
@@ -76,12 +84,12 @@ public final class ClientPathProbe {
     }
 
     /**
-     * Runs the leader's side of the probe, after the standby's signal. Returns the symptom and the remedy; empty if
-     * both ports work.
+     * Runs the leader's side of the probe, after the standby's signal. Returns the symptom and the remedy; empty if all ports work.
      */
-    static Optional<String> probe(InetAddress address, int clientPort, int chunkserverPort) {
-        return probe(new InetSocketAddress(address, clientPort))
-                .or(() -> probe(new InetSocketAddress(address, chunkserverPort)));
+    static Optional<String> probe(InetAddress address, List<Integer> ports) {
+        return ports.stream()
+                .flatMap(port -> probe(new InetSocketAddress(address, port)).stream())
+                .findFirst();
     }
 
     private static Optional<String> probe(InetSocketAddress target) {

@@ -35,6 +35,7 @@ import org.mfsha.agent.master.ExportAccounts;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.NodeKind;
 import org.mfsha.linux.BootClock;
 
 /**
@@ -113,15 +114,17 @@ public final class ConfigSync {
 
     /**
      * Applies this host's configuration files to the cluster.
-     *
+     * @param withoutQuorum whether to proceed even if no quorum can record the new version
      * @return a report with one line for each node
      * @throws IOException with a message that states whether anything has changed
      */
-    public String apply() throws IOException, InterruptedException {
+    public String apply(boolean withoutQuorum) throws IOException, InterruptedException {
         synchronized (applyLock) {
             ClusterConfig nodes = cluster.members().cluster();
             SharedConfig config = store.readOperatorFiles().asSuccessorOf(health.knownConfigVersion());
-            List<Node> candidates = reachableCandidates(nodes);
+            // With external election there is no quorum, and no guarantee for a node that is unreachable.
+            int quorum = withoutQuorum ? 0 : nodes.isExternal() ? 1 : nodes.quorumSize();
+            List<Node> candidates = reachableCandidates(nodes, quorum);
             validate(config, candidates);
             List<SettingsFile> changed = config.differences(store.current());
             // Install on this node last. If it is the leader and fails midway, its successor then has the files and not
@@ -133,11 +136,11 @@ public final class ConfigSync {
             }
             boolean needsRebuild = config.replaysDifferentlyFrom(store.current());
             install(config);
-            return awaitOutcome(config, changed, nodes, candidates) + (needsRebuild ? REBUILD_WARNING : "");
+            return awaitOutcome(config, changed, nodes, candidates, quorum) + (needsRebuild ? REBUILD_WARNING : "");
         }
     }
 
-    private List<Node> reachableCandidates(ClusterConfig nodes) throws IOException {
+    private List<Node> reachableCandidates(ClusterConfig nodes, int quorum) throws IOException {
         Set<String> reporting = health.current().keySet();
         for (Node peer : nodes.peers()) {
             if (!reporting.contains(peer.name())
@@ -149,18 +152,15 @@ public final class ConfigSync {
                         + " is still starting or runs an older version of mfsha; try again, or upgrade it");
             }
         }
-        if (reporting.size() < quorum(nodes)) {
-            throw new IOException("nothing was changed: only " + reporting.size() + " of "
-                    + nodes.nodes().size() + " nodes are reachable, but a quorum requires " + quorum(nodes));
+        long voters = reporting.stream().filter(nodes::isVoter).count();
+        if (voters < quorum) {
+            throw new IOException("nothing was changed: only " + voters + " of "
+                    + nodes.voters().size() + " nodes are reachable, but a quorum requires " + quorum);
         }
-        return nodes.candidates().stream()
+        return nodes.nodes().stream()
+                .filter(node -> node.kind() == NodeKind.CANDIDATE || node.equals(nodes.self()))
                 .filter(node -> reporting.contains(node.name()))
                 .toList();
-    }
-
-    /** With external election there is no quorum, and no guarantee for a node that is unreachable. */
-    private static int quorum(ClusterConfig nodes) {
-        return nodes.isExternal() ? 1 : nodes.quorumSize();
     }
 
     private void validate(SharedConfig config, List<Node> candidates) throws IOException, InterruptedException {
@@ -190,7 +190,7 @@ public final class ConfigSync {
     }
 
     private String awaitOutcome(
-            SharedConfig config, List<SettingsFile> changed, ClusterConfig nodes, List<Node> candidates)
+            SharedConfig config, List<SettingsFile> changed, ClusterConfig nodes, List<Node> candidates, int quorum)
             throws IOException, InterruptedException {
         long version = config.version();
         boolean complete = health.await(
@@ -198,10 +198,11 @@ public final class ConfigSync {
                     Map<String, HealthReport> reports = health.current();
                     // The leader counts even if it is unreachable, because it may still be serving the old exports.
                     Optional<String> leader = cluster.view().get().leader().map(NodeId::name);
-                    return reports.values().stream()
-                                            .filter(report -> report.knownConfigVersion() >= version)
+                    return reports.keySet().stream()
+                                            .filter(nodes::isVoter)
+                                            .filter(name -> reports.get(name).knownConfigVersion() >= version)
                                             .count()
-                                    >= quorum(nodes)
+                                    >= quorum
                             && nodes.candidates().stream()
                                     .filter(node -> candidates.contains(node)
                                             || reports.containsKey(node.name())

@@ -145,12 +145,12 @@ public final class ReadinessMonitor implements AutoCloseable {
 
     private void probe(String standby, Inet4Address address) {
         nextProbes.put(standby, after(PROBE_INTERVAL));
-        MasterPorts ports = config().master().ports();
+
         try (InputStream ready = cluster.network().request(new NodeId(standby), ClientPathProbe.REQUEST, new byte[0])) {
             if (ready.read() < 0) {
                 return;
             }
-            Optional<String> failure = ClientPathProbe.probe(address, ports.clients(), ports.chunkservers());
+            Optional<String> failure = ClientPathProbe.probe(address, probedPorts());
             if (failure.isEmpty()) {
                 failedProbes.remove(standby);
                 unreachablePorts.remove(standby);
@@ -165,14 +165,22 @@ public final class ReadinessMonitor implements AutoCloseable {
         }
     }
 
+    /** With several virtual IPs, the client port is reserved on all addresses, and a listener could fail a takeover. */
+    private List<Integer> probedPorts() {
+        MasterPorts ports = config().master().ports();
+        return config().virtualIps().size() > 1
+                ? List.of(ports.chunkservers())
+                : List.of(ports.clients(), ports.chunkservers());
+    }
+
     /** Handles the leader's {@link ClientPathProbe#REQUEST}. */
     public void respondToProbe(OutputStream response) throws IOException {
         Config config = config();
         Inet4Address address = config.virtualIp()
                 .flatMap(virtualIp -> virtualIp.addressInSubnet(config.cluster().self()))
                 .orElseThrow(() -> new IOException(self() + " has no address in the client network"));
-        MasterPorts ports = config.master().ports();
-        ClientPathProbe.respond(address, ports.clients(), ports.chunkservers(), config.cluster()::hasNodeAt, response);
+
+        ClientPathProbe.respond(address, probedPorts(), config.cluster()::hasNodeAt, response);
     }
 
     /**

@@ -34,6 +34,7 @@ import org.mfsha.moosefs.files.ReplicaDirSource;
 import org.mfsha.moosefs.takeover.ClosedSessions;
 import org.mfsha.moosefs.takeover.ReplayFilter;
 import org.mfsha.moosefs.wire.CheckpointDownload;
+import org.mfsha.moosefs.wire.DownloadLimit;
 import org.mfsha.moosefs.wire.MasterProbe;
 import org.mfsha.moosefs.wire.MooseVersion;
 
@@ -55,6 +56,7 @@ public final class Verifier {
     private final ReplicaDirStore store;
     private final MasterLauncher launcher;
     private final Progress progress;
+    private final DownloadLimit downloadLimit;
     private final ResourceCheck resourceCheck = new ResourceCheck(Path.of("/proc"));
 
     /**
@@ -62,7 +64,8 @@ public final class Verifier {
      * @param launcher runs the same mfsmaster binary that is used for serving
      * @param progress receives progress updates
      */
-    public Verifier(ReplicaDirStore store, MasterLauncher launcher, Progress progress) {
+    public Verifier(ReplicaDirStore store, MasterLauncher launcher, Progress progress, DownloadLimit downloadLimit) {
+        this.downloadLimit = downloadLimit;
         this.store = store;
         this.launcher = launcher;
         this.progress = progress;
@@ -131,7 +134,9 @@ public final class Verifier {
                     saved.sizeBytes(),
                     () -> FileReadTracker.directorySize(fetched));
             MetadataFile leader = fetch(
-                    target, () -> CheckpointDownload.checkpointInto(fetched, target.master(), DOWNLOAD_STEP_TIMEOUT));
+                    target,
+                    () -> CheckpointDownload.checkpointInto(
+                            fetched, target.master(), DOWNLOAD_STEP_TIMEOUT, downloadLimit));
             checkVersion(target, leader.version(), currentTarget); // The leader may have saved again in the meantime.
             ReplicaDir replica = ReplicaDirAssembler.assemble(
                     ReplicaDirSource.scan(target.replicaDir()),

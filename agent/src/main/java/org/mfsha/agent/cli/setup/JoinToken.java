@@ -13,7 +13,6 @@ import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.ConfigTemplate;
 import org.mfsha.agent.config.Node;
-import org.mfsha.agent.config.NodeKind;
 import org.mfsha.agent.config.VirtualIpConfig;
 
 /**
@@ -32,7 +31,8 @@ public record JoinToken(Map<String, String> settings, String key) {
      * The node-specific keys, which are left out of the token. INTERFACE is kept if it is the loopback interface, which
      * every host has.
      */
-    private static final Set<String> NODE_LOCAL_KEYS = Set.of("NODE_NAME", "INTERFACE", "MASTER_DATA_PATH");
+    private static final Set<String> NODE_LOCAL_KEYS =
+            Set.of("NODE_NAME", "INTERFACE", "MASTER_DATA_PATH", "DOWNLOAD_BYTES_PER_SECOND");
 
     public JoinToken {
         settings = new LinkedHashMap<>(settings);
@@ -52,7 +52,7 @@ public record JoinToken(Map<String, String> settings, String key) {
     /** Returns a copy whose membership includes the given node, for a host that is being added to the cluster. */
     public JoinToken including(Node node) {
         Map<String, String> extended = new LinkedHashMap<>(settings);
-        String key = node.kind() == NodeKind.CANDIDATE ? "CANDIDATES" : "WITNESSES";
+        String key = ConfigReader.keyListing(node.kind());
         if (ConfigReader.nodes(settings).stream().noneMatch(node::equals)) {
             extended.merge(key, node.toString(), (present, added) -> present + ", " + added);
         }

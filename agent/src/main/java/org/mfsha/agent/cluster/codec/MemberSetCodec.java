@@ -11,6 +11,7 @@ import org.mfsha.agent.config.Addresses;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.MemberSet.Member;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.NodeKind;
 
 /**
  * Serializes and deserializes the cluster membership. A membership that has never been changed is encoded as zero
@@ -27,6 +28,9 @@ public final class MemberSetCodec {
      * that support only one IPv4 address per node reject this encoding.
      */
     private static final int EXTENDED_ADDRESSES = 0x80;
+
+    /** The index of a kind is its code on the wire. */
+    private static final List<NodeKind> KINDS = List.of(NodeKind.WITNESS, NodeKind.CANDIDATE, NodeKind.REMOTE);
 
     private MemberSetCodec() {}
 
@@ -56,7 +60,7 @@ public final class MemberSetCodec {
         out.writeByte(memberSet.members().size() | (extended ? EXTENDED_ADDRESSES : 0));
         for (Member member : memberSet.members()) {
             out.writeUTF(member.id().name());
-            out.writeBoolean(member.candidate());
+            out.writeByte(KINDS.indexOf(member.kind()));
             Addresses addresses = Addresses.parse(member.address());
             if (extended) {
                 write(out, addresses);
@@ -80,10 +84,18 @@ public final class MemberSetCodec {
         for (int i = 0; i < (header & ~EXTENDED_ADDRESSES); i++) {
             members.add(new Member(
                     new NodeId(in.readUTF()),
-                    in.readBoolean(),
+                    readKind(in),
                     readAddresses(in, (header & EXTENDED_ADDRESSES) != 0).toString()));
         }
         return new MemberSet(members);
+    }
+
+    private static NodeKind readKind(DataInputStream in) throws IOException {
+        int code = in.readUnsignedByte();
+        if (code >= KINDS.size()) {
+            throw new IOException("unknown node kind " + code);
+        }
+        return KINDS.get(code);
     }
 
     private static Addresses readAddresses(DataInputStream in, boolean extended) throws IOException {

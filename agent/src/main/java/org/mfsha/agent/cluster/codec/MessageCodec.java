@@ -46,6 +46,8 @@ final class MessageCodec {
 
     private static final int ACCEPT_WITH_MEMBERS = 12;
 
+    private static final int SUPERSEDED = 13;
+
     /** Codes for the state of a node's replica; 0 stands for any other state. */
     private static final int HOT = 1;
 
@@ -103,6 +105,7 @@ final class MessageCodec {
                 write(out, status);
                 MemberSetCodec.write(out, members);
             }
+            case Message.Superseded(long epoch) -> writeHeader(out, SUPERSEDED, epoch);
             case Resign(Resignation resignation) -> {
                 writeHeader(out, RESIGN, resignation.epoch());
                 write(out, resignation);
@@ -132,6 +135,7 @@ final class MessageCodec {
                         MemberSetCodec.read(in));
             case PAUSED -> new Paused(epoch, in.readLong(), in.readLong(), readReplicaStatus(in));
             case PAUSE_ENDED -> new PauseEnded(epoch, in.readLong());
+            case SUPERSEDED -> new Message.Superseded(epoch);
             case RESIGN -> new Resign(readResignation(in, epoch));
             default -> throw new IOException("unknown election message type " + kind);
         };

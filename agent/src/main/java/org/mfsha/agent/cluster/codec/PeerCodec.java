@@ -308,7 +308,8 @@ public final class PeerCodec {
     }
 
     private static void writeConnections(DataOutputStream out, Connections connections) throws IOException {
-        out.writeLong(connections.batch());
+        out.writeLong(connections.epoch());
+        out.writeLong(connections.serial());
         out.writeShort(connections.part());
         out.writeShort(connections.parts());
         out.writeShort(connections.connections().size());
@@ -321,7 +322,8 @@ public final class PeerCodec {
     }
 
     private static Connections readConnections(DataInputStream in) throws IOException {
-        long batch = in.readLong();
+        long epoch = in.readLong();
+        long serial = in.readLong();
         int part = in.readUnsignedShort();
         int parts = in.readUnsignedShort();
         int count = in.readUnsignedShort();
@@ -332,6 +334,6 @@ public final class PeerCodec {
                     new InetSocketAddress(address, in.readUnsignedShort()), in.readUnsignedShort()));
         }
         long stallMillis = Integer.toUnsignedLong(in.readInt());
-        return new Connections(batch, part, parts, connections, Duration.ofMillis(stallMillis));
+        return new Connections(epoch, serial, part, parts, connections, Duration.ofMillis(stallMillis));
     }
 }

@@ -82,15 +82,15 @@ public sealed interface PeerMessage {
      * One part of the list of the leader's established client connections. The next leader uses the list to reset these
      * connections after a takeover.
      *
-     * @param batch the increasing ID of the list, with the epoch in its upper 32 bits; a list replaces an older one
-     *     once all its parts have arrived
+     * @param epoch the sender's epoch
+     * @param serial the number of the list within the epoch; a list replaces an older one once all its parts have arrived
      * @param part the index of this part, starting at 0
      * @param parts the total number of parts
      * @param connections the client endpoints and the mfsmaster ports they are connected to
      * @param stall how long the clients may already have been retrying their requests; zero while mfsmaster serves
      *     them. Sent in whole milliseconds
      */
-    record Connections(long batch, int part, int parts, List<ClientConnection> connections, Duration stall)
+    record Connections(long epoch, long serial, int part, int parts, List<ClientConnection> connections, Duration stall)
             implements PeerMessage {
         public Connections {
             connections = List.copyOf(connections);

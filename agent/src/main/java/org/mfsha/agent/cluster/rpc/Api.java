@@ -8,10 +8,13 @@ import java.util.List;
 import java.util.Optional;
 import org.mfsha.agent.cluster.status.FailoverPreview;
 import org.mfsha.agent.cluster.status.LostChangeList;
+import org.mfsha.agent.cluster.status.NewClusterPreview;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.cluster.status.Verification;
 import org.mfsha.agent.cluster.status.VerificationRun;
+import org.mfsha.core.NodeKind;
+import org.mfsha.core.history.Position;
 
 /**
  * Lists the operations of an agent, with the types of their requests and results.
@@ -37,8 +40,11 @@ public final class Api {
     public static final OperationType<Empty, FailoverPreview> FAILOVER_PREVIEW =
             ofRecord("failover-preview", Empty.class, FailoverPreview.class);
     public static final OperationType<Failover, String> FAILOVER = ofText("failover", Failover.class);
+    public static final OperationType<Empty, NewClusterPreview> NEW_CLUSTER_PREVIEW =
+            ofRecord("new-cluster-preview", Empty.class, NewClusterPreview.class);
+    public static final OperationType<NewCluster, String> NEW_CLUSTER = ofText("new-cluster", NewCluster.class);
     public static final OperationType<Empty, String> RELOAD = ofText("reload", Empty.class);
-    public static final OperationType<Empty, String> APPLY = ofText("apply", Empty.class);
+    public static final OperationType<Apply, String> APPLY = ofText("apply", Apply.class);
     public static final OperationType<SkipEntry, String> SKIP_ENTRY = ofText("skip-entry", SkipEntry.class);
 
     // Requested by guard/hook-client, which sends no arguments and accepts only text as a result.
@@ -55,6 +61,7 @@ public final class Api {
     public static final OperationType<SetMaintenance, String> MAINTENANCE = ofText("maintenance", SetMaintenance.class);
     public static final OperationType<AddMember, String> MEMBER_ADD = ofText("member-add", AddMember.class);
     public static final OperationType<RemoveMember, String> MEMBER_REMOVE = ofText("member-remove", RemoveMember.class);
+    public static final OperationType<PreferMember, String> MEMBER_PREFER = ofText("member-prefer", PreferMember.class);
     public static final OperationType<Empty, PermitDecision> RESTART_PERMIT =
             ofRecord("restart-permit", Empty.class, PermitDecision.class);
     public static final OperationType<Verify, VerificationRun> VERIFY =
@@ -95,6 +102,20 @@ public final class Api {
      */
     public record Failover(String acceptedLoss) {}
 
+    /**
+     * Requests that this node become the only member of a new cluster.
+     *
+     * @param confirmed the {@link NewClusterPreview#position} that the operator has accepted
+     */
+    public record NewCluster(Position confirmed) {}
+
+    /**
+     * Requests that this host's MooseFS configuration be applied.
+     *
+     * @param withoutQuorum whether to proceed even if no quorum can record the new version
+     */
+    public record Apply(boolean withoutQuorum) {}
+
     /** Requests that the standby skip the changelog entry with this version. */
     public record SkipEntry(long version) {}
 
@@ -133,7 +154,14 @@ public final class Api {
      * @param addresses the node's addresses, separated by {@code +}
      * @param dryRun whether only to report what would happen
      */
-    public record AddMember(String node, String addresses, boolean witness, boolean dryRun) implements MemberChange {}
+    public record AddMember(String node, String addresses, NodeKind kind, boolean dryRun) implements MemberChange {}
+
+    /**
+     * Gives a candidate the highest priority.
+     *
+     * @param dryRun whether only to report what would happen
+     */
+    public record PreferMember(String node, boolean dryRun) implements MemberChange {}
 
     /**
      * Removes a node.
@@ -173,8 +201,9 @@ public final class Api {
      *
      * @param version the version string printed by its mfsmaster executable
      * @param files the configuration files that exist on the candidate
+     * @param candidates the candidates in the order of priority that this node uses
      */
-    public record MasterSettings(String node, String version, List<NamedText> files) {}
+    public record MasterSettings(String node, String version, List<NamedText> files, List<String> candidates) {}
 
     /** The default name and the content of a configuration file. */
     public record NamedText(String name, String text) {}

@@ -15,11 +15,16 @@ public record FailoverPreview(String node, String reason, Optional<Instant> last
     /** Returns the warning that the operator sees before confirming the failover. */
     public String format(Instant now) {
         return node + " cannot become the leader without data loss: " + reason + ".\n"
-                + lastChange
-                        .map(last -> "Its last changelog entry was written at " + last + ", "
-                                + formatDuration(Duration.between(last, now)) + " ago. All later changes will be LOST")
-                        .orElse("All changes that it does not have will be LOST")
+                + describeLoss(lastChange, now)
                 + ", unless a reachable node has them.\nIf the previous leader comes back, run `mfsha history --lost EPOCH` on it to list the lost changes.";
+    }
+
+    /** Describes the changes that a node lacks, given the time of its last changelog entry. */
+    static String describeLoss(Optional<Instant> lastChange, Instant now) {
+        return lastChange
+                .map(last -> "Its last changelog entry was written at " + last + ", "
+                        + formatDuration(Duration.between(last, now)) + " ago. All later changes will be LOST")
+                .orElse("All changes that it does not have will be LOST");
     }
 
     private static String formatDuration(Duration time) {

@@ -2,16 +2,17 @@ package org.mfsha.agent.cluster.status;
 
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.history.Position;
 
 /**
  * The status of one cluster member, as seen by the reporting node.
  *
- * @param kind {@code candidate} or {@code witness}
- * @param role leader, suspended, down, preparing, standby, rebuilding, maintenance, witness or unreachable
+ * @param kind {@code candidate}, {@code witness} or {@code remote}
+ * @param role leader, suspended, down, preparing, standby, rebuilding, maintenance, witness, remote, superseded or unreachable
  * @param reachable whether a message from the node arrived within the detection time
- * @param hot whether the node is ready to take over within milliseconds
- * @param notReadyReason the reason why the node is not ready to take over; empty for a hot standby, the leader and a witness
+ * @param hot whether the node is ready to take over within milliseconds; always false for a remote standby
+ * @param notReadyReason the reason why the node is not ready to take over; empty for a hot standby, the leader, a witness, and a remote standby on which a new cluster could be forced
  * @param epoch the latest epoch known to the node
  * @param position the node's log position
  * @param lagEntries the number of changelog entries by which the node is behind the leader
@@ -39,5 +40,10 @@ public record NodeStatus(
     /** Makes an immutable copy of the list. */
     public NodeStatus {
         degradations = List.copyOf(degradations);
+    }
+
+    /** Returns whether the node is a remote standby. */
+    public boolean isRemote() {
+        return kind.equals(NodeKind.REMOTE.label());
     }
 }

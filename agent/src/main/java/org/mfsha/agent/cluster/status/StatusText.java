@@ -152,8 +152,8 @@ public final class StatusText {
     private String role(String role) {
         return switch (role) {
             case "leader" -> style.ok(role);
-            case "standby", "witness" -> role;
-            case "unreachable", "suspended", "down" -> style.error(role);
+            case "standby", "witness", "remote" -> role;
+            case "unreachable", "suspended", "down", "superseded" -> style.error(role);
             default -> style.warning(role);
         };
     }
@@ -162,7 +162,9 @@ public final class StatusText {
         if (node.hot() && !node.degradations().isEmpty()) {
             return style.warning("degraded");
         }
-        return node.hot() ? style.ok("yes") : node.notReadyReason().isPresent() ? style.error("NO") : "-";
+        boolean ready = node.hot()
+                || (node.role().equals("remote") && node.notReadyReason().isEmpty());
+        return ready ? style.ok("yes") : node.notReadyReason().isPresent() ? style.error("NO") : "-";
     }
 
     private static String summary(TakeoverRecord takeover) {

@@ -129,7 +129,8 @@ public final class Recovery implements AutoCloseable {
         try (MasterProbe probe = MasterProbe.connectLocally(master, STOP_TIMEOUT)) {
             return Stream.concat(
                             probe.clients().clients().stream().map(client -> "client " + client.address()),
-                            TcpConnections.established((Inet4Address) master.getAddress(), Set.of(chunkserverPort))
+                            TcpConnections.established(
+                                            List.of((Inet4Address) master.getAddress()), Set.of(chunkserverPort))
                                     .stream()
                                     .map(connection -> "chunkserver "
                                             + connection.remote().getAddress().getHostAddress()))

@@ -39,15 +39,17 @@ final class Announcer {
     /** After this time mfsmount has closed a silent connection itself (mastercomm.c, 4.57.5). */
     private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(10);
 
-    private final VirtualIpConfig config;
+    private final List<VirtualIpConfig> configs;
+    private final int clientPort;
     private final KnownConnections knownConnections;
     private final AtomicReference<CountDownLatch> currentTask = new AtomicReference<>(new CountDownLatch(0));
 
     /** The connections that this node has tickled since it started to serve. */
     private volatile List<ClientConnection> tickled = List.of();
 
-    Announcer(VirtualIpConfig config, KnownConnections knownConnections) {
-        this.config = config;
+    Announcer(List<VirtualIpConfig> configs, int clientPort, KnownConnections knownConnections) {
+        this.configs = configs;
+        this.clientPort = clientPort;
         this.knownConnections = knownConnections;
     }
 
@@ -74,7 +76,7 @@ final class Announcer {
         LOG.log(
                 Level.INFO,
                 "announced virtual IP {0} and sent tickle ACKs to {1} connections",
-                config.cidr(),
+                VirtualIpConfig.format(configs),
                 connections.size());
         Workers.startVirtual("announce", () -> repeatAnnouncement(connections, cancelled));
     }
@@ -122,13 +124,13 @@ final class Announcer {
         if (!isAssignedLocally()) {
             return false;
         }
-        try (ArpSocket arp = ArpSocket.open(config.interfaceName())) {
-            arp.announce(config.address());
-        }
+        announceToNeighbours(List.of());
         return true;
     }
 
+    /** The guard adds and removes all virtual IPs together. */
     private boolean isAssignedLocally() throws IOException {
+        VirtualIpConfig config = configs.getFirst();
         return InterfaceAddresses.has(config.interfaceName(), config.address());
     }
 
@@ -151,30 +153,41 @@ final class Announcer {
     }
 
     private void announceOnce(List<ClientConnection> connections) {
-        if (!config.isRouted()) {
-            announceToNeighbours(connections);
-        }
+        announceToNeighbours(connections);
         tickle(connections);
     }
 
-    /** Sends one tickle for each connection. Failures are only logged. */
+    /**
+     * Sends a tickle for each connection. It is not known which virtual IP a client uses, so it gets one from each; its kernel discards the others. Failures are only logged.
+     */
     void tickle(List<ClientConnection> connections) {
         for (ClientConnection connection : connections) {
-            try {
-                TcpTickle.send(new InetSocketAddress(config.address(), connection.port()), connection.client());
-            } catch (IOException e) {
-                // A client that is unreachable now detects the broken connection later by itself.
-                LOG.log(Level.DEBUG, () -> "could not send a tickle ACK to " + connection + ": " + e.getMessage());
+            for (VirtualIpConfig config : connection.port() == clientPort ? configs : configs.subList(0, 1)) {
+                try {
+                    TcpTickle.send(new InetSocketAddress(config.address(), connection.port()), connection.client());
+                } catch (IOException e) {
+                    // A client that is unreachable now detects the broken connection later by itself.
+                    LOG.log(Level.DEBUG, () -> "could not send a tickle ACK to " + connection + ": " + e.getMessage());
+                }
             }
         }
     }
 
     private void announceToNeighbours(List<ClientConnection> connections) {
-        try (ArpSocket arp = ArpSocket.open(config.interfaceName())) {
-            arp.announce(config.address());
-            arp.announceTo(hosts(connections), config.address());
-        } catch (IOException e) {
-            LOG.log(Level.ERROR, "could not send the gratuitous ARP for the virtual IP", e);
+        for (VirtualIpConfig config : configs) {
+            if (config.isRouted()) {
+                continue;
+            }
+            try (ArpSocket arp = ArpSocket.open(config.interfaceName())) {
+                arp.announce(config.address());
+                arp.announceTo(hosts(connections), config.address());
+            } catch (IOException e) {
+                LOG.log(
+                        Level.ERROR,
+                        "could not send the gratuitous ARP for the virtual IP {0}: {1}",
+                        config.cidr(),
+                        e.getMessage());
+            }
         }
     }
 

@@ -3,6 +3,7 @@ package org.mfsha.agent.serving.vip;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -35,7 +36,11 @@ final class HostVirtualIp implements VirtualIp {
     /** The discard port (RFC 863). Normally nothing listens on it, and a stray ACK would be harmless anyway. */
     private static final int DISCARD_PORT = 9;
 
+    private final List<VirtualIpConfig> configs;
+    private final List<Inet4Address> addresses;
+    /** The first virtual IP. */
     private final VirtualIpConfig config;
+
     private final MasterPorts ports;
     private final Firewall firewall;
     private final Announcer announcer;
@@ -53,19 +58,20 @@ final class HostVirtualIp implements VirtualIp {
      */
     private record ConnectionCache(String changeToken, List<ClientConnection> connections) {}
 
-    private HostVirtualIp(
-            VirtualIpConfig config, MasterPorts ports, Firewall firewall, KnownConnections knownConnections) {
-        this.config = config;
+    private HostVirtualIp(List<VirtualIpConfig> configs, MasterPorts ports, KnownConnections knownConnections)
+            throws IOException {
+        this.configs = configs;
+        this.addresses = configs.stream().map(VirtualIpConfig::address).toList();
+        this.config = configs.getFirst();
         this.ports = ports;
-        this.firewall = firewall;
-        this.announcer = new Announcer(config, knownConnections);
+        this.firewall = Firewall.open(
+                addresses, new Firewall.Ports(ports.metaloggers(), ports.chunkservers(), ports.clients()));
+        this.announcer = new Announcer(configs, ports.clients(), knownConnections);
     }
 
-    static VirtualIp open(VirtualIpConfig config, MasterPorts ports, KnownConnections knownConnections)
+    static VirtualIp open(List<VirtualIpConfig> configs, MasterPorts ports, KnownConnections knownConnections)
             throws IOException {
-        var filtered = new Firewall.Ports(ports.metaloggers(), ports.chunkservers(), ports.clients());
-        Firewall firewall = Firewall.open(config.address(), filtered);
-        var virtualIp = new HostVirtualIp(config, ports, firewall, knownConnections);
+        var virtualIp = new HostVirtualIp(configs, ports, knownConnections);
         try {
             TransparentProxy.removeRules(virtualIp.clientEndpoint());
         } catch (IOException e) {
@@ -78,13 +84,22 @@ final class HostVirtualIp implements VirtualIp {
     }
 
     @Override
-    public boolean hasLink() throws IOException {
-        return InterfaceAddresses.hasLink(config.interfaceName());
+    public Optional<String> linkProblem() throws IOException {
+        return InterfaceAddresses.hasLink(config.interfaceName())
+                ? Optional.empty()
+                : Optional.of("interface " + config.interfaceName()
+                        + " for the virtual IP has no link, so clients cannot reach it");
     }
 
     @Override
-    public String linkDownMessage() {
-        return "interface " + config.interfaceName() + " for the virtual IP has no link, so clients cannot reach it";
+    public Optional<String> secondaryLinkProblem() throws IOException {
+        for (VirtualIpConfig other : configs.subList(1, configs.size())) {
+            if (!InterfaceAddresses.hasLink(other.interfaceName())) {
+                return Optional.of("interface " + other.interfaceName() + " for the virtual IP " + other.cidr()
+                        + " has no link, so clients in that network cannot reach it");
+            }
+        }
+        return Optional.empty();
     }
 
     @Override
@@ -97,14 +112,19 @@ final class HostVirtualIp implements VirtualIp {
         return endpoint(ports.clients());
     }
 
+    private boolean hasSeveral() {
+        return configs.size() > 1;
+    }
+
     private InetSocketAddress endpoint(int port) {
         return new InetSocketAddress(config.address(), port);
     }
 
     @Override
     public Optional<String> portsInUse() throws IOException {
-        // The metalogger port may be bound to any address of this host.
-        Set<Integer> used = TcpConnections.listening(Set.of(ports.metaloggers()));
+        // These ports may be bound to any address of this host.
+        Set<Integer> used = TcpConnections.listening(
+                hasSeveral() ? Set.of(ports.metaloggers(), ports.clients()) : Set.of(ports.metaloggers()));
         used.addAll(TcpConnections.listening(ports.all(), config.address()));
         return used.isEmpty()
                 ? Optional.empty()
@@ -172,11 +192,12 @@ final class HostVirtualIp implements VirtualIp {
     }
 
     private List<ClientConnection> scanConnections() throws IOException {
-        return TcpConnections.established(config.address(), ports.all()).stream()
+        return TcpConnections.established(addresses, ports.all()).stream()
                 .filter(pair -> !pair.remote().getAddress().isLoopbackAddress()) // The agent's own probes.
                 .filter(pair -> !TransparentProxy.isUpstreamPort(pair.remote().getPort()))
                 .map(pair -> new ClientConnection(pair.remote(), pair.local().getPort()))
-                .filter(connection -> !connection.client().getAddress().equals(config.address()))
+                .filter(connection ->
+                        addresses.stream().noneMatch(connection.client().getAddress()::equals))
                 .toList();
     }
 
@@ -196,14 +217,21 @@ final class HostVirtualIp implements VirtualIp {
     @Override
     public synchronized void prepareTakeover() throws IOException {
         firewall.suppressResetsTo(Set.of());
-        rules = EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE);
+        rules = servingRules();
         firewall.apply(rules);
+    }
+
+    private Set<Firewall.Rule> servingRules() {
+        return hasSeveral()
+                ? EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE, Firewall.Rule.REFUSE_OTHER_ADDRESSES)
+                : EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE);
     }
 
     @Override
     public synchronized void suppressResetsTo(List<ClientConnection> connections) throws IOException {
         firewall.suppressResetsTo(peers(connections));
-        HostedNetworks networks = HostedNetworks.read(config.interfaceName());
+        HostedNetworks networks = HostedNetworks.read(
+                configs.stream().map(VirtualIpConfig::interfaceName).toList());
         setHosted(connections.stream()
                 .filter(connection ->
                         networks.of(connection.client().getAddress()).isPresent())
@@ -231,7 +259,7 @@ final class HostVirtualIp implements VirtualIp {
 
     @Override
     public TransparentProxy interceptClients() throws IOException {
-        return TransparentProxy.open(clientEndpoint());
+        return TransparentProxy.open(clientEndpoint(), addresses);
     }
 
     @Override
@@ -288,7 +316,8 @@ final class HostVirtualIp implements VirtualIp {
     @Override
     public synchronized void blockClientsUntilTakeover(List<ClientConnection> orphaned) throws IOException {
         firewall.resetOrphaned(peers(orphaned));
-        rules = EnumSet.allOf(Firewall.Rule.class);
+        rules = servingRules();
+        rules.add(Firewall.Rule.BLOCK_INCOMING);
         firewall.apply(rules);
     }
 
@@ -311,12 +340,12 @@ final class HostVirtualIp implements VirtualIp {
     }
 
     @Override
-    public Optional<String> probeOwner(Duration timeout) throws IOException {
-        if (config.isRouted()) {
+    public Optional<String> probeOwner(VirtualIpConfig probed, Duration timeout) throws IOException {
+        if (probed.isRouted()) {
             return Optional.empty();
         }
-        try (ArpSocket arp = ArpSocket.open(config.interfaceName())) {
-            return arp.probe(config.address(), timeout).map(Object::toString);
+        try (ArpSocket arp = ArpSocket.open(probed.interfaceName())) {
+            return arp.probe(probed.address(), timeout).map(Object::toString);
         }
     }
 

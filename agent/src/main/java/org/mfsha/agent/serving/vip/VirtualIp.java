@@ -23,6 +23,7 @@ import org.mfsha.moosefs.config.MasterPorts;
  * <p>An announcement consists of a gratuitous ARP, which directs packets to the new host, and one bogus ACK (a
  * "tickle") for each connection of the previous leader. The client responds to the tickle, this host's kernel does not
  * know the connection and sends a reset, and the client reconnects immediately instead of after a TCP timeout.
+ * <p>With several virtual IPs, all of them are announced and filtered together. Methods that concern one address use the first.
  *
  * <p>The next leader cannot reach clients in this host's {@link HostedNetworks}, so this node tickles them itself when
  * it releases the virtual IP, and its firewall resets them.
@@ -34,16 +35,16 @@ public interface VirtualIp extends AutoCloseable {
      *
      * @param ports the ports of this host's mfsmaster, which are fixed while the agent runs
      */
-    static VirtualIp open(VirtualIpConfig config, MasterPorts ports, KnownConnections knownConnections)
+    static VirtualIp open(List<VirtualIpConfig> configs, MasterPorts ports, KnownConnections knownConnections)
             throws IOException {
-        return HostVirtualIp.open(config, ports, knownConnections);
+        return HostVirtualIp.open(configs, ports, knownConnections);
     }
 
-    /** Returns whether the link of the virtual IP's network interface is up. */
-    boolean hasLink() throws IOException;
+    /** Returns the message to report if the interface of the first virtual IP has no link. */
+    Optional<String> linkProblem() throws IOException;
 
-    /** Returns the message to report while that link is down. */
-    String linkDownMessage();
+    /** Returns the message to report if the interface of any other virtual IP has no link or is missing. */
+    Optional<String> secondaryLinkProblem() throws IOException;
 
     /** Returns the ports on which mfsmaster listens. */
     MasterPorts ports();
@@ -142,13 +143,13 @@ public interface VirtualIp extends AutoCloseable {
     boolean freePorts() throws IOException;
 
     /**
-     * Sends an ARP probe for the virtual IP. Returns empty without probing if the virtual IP is routed, because it is
+     * Sends an ARP probe for one of the virtual IPs. Returns empty without probing if the virtual IP is routed, because it is
      * then on the loopback interface.
      *
      * @param timeout how long to wait for a reply
      * @return the MAC address of another host that claims the virtual IP, if any
      */
-    Optional<String> probeOwner(Duration timeout) throws IOException;
+    Optional<String> probeOwner(VirtualIpConfig probed, Duration timeout) throws IOException;
 
     /**
      * Waits for an unsolicited ARP claim of the virtual IP, without sending a probe. Returns the sender's MAC address,

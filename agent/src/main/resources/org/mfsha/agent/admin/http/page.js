@@ -93,7 +93,8 @@ function toSentence(text) {
 const ROLE_LABELS = {
   leader: "leader", standby: "hot standby", witness: "witness", rebuilding: "not ready",
   preparing: "taking over or stopping", suspended: "suspended: no quorum", down: "mfsmaster is not running",
-  maintenance: "maintenance mode", unreachable: "unreachable"
+  maintenance: "maintenance mode", remote: "remote standby", superseded: "superseded by a new cluster",
+  unreachable: "unreachable"
 };
 
 const TAKEOVER_REASONS = {
@@ -115,7 +116,7 @@ function nodeDetail(node, status) {
   if (node.degradations?.length) {
     return "degraded: " + node.degradations.map(degradation => degradation.cause.replaceAll("-", " ")).join(", ");
   }
-  if (node.kind !== "candidate" || node.lagEntries === undefined) return "";
+  if (node.kind === "witness" || node.lagEntries === undefined) return "";
   return node.lagEntries ? formatCount(node.lagEntries, "entry", "entries") + " behind" : "up to date";
 }
 
@@ -245,9 +246,9 @@ function renderCluster(status) {
   $(".address").hidden = status.virtualIp === undefined;
   setText($(".address strong"), (status.virtualIp || "").replace(/\/.*/, ""));
   $(".diagram").classList.toggle("serving", status.virtualIpHolder !== undefined && status.virtualIpHolder === status.leader);
-  for (const kind of ["candidate", "witness"]) {
-    const list = $(kind === "candidate" ? "#candidates" : "#witnesses");
-    const nodes = status.nodes.filter(node => node.kind === kind);
+  for (const isCandidate of [true, false]) {
+    const list = $(isCandidate ? "#candidates" : "#witnesses");
+    const nodes = status.nodes.filter(node => (node.kind === "candidate") === isCandidate);
     list.hidden = !nodes.length;
     updateChildren(list, nodes.map(node => node.name), names => names.map(createCard));
     nodes.forEach((node, index) => updateCard(list.children[index], node, status));

@@ -2,6 +2,7 @@ package org.mfsha.agent.admin.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.config.SettingsFile;
@@ -77,6 +78,6 @@ final class DriftCheckTest {
     @Test
     void nodeFilesRoundTripThroughMap() {
         NodeFiles files = files("m1", SettingsFile.EXPORTS, "* / rw\n");
-        assertThat(NodeFiles.of(files.toSettings())).isEqualTo(files);
+        assertThat(NodeFiles.of(files.toSettings(List.of()))).isEqualTo(files);
     }
 }

@@ -40,7 +40,9 @@ final class MasterConfigCheckTest {
                         1,
                         1,
                         30,
-                        SynchronousStandbys.Mode.OFF),
+                        SynchronousStandbys.Mode.OFF,
+                        0,
+                        0),
                 NODE_ADDRESS);
     }
 

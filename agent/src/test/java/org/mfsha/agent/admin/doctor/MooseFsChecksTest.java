@@ -192,7 +192,7 @@ final class MooseFsChecksTest {
                             connection("10.0.0.1", 9420, "10.0.0.8"),
                             connection("10.0.0.1", 22, "10.0.0.9")),
                     MasterPorts.DEFAULT,
-                    Inet4Address.ofLiteral("10.0.0.100"));
+                    List.of(Inet4Address.ofLiteral("10.0.0.100")));
 
             assertThat(check.peers())
                     .containsExactly(

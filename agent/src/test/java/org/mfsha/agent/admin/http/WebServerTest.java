@@ -32,8 +32,8 @@ import org.mfsha.agent.config.HttpConfig;
 import org.mfsha.agent.config.LocalConfig;
 import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.config.Node;
-import org.mfsha.agent.config.NodeKind;
 import org.mfsha.agent.config.TimingConfig;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.moosefs.config.MasterPorts;
 
@@ -48,7 +48,7 @@ final class WebServerTest {
         var self = new Node("m1", new Addresses(List.of(LOOPBACK)), NodeKind.CANDIDATE);
         var config = new Config(
                 new ClusterConfig(self, List.of(self), 9_430, ElectionMode.MAJORITY, 0),
-                Optional.empty(),
+                List.of(),
                 new TimingConfig(500, 100, 500, 50),
                 new MasterConfig(
                         NOWHERE,
@@ -62,7 +62,9 @@ final class WebServerTest {
                         1,
                         1,
                         30,
-                        SynchronousStandbys.Mode.OFF),
+                        SynchronousStandbys.Mode.OFF,
+                        0,
+                        0),
                 new LocalConfig(NOWHERE, NOWHERE, NOWHERE, NOWHERE, System.Logger.Level.INFO),
                 new HttpConfig(LOOPBACK, port),
                 new ArchiveConfig(1, 1, 1, 1),

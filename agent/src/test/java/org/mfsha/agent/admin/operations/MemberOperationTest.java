@@ -32,11 +32,11 @@ import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.Node;
-import org.mfsha.agent.config.NodeKind;
 import org.mfsha.agent.storage.ElectionSettings;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.MemberSet.Member;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.election.Coordinator.LeaderStage;
 import org.mfsha.core.history.Lineage;
@@ -104,7 +104,7 @@ final class MemberOperationTest {
     }
 
     private static Api.MemberChange add(String name, String address) {
-        return new Api.AddMember(name, address, false, false);
+        return new Api.AddMember(name, address, NodeKind.CANDIDATE, false);
     }
 
     private static Api.MemberChange remove(String name) {
@@ -120,7 +120,7 @@ final class MemberOperationTest {
         assertRefused(add("m3", "127.0.0.3"), "m2@127.0.0.3 already uses that address");
         assertRefused(add("m2", "127.0.0.3+127.0.0.2"), "m1@127.0.0.2 already uses that address");
         assertRefused(add("m3", "fd00::3"), "must have an IPv4 address");
-        assertRefused(new Api.AddMember("w2", "fd00::3", true, false), "would not be able to reach m1");
+        assertRefused(new Api.AddMember("w2", "fd00::3", NodeKind.WITNESS, false), "would not be able to reach m1");
         assertRefused(add("m2", "127.0.0.9"), "already a member of the cluster, as the candidate m2@127.0.0.3");
         assertRefused(add("self", "127.0.0.1+127.0.0.9"), "also specify --witness");
         assertRefused(add("m3", "127.0.0.9"), "mfsha invite --for m3@127.0.0.9 | ssh root@127.0.0.9 mfsha join");
@@ -141,7 +141,8 @@ final class MemberOperationTest {
         assertRefused(add("m3", "127.0.0.9"), "its configuration does not match");
 
         filter.acceptsFrom(NEW, new ElectionSettings(List.of("m1", "m2", "m3", "self"), 500).settingsHash());
-        assertRefused(new Api.AddMember("m3", "127.0.0.9", true, false), "its configuration does not match");
+        assertRefused(
+                new Api.AddMember("m3", "127.0.0.9", NodeKind.WITNESS, false), "its configuration does not match");
     }
 
     @Test
@@ -161,7 +162,7 @@ final class MemberOperationTest {
                         members.cluster().candidates().stream(),
                         Stream.concat(
                                 Stream.of(new Node("m3", Addresses.parse("127.0.0.9"), NodeKind.CANDIDATE)),
-                                members.cluster().witnesses().stream()))
+                                members.cluster().nodes(NodeKind.WITNESS).stream()))
                 .toList());
     }
 
@@ -230,7 +231,11 @@ final class MemberOperationTest {
     @Test
     void acceptsMembershipChangeDespiteDifferentMembership() {
         var accept = new Accept(
-                2, 1, Lineage.EMPTY, ReplicaStatus.EMPTY, new MemberSet(List.of(new Member(NEW, true, "127.0.0.9"))));
+                2,
+                1,
+                Lineage.EMPTY,
+                ReplicaStatus.EMPTY,
+                new MemberSet(List.of(new Member(NEW, NodeKind.CANDIDATE, "127.0.0.9"))));
         PeerFilter other = filterFor(members, "m1", "m2", "m3", "self");
         assertThat(other.acceptsFrom(Views.SELF, filter.settingsHashFor(NEW, accept)))
                 .isTrue();

@@ -14,8 +14,8 @@ import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.ElectionMode;
 import org.mfsha.agent.config.Node;
-import org.mfsha.agent.config.NodeKind;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.history.Position;
 
 /** Tests restart permits on the leader m1 when all hosts are upgraded at the same time. */

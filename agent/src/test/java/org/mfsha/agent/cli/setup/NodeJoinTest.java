@@ -16,7 +16,7 @@ import org.mfsha.agent.cluster.crypto.KeyFile;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.Node;
-import org.mfsha.agent.config.NodeKind;
+import org.mfsha.core.NodeKind;
 
 /** Tests how a joining node creates its configuration and key file from the join token of the first node. */
 final class NodeJoinTest {

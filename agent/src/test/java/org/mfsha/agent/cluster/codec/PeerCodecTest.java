@@ -20,6 +20,7 @@ import org.mfsha.agent.cluster.transport.DatagramTransport;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.MemberSet.Member;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.election.PauseView;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
@@ -107,7 +108,7 @@ final class PeerCodecTest {
                         .isInstanceOf(IOException.class)
                         .hasMessageContaining("unknown message type");
             }
-            if (type == 0 || type > 12) {
+            if (type == 0 || type > 13) {
                 assertThatThrownBy(() -> PeerCodec.decode(electionMessage))
                         .isInstanceOf(IOException.class)
                         .hasMessageContaining("unknown election message type");
@@ -179,7 +180,7 @@ final class PeerCodecTest {
                 new Resignation(Long.MAX_VALUE, LONGEST_NODE_ID, MAX_POSITION, Optional.of(LONGEST_NODE_ID), true);
         List<Member> members = new ArrayList<>();
         while (MemberSetCodec.size(new MemberSet(members)) < MemberSetCodec.MAX_BYTES) {
-            members.add(new Member(new NodeId("a-node-with-number-" + members.size()), true, "10.0.0.1"));
+            members.add(new Member(new NodeId("a-node-with-number-" + members.size()), NodeKind.CANDIDATE, "10.0.0.1"));
         }
         members.removeLast();
         var memberSet = new MemberSet(members);
@@ -285,7 +286,7 @@ final class PeerCodecTest {
         var connection = new ClientConnection(new java.net.InetSocketAddress("255.255.255.255", 65_535), 65_535);
         var connections = LongStream.range(0, 100).mapToObj(_ -> connection).toList();
 
-        assertThat(PeerCodec.encode(new PeerMessage.Connections(-1, 65_534, 65_535, connections, Duration.ZERO)))
+        assertThat(PeerCodec.encode(new PeerMessage.Connections(-1, -1, 65_534, 65_535, connections, Duration.ZERO)))
                 .hasSizeLessThanOrEqualTo(DatagramTransport.MAX_PAYLOAD_BYTES);
     }
 

@@ -18,6 +18,7 @@ import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.MemberSet.Member;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.election.PauseView;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
@@ -82,6 +83,7 @@ final class RandomPeerMessages {
                 new Message.VoteDenied(anyLong(), anyLong(), random.nextBoolean(), anyLong()),
                 new Message.Paused(anyLong(), anyLong(), anyLong(), replicaStatus()),
                 new Message.PauseEnded(anyLong(), anyLong()),
+                new Message.Superseded(anyLong()),
                 new Message.Accept(anyLong(), anyLong(), lineage(), replicaStatus(), memberSet()),
                 new Message.Resign(resignation()));
     }
@@ -96,10 +98,10 @@ final class RandomPeerMessages {
         return random.nextBoolean()
                 ? MemberSet.CONFIGURED
                 : new MemberSet(List.of(
-                        new Member(new NodeId("m1"), true, "10.0.0." + random.nextInt(256)),
+                        new Member(new NodeId("m1"), NodeKind.CANDIDATE, "10.0.0." + random.nextInt(256)),
                         new Member(
                                 new NodeId("w1"),
-                                random.nextBoolean(),
+                                random.nextBoolean() ? NodeKind.WITNESS : NodeKind.REMOTE,
                                 List.of("10.0.1.1", "fd00::1", "10.0.1.1+10.0.2.1+2001:db8::")
                                         .get(random.nextInt(3)))));
     }
@@ -168,6 +170,7 @@ final class RandomPeerMessages {
                 .mapToObj(_ -> connection())
                 .toList();
         return new PeerMessage.Connections(
+                anyLong(),
                 anyLong(),
                 random.nextInt(parts),
                 parts,

@@ -27,12 +27,12 @@ import org.mfsha.agent.config.HttpConfig;
 import org.mfsha.agent.config.LocalConfig;
 import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.config.Node;
-import org.mfsha.agent.config.NodeKind;
 import org.mfsha.agent.config.TimingConfig;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.MasterLauncher.Kernel;
 import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.FileDescriptor;
 import org.mfsha.linux.NativeFunction;
@@ -241,7 +241,7 @@ public final class PrivateHost implements AutoCloseable {
         }
         return new Config(
                 new ClusterConfig(self, List.of(self), 9_500, ElectionMode.MAJORITY, 1_200),
-                Optional.of(new VirtualIpConfig((Inet4Address) InetAddress.getByName("10.0.0.100"), 32, tag)),
+                List.of(new VirtualIpConfig((Inet4Address) InetAddress.getByName("10.0.0.100"), 32, tag)),
                 new TimingConfig(500, 100, 500, 50),
                 new MasterConfig(
                         program,
@@ -255,7 +255,9 @@ public final class PrivateHost implements AutoCloseable {
                         24,
                         60,
                         30,
-                        SynchronousStandbys.Mode.OFF),
+                        SynchronousStandbys.Mode.OFF,
+                        0,
+                        0),
                 new LocalConfig(
                         root.resolve("key"),
                         root.resolve("data"),

@@ -1,0 +1,102 @@
+package org.mfsha.agent.admin.operations;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Supplier;
+import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.CoreClient;
+import org.mfsha.agent.cluster.PeerTable.LastSeen;
+import org.mfsha.agent.cluster.Role;
+import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.rpc.Caller;
+import org.mfsha.agent.cluster.rpc.Operation;
+import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.cluster.status.NewClusterPreview;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Node;
+import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.history.Position;
+import org.mfsha.core.protocol.Event;
+import org.mfsha.core.protocol.ReplicaStatus;
+import org.mfsha.core.replica.SynchronousStandbys;
+
+/**
+ * Implements {@code mfsha force-new-cluster}, which makes this node the only member and the leader. The client first
+ * requests a description of the consequences, and then confirms the log position in that description.
+ */
+public final class NewClusterOperation implements Operation<Api.NewCluster, String> {
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final String ERROR_PREFIX = "a new cluster was not forced: ";
+
+    private final Cluster cluster;
+    private final Supplier<OptionalLong> lastChangeSeconds;
+
+    /** @param lastChangeSeconds supplies the timestamp of this node's last changelog entry, in seconds since 1970 */
+    public NewClusterOperation(Cluster cluster, Supplier<OptionalLong> lastChangeSeconds) {
+        this.cluster = cluster;
+        this.lastChangeSeconds = lastChangeSeconds;
+    }
+
+    /** Returns the consequences of the command, or fails with the reason why it would be refused. */
+    public NewClusterPreview preview() throws OperationException {
+        submit(Optional.empty());
+        Config config = cluster.members().config();
+        return new NewClusterPreview(
+                config.cluster().self().name(),
+                cluster.view().get().localStatus().position(),
+                lastChangeSeconds.get().stream()
+                        .mapToObj(Instant::ofEpochSecond)
+                        .findFirst(),
+                config.cluster().peers().stream().map(Node::name).toList(),
+                config.virtualIps().stream().map(VirtualIpConfig::cidr).toList(),
+                config.master().synchronous() == SynchronousStandbys.Mode.STRICT);
+    }
+
+    @Override
+    public String run(Api.NewCluster request, Caller caller) throws OperationException {
+        Config old = cluster.members().config();
+        submit(Optional.of(request.confirmed()));
+        try {
+            SupersededNames.add(
+                    old, old.cluster().peers().stream().map(Node::name).toList());
+        } catch (IOException e) {
+            caller.progress(
+                    "warning: could not record the names of the old nodes; never reuse them: " + e.getMessage());
+        }
+        CoreClient core = cluster.core();
+        String self = cluster.members().cluster().self().name();
+        caller.progress(self + " is now the only member, and is starting to serve");
+        if (!core.await(CoreClient::isServing, TIMEOUT)) {
+            throw new OperationException(self + " is the only member of a new cluster, but is not serving yet. It keeps"
+                    + " trying; `mfsha status` and its log show the reason");
+        }
+        return self + " is the leader in epoch " + core.view().leaderEpoch()
+                + ". Add a candidate and a witness under new names with `mfsha member add`";
+    }
+
+    private void submit(Optional<Position> confirmed) throws OperationException {
+        Map<NodeId, ReplicaStatus> reachable = new HashMap<>();
+        List<Node> peers = cluster.members().cluster().peers();
+        for (Node node : peers) {
+            var id = new NodeId(node.name());
+            Optional<PeerStatus> peer =
+                    cluster.peers().of(id).filter(LastSeen::isReachable).map(LastSeen::status);
+            // The core receives nothing from a leader whose election settings differ.
+            if (peer.filter(status -> status.role().equals(Role.LEADER.label())).isPresent()) {
+                throw new OperationException(ERROR_PREFIX + id + " is the leader");
+            }
+            peer.ifPresent(status ->
+                    reachable.put(id, new ReplicaStatus(status.position(), status.metadataId(), status.hot())));
+        }
+        String address = cluster.members().cluster().self().addresses().toString();
+        cluster.core().submitOrThrow(new Event.NewClusterRequested(address, reachable, confirmed), ERROR_PREFIX);
+    }
+}

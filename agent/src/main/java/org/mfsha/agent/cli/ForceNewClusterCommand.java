@@ -1,0 +1,43 @@
+package org.mfsha.agent.cli;
+
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.concurrent.Callable;
+import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.status.NewClusterPreview;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+@Command(
+        name = "force-new-cluster",
+        description =
+                "Make this node the only member of a new cluster and its leader, ACCEPTING DATA LOSS. Use this on a remote standby or a surviving candidate when the quorum is permanently lost. The command first shows what would be lost. All other nodes are excluded permanently, and stop serving as soon as they can reach this node. Make sure that they are not serving now.")
+final class ForceNewClusterCommand implements Callable<Integer> {
+    private static final Duration TIMEOUT = Duration.ofSeconds(50);
+
+    @Mixin
+    private AgentOptions agent;
+
+    @Option(names = "--yes", description = "accept the data loss without asking for confirmation")
+    private boolean yes;
+
+    @Spec
+    private CommandSpec spec;
+
+    @Override
+    public Integer call() throws CommandException {
+        PrintWriter out = spec.commandLine().getOut();
+        NewClusterPreview preview = agent.request(Api.NEW_CLUSTER_PREVIEW, Api.EMPTY, TIMEOUT);
+        out.println(preview.format(Instant.now()));
+        out.flush();
+        if (!yes) {
+            FailoverCommand.confirmDataLoss(spec.name(), preview.node());
+        }
+        agent.executeWithProgress(out, Api.NEW_CLUSTER, new Api.NewCluster(preview.position()), TIMEOUT);
+        return ExitStatus.OK;
+    }
+}

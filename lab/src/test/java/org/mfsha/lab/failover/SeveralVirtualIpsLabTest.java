@@ -1,0 +1,117 @@
+package org.mfsha.lab.failover;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.StandardOpenOption;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.mfsha.lab.Host;
+import org.mfsha.lab.HostKind;
+import org.mfsha.lab.system.Await;
+
+/**
+ * Tests a cluster with a virtual IP in each of two networks. The second client is only in the second network, so it
+ * can reach the chunkservers only if mfsmaster maps their addresses (MULTILAN_CLASSES, since MooseFS 4).
+ */
+@Tag("long")
+class SeveralVirtualIpsLabTest extends SharedClusterTests {
+    private static final String SECOND_VIRTUAL_IP = "10.79.0.100";
+
+    @Override
+    protected Cluster startCluster() throws Exception {
+        return Cluster.start(Cluster.spec(), prepared -> {
+            PrivateNodeNetwork.connect(
+                    prepared,
+                    prepared.lab().hosts().stream()
+                            .filter(host -> host.kind() != HostKind.WITNESS)
+                            .toList());
+            prepared.setOnCandidates("VIRTUAL_IP", Cluster.VIRTUAL_IP + "/24, " + SECOND_VIRTUAL_IP + "/24");
+            prepared.setOnCandidates("SYNCHRONOUS", "on");
+            for (Host candidate : prepared.lab().hosts(HostKind.CANDIDATE)) {
+                Files.writeString(
+                        candidate.etc("mfsmaster.cfg"),
+                        "MULTILAN_BITS = 24\nMULTILAN_CLASSES = 10.77.0.0,10.79.0.0\n",
+                        StandardOpenOption.APPEND);
+            }
+            prepared.lab().host("client2").namespace().ip("addr", "flush", "dev", "eth0");
+            prepared.lab().setMasterHost("client2", SECOND_VIRTUAL_IP);
+        });
+    }
+
+    @AfterEach
+    void restoreSecondNetwork() throws Exception {
+        for (String candidate : cluster.candidates()) {
+            PrivateNodeNetwork.heal(cluster, candidate);
+        }
+    }
+
+    private boolean hasSecondVirtualIp(String host) throws IOException, InterruptedException {
+        return cluster.on(host, "ip", "-4", "address", "show", "dev", "eth1")
+                .output()
+                .contains(SECOND_VIRTUAL_IP + "/24");
+    }
+
+    @Test
+    void clientsInBothNetworksLoseNothingInHostLossAndSwitchover() throws Exception {
+        try (ClientWorkload workload = new ClientWorkload(cluster)) {
+            cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
+            long fault = System.nanoTime();
+            PrivateNodeNetwork.cut(cluster, leader);
+            cluster.lab().powerOff(leader);
+
+            assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
+            workload.printStalls("host loss with two virtual IPs", fault);
+            workload.assertNothingLostSince(fault);
+            assertThat(cluster.mfsha(standby, "history").output()).contains("proxied clients: 2");
+
+            cluster.lab().powerOn(leader);
+            cluster.awaitLog(leader, "hot standby is loaded");
+            Await.until("the stale address to be removed", Cluster.TIMEOUT, () -> !hasSecondVirtualIp(leader));
+            PrivateNodeNetwork.heal(cluster, leader);
+            cluster.awaitHot(leader);
+            long switchover = System.nanoTime();
+            cluster.lab().switchover(Optional.of(leader));
+
+            workload.printStalls("switchover with two virtual IPs", switchover);
+            workload.assertNothingLostSince(switchover);
+            assertThat(hasSecondVirtualIp(standby)).isFalse();
+        }
+    }
+
+    @Test
+    void leaderWithoutQuorumReleasesAddressInNetworkThatStillWorks() throws Exception {
+        cluster.lab().cut(leader);
+
+        assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
+
+        assertThat(hasSecondVirtualIp(leader)).isFalse();
+        assertThat(hasSecondVirtualIp(standby)).isTrue();
+    }
+
+    @Test
+    void refusesClientAtNodeAddress() throws Exception {
+        assertThat(connect(Cluster.VIRTUAL_IP)).isZero();
+        assertThat(connect(cluster.lab().host(leader).address())).isNotZero();
+    }
+
+    private int connect(String address) throws IOException, InterruptedException {
+        return cluster.on("client1", "timeout", "5", "bash", "-c", "</dev/tcp/" + address + "/9421")
+                .exit();
+    }
+
+    @Test
+    void leaderWithoutSecondLinkSwitchesOverButStillTakesOverAsLastResort() throws Exception {
+        PrivateNodeNetwork.unplug(cluster, leader);
+        long second = cluster.awaitLeaderAbove(epoch).epoch();
+        cluster.awaitProblem(standby, leader + " is not a hot standby", "interface eth1", "has no link");
+
+        cluster.lab().powerOff(standby);
+
+        assertThat(cluster.awaitLeaderAbove(second).node()).isEqualTo(leader);
+        cluster.lab().powerOn(standby);
+    }
+}
