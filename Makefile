@@ -50,6 +50,7 @@ demo-debian11: build ## Run takeovers under load on the kernel and nftables of D
 test: build ## Run all checks: compiler warnings, Error Prone, formatting and tests
 	@$(PACKAGES) $(MAKE) --no-print-directory deb COMPRESSION=none
 	@bin/setup --tests || echo "make: tests that need a browser, Prometheus or ssh will be skipped" >&2
+	@$(if $(TESTS),bin/setup --ansible || echo "make: the test of the Ansible role will be skipped" >&2)
 	@bin/test $(TESTS) -Dmfsha.simulation.first=$(FIRST_SEED)
 
 test-all: TESTS = --all

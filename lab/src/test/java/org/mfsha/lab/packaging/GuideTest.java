@@ -33,6 +33,7 @@ final class GuideTest {
                 "docs/how-to/networks.md",
                 "docs/how-to/proxmox.md",
                 "docs/how-to/second-site.md",
+                "docs/how-to/ansible.md",
                 "docs/reference/sizing.md",
                 "docs/how-to/external-election.md"
             })

@@ -6,6 +6,7 @@ import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -19,7 +20,7 @@ import org.opentest4j.TestAbortedException;
  * changes are discarded when it is closed, and the real machine is not affected.
  */
 final class Machine implements AutoCloseable {
-    private static final String TIMEOUT_SECONDS = "180";
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     private final Process script;
     private final String initPid;
@@ -90,10 +91,16 @@ final class Machine implements AutoCloseable {
 
     /** Like {@link #attempt}, but passes the given text to the command's standard input. */
     Commands.Result runWithInput(String input, String... command) throws IOException, InterruptedException {
-        List<String> all = new ArrayList<>(List.of("timeout", TIMEOUT_SECONDS));
+        return execute(TIMEOUT, input, List.of(command));
+    }
+
+    /** Like {@link #runWithInput}, but terminates the command after the given timeout. */
+    Commands.Result execute(Duration timeout, String input, List<String> command)
+            throws IOException, InterruptedException {
+        List<String> all = new ArrayList<>(List.of("timeout", Long.toString(timeout.toSeconds())));
         all.addAll(List.of("nsenter", "--target", initPid, "--all", "--root", "--wd"));
         all.addAll(List.of("env", "-i", "HOME=/root", "LC_ALL=C", "PATH=/usr/sbin:/usr/bin:/sbin:/bin"));
-        all.addAll(List.of(command));
+        all.addAll(command);
         Process process = new ProcessBuilder(all).redirectErrorStream(true).start();
         try (OutputStream stdin = process.getOutputStream()) {
             stdin.write(input.getBytes(StandardCharsets.UTF_8)); // Fits in the pipe buffer, so it cannot block.

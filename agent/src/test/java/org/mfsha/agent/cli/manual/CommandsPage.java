@@ -62,7 +62,9 @@ public final class CommandsPage {
                         "/etc/mfs/mfsha.key",
                         "cluster key, identical on every node; anyone who has it can impersonate any node")
                 .item("/etc/mfs/mfsha.d", "hooks installed by the operator")
-                .item("/usr/share/mfsha", "hooks shipped with mfsha, for the MooseFS web monitor, ucarp and keepalived")
+                .item(
+                        "/usr/share/mfsha",
+                        "hooks shipped with mfsha, for the MooseFS web monitor, ucarp and keepalived, and the Ansible role")
                 .item(
                         "/var/lib/mfsha",
                         "`DATA_PATH`, which contains all state that mfsha writes; it is valid only for this node and only in its current state, so do not copy it to another node or restore it from a backup or snapshot")

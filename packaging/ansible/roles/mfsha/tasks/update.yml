@@ -1,0 +1,53 @@
+---
+# Upgrades and configures a member of a running cluster.
+- name: Wait for the other nodes
+  ansible.builtin.include_tasks: wait.yml
+  vars:
+    mfsha_goal: the cluster has a leader and all nodes other than {{ mfsha_node_name }} are ready
+    mfsha_condition: "{{ 'leader' in mfsha_status and mfsha_unready_nodes in [[], [mfsha_node_name]] }}"
+  when: not ansible_check_mode
+
+- name: Upgrade mfsha
+  ansible.builtin.import_tasks: package.yml
+
+- name: Wait for the agent
+  ansible.builtin.include_tasks: wait.yml
+  vars:
+    mfsha_goal: "{{ mfsha_node_name }} is in contact with the leader"
+    mfsha_condition: "{{ 'leader' in mfsha_status }}"
+  when: not ansible_check_mode and (mfsha_deb is changed or mfsha_rpm is changed)
+
+- name: Configure mfsha
+  ansible.builtin.import_tasks: settings.yml
+
+# The agent compares the file with its settings, so this also finds the changes of an interrupted run. A restart is not
+# attempted after a manual change to one of mfsha_fixed_settings or to the ports of mfsmaster.
+- name: Reload the settings
+  ansible.builtin.command: mfsha reload
+  register: mfsha_reload
+  changed_when: mfsha_reload.rc == 0 and not mfsha_reload.stdout.startswith('no settings have changed')
+  failed_when:
+    - mfsha_reload.rc != 0
+    - >-
+      'restart the agent on this node' not in mfsha_reload.stderr
+      or mfsha_reload.stderr is search(' (' ~ mfsha_fixed_settings | join('|') ~ ') has changed| the ports in ')
+  when: not ansible_check_mode
+
+- name: Restart the agent if a setting requires it or if it runs an old version
+  when: mfsha_reload.rc | default(0) != 0 or 'agent-outdated' in mfsha_status.problems | map(attribute='id') | list
+  block:
+    - name: Obtain a restart permit, and switch over if this node is the leader
+      ansible.builtin.command: mfsha step-down
+      changed_when: true
+
+    - name: Restart the agent
+      ansible.builtin.systemd:
+        name: mfsha
+        state: restarted
+        daemon_reload: true
+      timeout: "{{ mfsha_timeout_seconds | int + 60 }}"  # systemd allows the agent one minute to stop.
+
+- name: Start the agent at boot
+  ansible.builtin.systemd:
+    name: mfsha
+    enabled: true

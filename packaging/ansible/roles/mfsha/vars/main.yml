@@ -1,0 +1,37 @@
+---
+mfsha_config_file: /etc/mfs/mfsha.cfg
+# Lists the names of all current and former nodes, which mfsha itself does not record.
+mfsha_names_file: /etc/mfs/mfsha.used-names
+mfsha_package_copy: /var/cache/mfsha{{ mfsha_package | splitext | last }}
+mfsha_lost_disk_guide: '"A node with a lost disk" in /usr/share/doc/mfsha/docs/how-to/troubleshooting.md'
+mfsha_used_names: "{{ mfsha_recorded_names + mfsha_member_names }}"
+mfsha_hosts: "{{ mfsha_candidates + mfsha_witnesses }}"
+
+# The keys that a rolling restart cannot change safely, with their defaults.
+mfsha_fixed_settings:
+  AGENT_PORT: "9430"
+  CONTROL_SOCKET: ""
+  DATA_PATH: /var/lib/mfsha
+  KEY_FILE: /etc/mfs/mfsha.key
+  LEASE_MILLIS: "500"
+  VIRTUAL_IP: ""
+
+# The requested settings as strings. An empty string unsets a key. YAML parses on and off as booleans.
+mfsha_wanted: >-
+  {%- set wanted = {'VIRTUAL_IP': mfsha_virtual_ip} if inventory_hostname in mfsha_candidates else {} -%}
+  {%- for key, value in mfsha_settings.items() -%}
+  {%- set _ = wanted.update({key: '' if value is none else value | ternary('on', 'off') if value is boolean
+                                  else value | string | trim}) -%}
+  {%- endfor -%}
+  {{ wanted }}
+mfsha_member_arguments: "{{ [mfsha_node_name ~ '=' ~ mfsha_address] + (['--witness'] if inventory_hostname in mfsha_witnesses else []) }}"
+mfsha_set_options: "{{ mfsha_wanted.items() | selectattr(1) | map('join', '=') | map('regex_replace', '^', '--set=') | list }}"
+
+# The result of the latest `mfsha status` on this host. Exit status 5 means that the cluster has no leader.
+mfsha_status: "{{ mfsha_status_result.stdout | from_json if mfsha_status_result.rc in [0, 5] else {'nodes': [], 'problems': []} }}"
+mfsha_unready_nodes: >-
+  {{ mfsha_status.nodes | map(attribute='name') | reject('in', mfsha_ready_nodes) | list }}
+mfsha_ready_nodes: >-
+  {%- set reachable = mfsha_status.nodes | selectattr('reachable') | list -%}
+  {{ (reachable | selectattr('hot') | list + reachable | selectattr('role', 'in', ['leader', 'witness', 'maintenance']) | list)
+     | map(attribute='name') | list }}
