@@ -123,12 +123,16 @@ public final class MasterProcess {
         if (!Files.exists(file)) {
             return Optional.empty();
         }
-        // The device is not compared: on some file systems, /proc/locks and stat(2) report different devices.
+        // On some file systems, /proc/locks and stat(2) report different devices. The holder's open files then identify
+        // the file, but reading them requires CAP_SYS_PTRACE, which a container usually lacks.
         String inode = ":" + Files.getAttribute(file, "unix:ino");
+        long device = (Long) Files.getAttribute(file, "unix:dev");
+        String id = "%02x:%02x%s"
+                .formatted((device >> 8) & 0xfff, (device & 0xff) | ((device >> 12) & 0xfff00), inode); // makedev(3)
         for (String line : Files.readAllLines(Path.of("/proc/locks"), StandardCharsets.US_ASCII)) {
             String[] fields = line.strip().split("\\s+", 8);
             boolean held = fields.length == 8 && fields[1].equals("POSIX") && fields[5].endsWith(inode);
-            if (held && hasOpen(Long.parseLong(fields[4]), file)) {
+            if (held && (fields[5].equals(id) || hasOpen(Long.parseLong(fields[4]), file))) {
                 return Optional.of(Long.parseLong(fields[4]));
             }
         }
