@@ -52,6 +52,7 @@ public final class ActiveMaster implements AutoCloseable {
      */
     private static final Duration DRAIN_TIMEOUT = Duration.ofMillis(1_500);
 
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(3);
     private static final long REPLY_QUEUE_POLL_MILLIS = 2;
 
     private final Standby promoted;
@@ -330,9 +331,26 @@ public final class ActiveMaster implements AutoCloseable {
         health.close();
         try (tailer;
                 recovery) {
-            sync.stop();
+            // Both are closed before mfsmaster is stopped.
         } finally {
+            stopMasterAndReplyQueue();
+        }
+    }
+
+    /**
+     * Removes the reply queue last. Without it, an mfsmaster whose guard has stalled could still reply, and the kernel
+     * could retransmit the queued replies for as long as this host has the virtual IP.
+     */
+    private void stopMasterAndReplyQueue() throws IOException {
+        try {
             promoted.stop();
+            // The guard's failures are logged where they occur, so a timeout needs no further handling.
+            master().stopped()
+                    .copy()
+                    .completeOnTimeout(null, STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                    .join();
+        } finally {
+            sync.stop();
         }
     }
 }
