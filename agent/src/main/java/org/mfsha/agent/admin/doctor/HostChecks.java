@@ -23,6 +23,7 @@ import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.master.MasterProgram;
 import org.mfsha.agent.master.MemoryRequirement;
 import org.mfsha.core.NodeKind;
+import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.net.Listeners;
 import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.moosefs.config.MasterConfigFile;
@@ -127,6 +128,10 @@ public final class HostChecks {
         tryCheck("DATA_PATH", () -> DataPathCheck.of(config.local().dataPath()));
         tryCheck("clock", () -> ClockCheck.of(ROOT));
         tryCheck("memory", this::memory);
+        if (ContainerCheck.isContainer(ROOT)) {
+            boolean synchronous = config.master().synchronous() != SynchronousStandbys.Mode.OFF;
+            tryCheck("container", () -> ContainerCheck.of(ROOT, synchronous));
+        }
         config.virtualIp().ifPresent(this::checkContainerMounts);
         if (agentState.beforeFirstLeader()) {
             checkStrandedPeers();

@@ -70,6 +70,7 @@ public final class FindingExamples {
                 new ExistingMetadataCheck(MFS, false, true, false, false, now),
                 new ExistingMetadataCheck(MFS, true, false, true, false, now),
                 new ClockCheck("kvm-clock"),
+                new ContainerCheck(Optional.of(Path.of("/sys/fs/cgroup/cpu.max")), false),
                 new KernelCheck(
                         true,
                         new TreeMap<>(Stream.of(KernelFeature.values())
