@@ -22,10 +22,16 @@ LAB        = bin/moosefs $(MOOSEFS) "$$JAVA_HOME/bin/java" --enable-native-acces
 # `make test` derives the simulation's seeds from the committed core module, so a commit always gives the same result.
 FIRST_SEED = $$(( 0x$$(git rev-parse HEAD:core 2>/dev/null | cut -c 1-12 | grep . || echo 0) ))
 
-.PHONY: help build deb packages demo demo-arm64 demo-debian11 test test-all bench bench-publish demo-runs losses apps sizes search chaos fuzz simulate clean setup guard FORCE
+# Runs test classes of the package org.mfsha.lab.containers, with the MooseFS version of the images.
+COMMA     := ,
+CONTAINERS = bin/setup --containers; lab/src/test/resources/org/mfsha/lab/containers/engine prepare; $(JAVA_ENV) \
+             bin/moosefs stable $(MVN) -pl lab -am test -DforkCount=1 -Dsurefire.failIfNoSpecifiedTests=false -Dtest=$(1) \
+             >build/containers/test.log 2>&1 || true; bin/test-summary build/containers/test.log
+
+.PHONY: help build deb packages containers containers-bench demo demo-arm64 demo-debian11 test test-all bench bench-publish demo-runs losses apps sizes search chaos fuzz simulate clean setup guard FORCE
 
 help: ## List the available targets
-	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 build: setup guard $(HOME_DIR)/mfsha.aot ## Build everything into build/ (only what changed)
 	@ln -sfn ../guard/mfsha-guard ../guard/mfsha-hook-client ../guard/libmfsha-synchronous.so $(HOME_DIR)/
@@ -64,6 +70,13 @@ bench: build ## Compare mfsha with ucarp and keepalived (RUNS=5, BENCH_ARGS=--he
 bench-publish: ## Write the latest benchmark results to docs/benchmarks.md, with charts and raw data
 	@bin/setup --charts
 	@bin/bench-report docs
+
+containers: deb ## Test takeovers in Docker, with the compose file, and in unprivileged LXC (ten minutes, root)
+	@$(call CONTAINERS,DockerIT$(COMMA)LxcIT)
+
+containers-bench: deb ## Compare takeover times in Docker, in LXC and without containers (RUNS=5, root)
+	@$(call CONTAINERS,ComparisonIT -Dmfsha.runs=$(or $(RUNS),5))
+	@cat build/containers/containers.md
 
 sizes: build ## Measure resource use with 2, 5 and 10 million files; extrapolate to 100 million (SIZES_ARGS=--help, root)
 	@$(JAVA_ENV) $(LAB) org.mfsha.lab.bench.Sizes $(SIZES_ARGS)

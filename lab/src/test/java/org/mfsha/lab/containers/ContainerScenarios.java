@@ -1,0 +1,260 @@
+package org.mfsha.lab.containers;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.mfsha.lab.containers.Deployment.TIMEOUT;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.SecureDirectoryStream;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.lab.TestLabs;
+import org.mfsha.lab.control.AgentStatus;
+import org.mfsha.lab.system.Await;
+import org.mfsha.lab.system.Commands;
+import org.mfsha.lab.system.HostProcess;
+import org.mfsha.lab.system.Signals;
+
+/** The tests that apply to every container engine. They share one cluster, and each leaves it in its steady state. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Timeout(300)
+abstract class ContainerScenarios<C extends ContainerCluster> {
+    /** Long enough for a reply, and shorter than the 10 s after which a client abandons a silent connection. */
+    private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(3);
+
+    private static final Set<PosixFilePermission> NEW_MODE = PosixFilePermissions.fromString("rwx--x--x");
+
+    Engine engine;
+    C cluster;
+
+    /** Assigns and starts {@link #cluster}. */
+    abstract void startCluster() throws Exception;
+
+    @BeforeAll
+    void start() throws Exception {
+        engine = Engine.start();
+        startCluster();
+    }
+
+    @AfterAll
+    void stop() throws Exception {
+        if (engine != null) {
+            try (Engine _ = engine) {
+                cluster.saveLogs();
+            }
+        }
+    }
+
+    @Test
+    void clientsContinueAfterHostLoss() throws Exception {
+        cluster.loseHost();
+    }
+
+    @Test
+    void clientsContinueAfterMfsmasterIsKilled() throws Exception {
+        cluster.killMaster();
+    }
+
+    @Test
+    void stoppingLeaderContainerCausesSwitchover() throws Exception {
+        assertThat(cluster.takeOver(cluster::stop, cluster::start).info().reason())
+                .isEqualTo("switchover");
+    }
+
+    /** Runs first, because other tests leave warnings, such as one about a lost changelog entry. */
+    @Test
+    @Order(1)
+    void doctorFindsNoProblem() throws Exception {
+        cluster.awaitSteadyState();
+        for (String node : List.of("m1", "m2", "w1")) {
+            Commands.Result result = cluster.doctor(node);
+            assertThat(result.exit()).as(result.output()).isZero();
+        }
+    }
+
+    @Test
+    void clientsContinueWhileLeaderIsPausedAndAfterItResumes() throws Exception {
+        cluster.takeOver(cluster::pause, node -> {
+            assertThat(virtualIpOn(node))
+                    .as("the virtual IP of the paused node")
+                    .isNotEmpty();
+            cluster.unpause(node);
+            awaitVirtualIpRemoved(node);
+        });
+    }
+
+    @Test
+    void guardWithoutRealTimePriorityFencesMasterInBusyContainer() throws Exception {
+        String leader = cluster.awaitSteadyState().node();
+        long guard = cluster.pids(leader, "mfsha-guard").getFirst();
+        assertThat(Commands.run("chrt", "--pid", Long.toString(guard))).contains("SCHED_OTHER");
+        List<Long> agent = cluster.pids(leader, "java");
+        long master = cluster.pids(leader, "mfsmaster").getFirst();
+
+        cluster.takeOver(
+                node -> cluster.exec(node, "sh -c '" + busyLoop(2).repeat(4) + "kill -STOP $(pidof java)'"),
+                node -> {
+                    awaitVirtualIpRemoved(node);
+                    assertThat(HostProcess.read(master).orElseThrow().state()).isEqualTo('T');
+                },
+                _ -> Signals.CONT.send(agent));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"mfsha-guard", "java"})
+    void resumedMasterCannotReplyWithSynchronousReplication(String resumedSecond) throws Exception {
+        String name = TestLabs.uniqueName();
+        AgentStatus leader = cluster.awaitSteadyState();
+
+        try (AutoCloseable _ = delayGuardStarts(leader.node())) {
+            resumeMasterFirst(
+                    leader,
+                    name,
+                    resumedSecond,
+                    chmod -> assertThatThrownBy(() -> chmod.get(REPLY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))
+                            .isInstanceOf(TimeoutException.class));
+        }
+
+        assertThat(Files.getPosixFilePermissions(cluster.mount(1).resolve(name)))
+                .isEqualTo(NEW_MODE);
+    }
+
+    /** Demonstrates the documented limitation, and that the previous test can fail. */
+    @Test
+    void resumedMasterAcknowledgesLostChangeWithoutSynchronousReplication() throws Exception {
+        String name = TestLabs.uniqueName();
+        setSynchronous("off");
+        try {
+            AgentStatus leader = cluster.awaitLeader(false);
+            assertThat(cluster.doctor(leader.node()).output()).contains("SYNCHRONOUS is off");
+
+            resumeMasterFirst(
+                    leader, name, "mfsha-guard", chmod -> chmod.get(REPLY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
+
+            assertThat(Files.getPosixFilePermissions(cluster.mount(1).resolve(name)))
+                    .isNotEqualTo(NEW_MODE);
+            long epoch = cluster.awaitLeader(false).epoch();
+            assertThat(cluster.exec(leader.node(), "mfsha history --lost " + epoch))
+                    .contains(name);
+        } finally {
+            setSynchronous("on");
+        }
+    }
+
+    private interface RequestCheck {
+        void accept(Future<?> request) throws Exception;
+    }
+
+    /**
+     * Forces the worst case of a pause: client 2 ignores the new leader's announcement and changes a directory after the
+     * takeover, and the old mfsmaster resumes before its guard and its agent. Returns when the change is acknowledged. It
+     * is a change of the mode through an open descriptor, because that takes a single request.
+     *
+     * @param resumedSecond the process that resumes after mfsmaster, and must fence it without the third
+     * @param check runs while only mfsmaster has resumed
+     */
+    private void resumeMasterFirst(AgentStatus leader, String name, String resumedSecond, RequestCheck check)
+            throws Exception {
+        String node = leader.node();
+        String client = cluster.clientPid(2);
+        Path path = Files.createDirectory(cluster.mount(2).resolve(name));
+        String mac = cluster.exec(node, "cat /sys/class/net/eth0/address");
+        List<Long> supervisors = cluster.pids(node, "java", "mfsha-guard");
+        List<Long> second = cluster.pids(node, resumedSecond);
+        try (var stream = Files.newDirectoryStream(path)) {
+            var directory = (SecureDirectoryStream<Path>) stream;
+            var chmod = new FutureTask<>(() -> {
+                directory.getFileAttributeView(PosixFileAttributeView.class).setPermissions(NEW_MODE);
+                return true;
+            });
+            cluster.ip(client, "neighbour replace " + cluster.virtualIp() + " dev eth0 nud permanent lladdr " + mac);
+            try {
+                Signals.STOP.send(supervisors);
+                cluster.pause(node);
+                try {
+                    cluster.awaitTakeover(leader);
+                    Thread.ofPlatform().daemon().start(chmod);
+                } finally {
+                    cluster.unpause(node);
+                }
+                check.accept(chmod);
+                Path queues = engine.file("/proc/" + cluster.initPid(node) + "/net/netfilter/nfnetlink_queue");
+                Signals.CONT.send(second);
+                Await.until("the virtual IP to leave " + node, TIMEOUT, () -> {
+                    boolean queued = !Files.readString(queues).isEmpty();
+                    boolean removed = virtualIpOn(node).isEmpty();
+                    assertThat(removed || queued || leader.synchronous().isEmpty())
+                            .as("the reply queue exists until the virtual IP is removed")
+                            .isTrue();
+                    return removed;
+                });
+            } finally {
+                Signals.CONT.send(supervisors);
+                cluster.ip(client, "neighbour delete " + cluster.virtualIp() + " dev eth0");
+            }
+            chmod.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        }
+    }
+
+    /**
+     * Delays the node's new guards until the result is closed. An agent that has killed an unresponsive guard starts another to remove
+     * the virtual IP. Until then, the kernel can retransmit the replies in the sockets of the killed mfsmaster.
+     */
+    private AutoCloseable delayGuardStarts(String node) throws IOException, InterruptedException {
+        long guard = cluster.pids(node, "mfsha-guard").getFirst();
+        String program = HostProcess.read(guard).orElseThrow().arguments().getFirst();
+        String replace = "sh -ec 'cat $1 >$0.new; chmod 755 $0.new; mv $0.new $0' " + program;
+        Files.writeString(engine.file("/run/slow-guard"), """
+                #!/bin/bash
+                sleep 2
+                exec -a "$0" /root/mfsha-guard "$@"
+                """);
+        cluster.exec(node, "cp --remove-destination " + program + " /root/");
+        cluster.exec(node, replace + " - </run/slow-guard");
+        return () -> cluster.exec(node, replace + " /root/mfsha-guard");
+    }
+
+    private void setSynchronous(String mode) throws IOException, InterruptedException {
+        for (String node : Deployment.CANDIDATES) {
+            cluster.exec(node, "sed -i 's/^SYNCHRONOUS.*/SYNCHRONOUS = " + mode + "/' /etc/mfs/mfsha.cfg");
+            cluster.exec(node, "mfsha reload");
+        }
+    }
+
+    private String virtualIpOn(String node) throws IOException, InterruptedException {
+        return cluster.ip(cluster.initPid(node), "address show to " + cluster.virtualIp());
+    }
+
+    private void awaitVirtualIpRemoved(String node) throws IOException, InterruptedException, TimeoutException {
+        Await.until(
+                "the virtual IP to leave " + node,
+                TIMEOUT,
+                () -> virtualIpOn(node).isEmpty());
+    }
+
+    /** Returns a shell command that starts a process in the background, which uses one CPU for the given time. */
+    static String busyLoop(int seconds) {
+        return "timeout " + seconds + " yes </dev/null >/dev/null 2>&1 & ";
+    }
+}
