@@ -87,6 +87,10 @@ final class AdoptionTest {
 
     @Test
     void standbyReplacesUnmanagedMasterWithoutRemovingVirtualIp() throws Exception {
+        assertStandbyReplacesUnmanagedMaster();
+    }
+
+    private void assertStandbyReplacesUnmanagedMaster() throws Exception {
         host.run(() -> {
             adopt(lease());
             assertThat(hasVirtualIp()).isTrue();
@@ -114,7 +118,7 @@ final class AdoptionTest {
         virtualIp = (VirtualIp) Proxy.newProxyInstance(
                 VirtualIp.class.getClassLoader(), new Class<?>[] {VirtualIp.class}, withoutSockDestroy);
 
-        standbyReplacesUnmanagedMasterWithoutRemovingVirtualIp();
+        assertStandbyReplacesUnmanagedMaster();
     }
 
     @Test
