@@ -61,7 +61,7 @@ test: build ## Run all checks: compiler warnings, Error Prone, formatting and te
 
 test-all: TESTS = --all
 test-all: PACKAGES = $(MAKE) --no-print-directory packages ||
-test-all: test ## Run all checks and the long tests: upgrades, migrations, all documented commands (half an hour)
+test-all: test ## Run all checks and the long tests: upgrades, migrations, all documented commands, Ansible (an hour)
 
 bench: build ## Compare mfsha with ucarp and keepalived (RUNS=5, BENCH_ARGS=--help, several hours, root)
 	@bin/setup --bench
