@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.mfsha.lab.Lab;
+import org.mfsha.lab.LabCleanup;
 import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.MooseFs;
 import org.mfsha.lab.ProcessSelector;
@@ -41,12 +42,14 @@ final class ComparisonIT {
     @Timeout(value = 2, unit = TimeUnit.HOURS)
     void everyTakeoverPreservesAcknowledgedOperations() throws Exception {
         try (Engine engine = Engine.start();
-                Lab lab = Lab.up(LabSpec.named(TestLabs.uniqueName()), ComparisonIT::enableSynchronousReplication)) {
+                var cleanup = LabCleanup.register(
+                        Lab.up(LabSpec.named(TestLabs.uniqueName()), ComparisonIT::enableSynchronousReplication),
+                        Engine.ROOT.resolve("build/containers/logs/hosts"))) {
             var docker = new ComposeCluster(engine);
             var lxc = new LxcCluster(engine);
             docker.up();
             lxc.up();
-            Map<String, Deployment> clusters = Map.of("hosts", new Hosts(lab), "docker", docker, "lxc", lxc);
+            Map<String, Deployment> clusters = Map.of("hosts", new Hosts(cleanup.lab()), "docker", docker, "lxc", lxc);
             Map<String, Object> about = new LinkedHashMap<>();
             about.put("processors", Runtime.getRuntime().availableProcessors());
             about.put("kernel", Commands.run("uname", "-r"));
@@ -62,15 +65,19 @@ final class ComparisonIT {
                     }
                 }
                 Collections.rotate(order, 1);
+                save(about);
             }
-            Files.writeString(
-                    Engine.ROOT.resolve("build/containers/containers.json"),
-                    JSON.std
-                                    .with(JSON.Feature.PRETTY_PRINT_OUTPUT)
-                                    .asString(new TreeMap<>(Map.of("about", about, "trials", trials)))
-                            + "\n");
-            Files.writeString(Engine.ROOT.resolve("build/containers/containers.md"), table());
         }
+    }
+
+    /** Writes the results so far, so that an interrupted comparison keeps its completed runs. */
+    private void save(Map<String, Object> about) throws IOException {
+        Path directory = Engine.ROOT.resolve("build/containers");
+        var json = new TreeMap<>(Map.of("about", about, "trials", trials));
+        Files.writeString(
+                directory.resolve("containers.json"),
+                JSON.std.with(JSON.Feature.PRETTY_PRINT_OUTPUT).asString(json) + "\n");
+        Files.writeString(directory.resolve("containers.md"), table());
     }
 
     private static void enableSynchronousReplication(Lab lab) throws IOException {

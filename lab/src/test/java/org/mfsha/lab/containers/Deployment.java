@@ -21,7 +21,9 @@ import org.mfsha.lab.system.Signals;
 
 /** A cluster with the candidates m1 and m2, a witness, two chunkservers and two clients. */
 abstract class Deployment {
-    static final Duration TIMEOUT = Duration.ofSeconds(60);
+    /** Longer than the 81 s for which a recovery may wait for a write that a client never ends. */
+    static final Duration TIMEOUT = Duration.ofMinutes(2);
+
     static final List<String> CANDIDATES = List.of("m1", "m2");
 
     private static final Duration LOAD_DELAY = Duration.ofMillis(5);
