@@ -412,11 +412,10 @@ public final class RecoveryPolicy {
         });
         if (request.type == Messages.WRITE_CHUNK) {
             bufferedWrites.ended(request.session(), request.slot.orElseThrow(), now);
-        } else if (request.type == Messages.WRITE_CHUNK_END) {
+        } else if (request.type == Messages.WRITE_CHUNK_END && request.catchingUp) {
+            // Later writes to the same chunk must not renew the earlier one, or a busy client would prolong recovery.
             bufferedWrites.ended(request.session(), earlierWrite(request), now);
-            if (request.catchingUp) {
-                inheritedLocks.ending(Messages.endedChunk(request.packet), false);
-            }
+            inheritedLocks.ending(Messages.endedChunk(request.packet), false);
         }
     }
 

@@ -21,6 +21,8 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
 import org.mfsha.moosefs.wire.Packet;
 
@@ -196,11 +198,16 @@ final class AppendReservationTest {
         mount.assertMasterReceived(reserve(1, FILE));
     }
 
-    @Test
-    void completesRecoveryEvenIfClientWritesContinuously() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void completesRecoveryEvenIfClientWritesContinuously(boolean wasWritingAtTakeover) {
         var scenario = new Scenario(Map.of((long) FILE, Set.of(1L)));
         scenario.registration(FINISHED);
         Mount database = scenario.reconnect(1);
+        if (wasWritingAtTakeover) {
+            database.assertForwarded(writeEnd(1, FILE, CHUNK));
+            database.assertDelivered(status(END, 1, 0));
+        }
 
         int writes = 0;
         while (!scenario.policy.isRecovered(scenario.now) && writes++ < 1_000) {
