@@ -5,7 +5,9 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.net.BindException;
 import java.net.Inet4Address;
+import java.net.SocketTimeoutException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -180,7 +182,13 @@ public final class ReadinessMonitor implements AutoCloseable {
                 .flatMap(virtualIp -> virtualIp.addressInSubnet(config.cluster().self()))
                 .orElseThrow(() -> new IOException(self() + " has no address in the client network"));
 
-        ClientPathProbe.respond(address, probedPorts(), config.cluster()::hasNodeAt, response);
+        try {
+            ClientPathProbe.respond(address, probedPorts(), config.cluster()::hasNodeAt, response);
+        } catch (BindException | SocketTimeoutException e) {
+            // The leader reports a lasting failure. A short one is normal after a switchover, while the firewall of the
+            // former leader still holds back its replies.
+            LOG.log(Level.DEBUG, "the probe of the client ports did not complete: {0}", e.getMessage());
+        }
     }
 
     /**
