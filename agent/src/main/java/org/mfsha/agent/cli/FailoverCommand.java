@@ -1,17 +1,14 @@
 package org.mfsha.agent.cli;
 
-import java.io.Console;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.status.FailoverPreview;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 @Command(
@@ -24,8 +21,8 @@ final class FailoverCommand implements Callable<Integer> {
     @Mixin
     private AgentOptions agent;
 
-    @Option(names = "--yes", description = "accept the data loss without asking for confirmation")
-    private boolean yes;
+    @Mixin
+    private DataLossOptions dataLoss;
 
     @Spec
     private CommandSpec spec;
@@ -34,28 +31,8 @@ final class FailoverCommand implements Callable<Integer> {
     public Integer call() throws CommandException {
         PrintWriter out = spec.commandLine().getOut();
         FailoverPreview preview = agent.request(Api.FAILOVER_PREVIEW, Api.EMPTY, TIMEOUT);
-        out.println(preview.format(Instant.now()));
-        out.flush();
-        if (!yes) {
-            confirmDataLoss(spec.name(), preview.node());
-        }
+        dataLoss.confirm(preview.format(Instant.now()), preview.node());
         agent.executeWithProgress(out, Api.FAILOVER, new Api.Failover(preview.reason()), TIMEOUT);
         return ExitStatus.OK;
-    }
-
-    /** Asks the operator to type the name of the node, and fails unless they do. */
-    static void confirmDataLoss(String command, String node) throws CommandException {
-        Console console = Optional.ofNullable(System.console())
-                .filter(Console::isTerminal)
-                .orElseThrow(
-                        () -> new CommandException(
-                                ExitStatus.FAILED,
-                                command
-                                        + " cancelled: there is no terminal to ask for confirmation; use --yes to accept the data loss"));
-        String typed = Optional.ofNullable(console.readLine("Type %s to accept the data loss: ", node))
-                .orElse("");
-        if (!typed.strip().equals(node)) {
-            throw new CommandException(ExitStatus.FAILED, command + " cancelled: the data loss was not confirmed");
-        }
     }
 }

@@ -9,7 +9,6 @@ import org.mfsha.agent.cluster.status.NewClusterPreview;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 @Command(
@@ -22,8 +21,8 @@ final class ForceNewClusterCommand implements Callable<Integer> {
     @Mixin
     private AgentOptions agent;
 
-    @Option(names = "--yes", description = "accept the data loss without asking for confirmation")
-    private boolean yes;
+    @Mixin
+    private DataLossOptions dataLoss;
 
     @Spec
     private CommandSpec spec;
@@ -32,11 +31,7 @@ final class ForceNewClusterCommand implements Callable<Integer> {
     public Integer call() throws CommandException {
         PrintWriter out = spec.commandLine().getOut();
         NewClusterPreview preview = agent.request(Api.NEW_CLUSTER_PREVIEW, Api.EMPTY, TIMEOUT);
-        out.println(preview.format(Instant.now()));
-        out.flush();
-        if (!yes) {
-            FailoverCommand.confirmDataLoss(spec.name(), preview.node());
-        }
+        dataLoss.confirm(preview.format(Instant.now()), preview.node());
         agent.executeWithProgress(out, Api.NEW_CLUSTER, new Api.NewCluster(preview.position()), TIMEOUT);
         return ExitStatus.OK;
     }

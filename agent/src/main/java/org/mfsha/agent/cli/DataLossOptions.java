@@ -1,0 +1,39 @@
+package org.mfsha.agent.cli;
+
+import java.io.Console;
+import java.io.PrintWriter;
+import java.util.Optional;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** Obtains the operator's confirmation for a command that loses data. */
+final class DataLossOptions {
+    @Option(names = "--yes", description = "accept the data loss without asking for confirmation")
+    private boolean yes;
+
+    @Spec(Spec.Target.MIXEE)
+    private CommandSpec command;
+
+    /** Prints what would be lost, and fails unless {@code --yes} is given or the operator types the node's name. */
+    void confirm(String preview, String node) throws CommandException {
+        PrintWriter out = command.commandLine().getOut();
+        out.println(preview);
+        out.flush();
+        if (yes) {
+            return;
+        }
+        Console console = Optional.ofNullable(System.console())
+                .filter(Console::isTerminal)
+                .orElseThrow(() ->
+                        cancelled("there is no terminal to ask for confirmation; use --yes to accept the data loss"));
+        String typed = console.readLine("Type %s to accept the data loss: ", node);
+        if (typed == null || !typed.strip().equals(node)) {
+            throw cancelled("the data loss was not confirmed");
+        }
+    }
+
+    private CommandException cancelled(String reason) {
+        return new CommandException(ExitStatus.FAILED, command.name() + " cancelled: " + reason);
+    }
+}
