@@ -51,8 +51,11 @@ public final class ClusterInit {
         settings.put("NODE_NAME", name);
         Optional<Inet4Address> virtualIp = resolveVirtualIp(options.virtualIp());
         if (virtualIp.isPresent()) {
-            boolean isRouted =
-                    VirtualIpConfig.LOOPBACK.equals(options.extraSettings().get("INTERFACE"));
+            String firstInterface = options.extraSettings()
+                    .getOrDefault("INTERFACE", "")
+                    .split(",", -1)[0]
+                    .strip();
+            boolean isRouted = firstInterface.equals(VirtualIpConfig.LOOPBACK);
             Optional<AssignedAddress> local = isRouted ? Optional.empty() : findLocalAddress(virtualIp.get());
             if (self.isEmpty()) {
                 self = (isRouted ? onlyAddressExcept(virtualIp.get(), name) : local.map(AssignedAddress::address))

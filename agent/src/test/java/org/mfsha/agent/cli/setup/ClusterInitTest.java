@@ -41,6 +41,15 @@ final class ClusterInitTest {
     }
 
     @Test
+    void acceptsSeveralRoutedVirtualIps() throws Exception {
+        var extra = Map.of("INTERFACE", "lo, lo", "VIRTUAL_IP", "10.78.0.1/32, 10.79.0.1/32");
+        var initOptions = new InitOptions(Optional.empty(), List.of("m2"), List.of(), Optional.of("10.78.0.1"), extra);
+
+        assertThat(ClusterInit.settings(FakeHostNetworks.host("m1", "10.77.0.11"), initOptions))
+                .containsAllEntriesOf(extra);
+    }
+
+    @Test
     void routedVirtualIpRequiresExplicitNodeAddressIfHostHasSeveral() throws Exception {
         var hostNetwork = FakeHostNetworks.host("m1", "172.17.0.1", "10.77.0.11");
         assertThatThrownBy(() -> ClusterInit.settings(hostNetwork, routedOptions("m2")))
