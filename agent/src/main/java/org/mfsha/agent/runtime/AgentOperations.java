@@ -36,6 +36,7 @@ import org.mfsha.agent.cluster.rpc.OperationTable;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Node;
 import org.mfsha.core.NodeId;
+import org.mfsha.linux.BootClock;
 
 /** Creates the operations that this agent offers to its clients and to other nodes. Thread-safe. */
 final class AgentOperations {
@@ -51,6 +52,7 @@ final class AgentOperations {
     private final FailoverManagerOperations failoverManager;
     private final ReloadOperation reload;
     private final SettingsOperation settings;
+    private final RestartPermits permits;
 
     /**
      * Creates the operations that this node executes itself.
@@ -71,6 +73,7 @@ final class AgentOperations {
                 cluster.core(), node::pollVirtualIp, node::hasUnmanagedMaster, Duration.ofMillis(promotionMillis));
         this.reload = new ReloadOperation(cluster.members()::config, reconfigure);
         this.settings = new SettingsOperation(cluster.members()::config);
+        this.permits = new RestartPermits(cluster.members()::cluster, cluster.peers());
         var failover = new FailoverOperation(self, cluster.core(), node::lastEntryTimeSeconds);
 
         table.add(Api.STATUS, (_, _) -> status.collect());
@@ -109,7 +112,7 @@ final class AgentOperations {
         router.add(Api.MEMBER_ADD, member);
         router.add(Api.MEMBER_REMOVE, member);
         router.add(Api.MEMBER_PREFER, member);
-        var permits = new RestartPermits(members::cluster, peers);
+
         router.add(Api.RESTART_PERMIT, new RestartPermitOperation(self, cluster.view(), permits));
         router.add(Api.VERIFY, new VerifyOperation(members::cluster, node.verifyService(), node::notReadyReason));
         router.add(Api.SETTINGS, settings);
@@ -126,10 +129,11 @@ final class AgentOperations {
     }
 
     /**
-     * Starts a switchover to a candidate with a higher priority in the background. It is skipped during a recovery, which a second takeover would prolong. The core repeats the request after the next delay.
+     * Starts a switchover to a candidate with a higher priority in the background. It is skipped during a recovery, which a second takeover would prolong, and during a planned restart, because the target may have just stepped down. The core repeats the request after the next delay.
      */
     void failBack(NodeId target) {
-        if (node.recovery().filter(report -> report.status().active()).isEmpty()) {
+        if (node.recovery().filter(report -> report.status().active()).isEmpty()
+                && !permits.isRestartPending(BootClock.nanos())) {
             switchover.failBack(target, () -> requireSamePriorities(target));
         }
     }

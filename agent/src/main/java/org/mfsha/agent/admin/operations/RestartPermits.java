@@ -73,6 +73,12 @@ public final class RestartPermits {
         return Optional.empty();
     }
 
+    /** Returns whether another node is waiting for a permit, or any node holds one. */
+    public synchronized boolean isRestartPending(long nowNanos) {
+        return nowNanos - lastPeerRequestNanos < MAX_RETRY_INTERVAL_NANOS
+                || latest.filter(permit -> !isReleased(permit, nowNanos)).isPresent();
+    }
+
     private boolean isReleased(Permit permit, long nowNanos) {
         long age = nowNanos - permit.grantedNanos();
         Optional<LastSeen> current = reachablePeer(permit.node());
@@ -96,12 +102,12 @@ public final class RestartPermits {
                 .map(Node::name)
                 .filter(name -> !name.equals(node))
                 .filter(name -> name.equals(current.self().name())
-                        || reachablePeer(name).isPresent())
+                        || reachablePeer(name).filter(LastSeen::settingsMatch).isPresent())
                 .toList();
         if (!current.isExternal() && others.size() < current.quorumSize()) {
             throw new OperationException("the quorum depends on this node: without it, only "
                     + String.join(", ", others) + " of the " + current.voters().size()
-                    + " nodes would be reachable, but a quorum requires " + current.quorumSize());
+                    + " nodes could vote, but a quorum requires " + current.quorumSize());
         }
     }
 

@@ -104,6 +104,30 @@ final class RestartPermitsTest {
         var isolated = new RestartPermits(() -> CLUSTER, new PeerTable());
         assertThatThrownBy(() -> isolated.request("w1", leaderSince, now))
                 .isInstanceOf(OperationException.class)
-                .hasMessageContaining("only m1 of the 3 nodes would be reachable, but a quorum requires 2");
+                .hasMessageContaining("only m1 of the 3 nodes could vote, but a quorum requires 2");
+    }
+
+    @Test
+    void doesNotCountNodeWithOtherElectionSettingsTowardsQuorum() {
+        peers.accept(new NodeId("w1"), 2, PeerStatuses.of(Role.WITNESS, POSITION), false);
+
+        assertThatThrownBy(() -> permits.request("m2", leaderSince, now))
+                .hasMessageContaining("only m1 of the 3 nodes");
+    }
+
+    @Test
+    void restartIsPendingFromFirstRequestUntilNodeIsReadyAgain() throws OperationException {
+        leaderSince = now;
+        assertThat(permits.isRestartPending(now)).isFalse();
+        assertMustWait("m2", "has just become the leader");
+        assertThat(permits.isRestartPending(now)).isTrue();
+
+        now += RestartPermits.NEW_LEADER_DELAY_NANOS;
+        assertGranted("m2");
+        now += RestartPermits.MAX_RETRY_INTERVAL_NANOS;
+        assertThat(permits.isRestartPending(now)).isTrue();
+
+        receiveHeartbeat("m2", 2, Role.STANDBY);
+        assertThat(permits.isRestartPending(now)).isFalse();
     }
 }
