@@ -14,7 +14,7 @@ argument_specs:
       mfsha_virtual_ip:
         type: str
         required: true
-        description: Virtual IP with its prefix length, for example 10.77.0.100/24.
+        description: Virtual IP with its prefix length, for example 10.77.0.100/24. Separate several with commas.
       mfsha_address:
         type: str
         required: true
@@ -42,6 +42,10 @@ argument_specs:
         type: bool
         default: false
         description: Whether to install a package that is older than the installed one.
+      mfsha_start_cluster:
+        type: bool
+        default: false
+        description: Whether to start the stopped agents of an existing cluster that has no leader.
       mfsha_timeout_seconds:
         type: int
         default: 900

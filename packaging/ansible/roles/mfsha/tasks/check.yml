@@ -35,7 +35,8 @@
       The node {{ mfsha_node_name }} has been a member of the cluster, but {{ mfsha_node.data_path }}/voter-state is
       missing or blank. It must not vote under this name again, because two leaders could be elected. If the disk is
       only unmounted, mount it. Otherwise follow steps 1 and 2 of {{ mfsha_lost_disk_guide }}, and set mfsha_node_name
-      to a new name for this host.
+      to a new name for this host. To abandon the whole cluster and create another, delete {{ mfsha_names_file }} on
+      every host.
     quiet: true
 
 - name: Require every member in the inventory
@@ -62,7 +63,8 @@
 
 - name: Require the same cluster-wide settings for all nodes
   vars:
-    mfsha_values: "{{ mfsha_nodes | map(attribute='wanted') | selectattr(item, 'defined') | map(attribute=item) | unique | list }}"
+    mfsha_users: "{{ mfsha_nodes | selectattr('host', 'in', mfsha_candidates if item == 'VIRTUAL_IP' else mfsha_hosts) | list }}"
+    mfsha_values: "{{ mfsha_users | map(attribute='wanted') | map(attribute=item, default='unset') | unique | list }}"
   ansible.builtin.assert:
     that: mfsha_values | length <= 1
     fail_msg: "{{ item }} must be the same on all nodes, but the inventory has the values {{ mfsha_values | join(', ') }}."
@@ -74,7 +76,7 @@
   vars:
     mfsha_current: "{{ mfsha_node.settings[item] | default(mfsha_fixed_settings[item]) }}"
   ansible.builtin.assert:
-    that: (mfsha_node.wanted[item] or mfsha_fixed_settings[item]) == mfsha_current | string
+    that: (mfsha_node.wanted[item] or mfsha_fixed_settings[item]) | replace(', ', ',') == mfsha_current | replace(', ', ',')
     fail_msg: >-
       {{ item }} is '{{ mfsha_current }}' on {{ inventory_hostname }}, and a rolling restart cannot change it safely to
       '{{ mfsha_node.wanted[item] }}'. Restore the value in the inventory, or change it manually first; see
@@ -82,3 +84,26 @@
     quiet: true
   loop: "{{ mfsha_fixed_settings | select('in', mfsha_node.wanted) | list }}"
   when: mfsha_node.started
+
+# The join token contains the settings of the node that issues it.
+- name: Refuse to give a new node the paths or the HTTP address of another host
+  vars:
+    mfsha_inherited: "{{ (mfsha_source.settings | combine(mfsha_source.wanted))[item] | default('') }}"
+  ansible.builtin.assert:
+    that: mfsha_inherited in ['', mfsha_fixed_settings[item] | default('*')] or mfsha_node.wanted[item] | default('') != ''
+    fail_msg: >-
+      {{ inventory_hostname }} would inherit {{ item }} = {{ mfsha_inherited }} from {{ mfsha_source.host }}.
+      Set {{ item }} in mfsha_settings for {{ inventory_hostname }} too.
+    quiet: true
+  loop: [CONTROL_SOCKET, DATA_PATH, HTTP_LISTEN, KEY_FILE]
+  when: not mfsha_node.configured
+
+- name: Refuse to start a cluster that may have been stopped deliberately
+  ansible.builtin.assert:
+    that: mfsha_start_cluster | bool or mfsha_nodes | selectattr('leader') | list != []
+    fail_msg: >-
+      The agent on {{ inventory_hostname }} is stopped, and the cluster has no leader. If the file system is served
+      without mfsha or by another site, the agents would serve outdated metadata. Otherwise run the playbook with
+      -e mfsha_start_cluster=true.
+    quiet: true
+  when: mfsha_established and mfsha_node.entry in mfsha_members and not mfsha_node.running

@@ -21,6 +21,8 @@
         rule: mfsha_settings must have upper-case keys, and values of one line
       - valid: "{{ mfsha_settings | select('in', ['NODE_NAME', 'CANDIDATES', 'WITNESSES', 'VIRTUAL_IP']) | list == [] }}"
         rule: mfsha_settings must not contain NODE_NAME, CANDIDATES, WITNESSES or VIRTUAL_IP, which have their own variables
+      - valid: "{{ 'REMOTE_STANDBYS' not in mfsha_settings }}"
+        rule: mfsha_settings must not contain REMOTE_STANDBYS; add a remote standby with `mfsha member add`
       - valid: "{{ mfsha_wanted.ELECTION | default('') != 'external' }}"
         rule: mfsha_settings must not contain ELECTION = external, which the role does not support
   ansible.builtin.assert:
@@ -83,5 +85,5 @@
     mfsha_source: "{{ mfsha_latest }}"
     mfsha_members: "{{ mfsha_latest.members or mfsha_nodes | map(attribute='entry') | list }}"
     # The role records a name only after that node has followed a leader.
-    mfsha_recorded_names: "{{ (mfsha_voters | map(attribute='used_names') | join(' ')).split() }}"
+    mfsha_recorded_names: "{{ (mfsha_nodes | map(attribute='used_names') | join(' ')).split() }}"
     mfsha_member_names: "{{ mfsha_voters | map(attribute='members') | flatten | map('regex_replace', '^[a-z]+=|@.*', '') | list }}"

@@ -4,7 +4,17 @@
   ansible.builtin.include_tasks: wait.yml
   vars:
     mfsha_goal: the cluster has a leader and all nodes other than {{ mfsha_node_name }} are ready
-    mfsha_condition: "{{ 'leader' in mfsha_status and mfsha_unready_nodes in [[], [mfsha_node_name]] }}"
+    mfsha_condition: >-
+      {{ 'leader' in mfsha_status and mfsha_unready_nodes in [[], [mfsha_node_name]]
+         and 'election-settings-mismatch' not in mfsha_problem_ids }}
+  when: not ansible_check_mode
+
+# An upgrade restarts the agent, which would apply such a change.
+- name: Refuse a manual change that a rolling restart cannot apply
+  ansible.builtin.command: mfsha reload
+  register: mfsha_reload
+  changed_when: mfsha_reload.rc == 0 and not mfsha_reload.stdout.startswith('no settings have changed')
+  failed_when: mfsha_reload.stderr is search(mfsha_unsafe_change)
   when: not ansible_check_mode
 
 - name: Upgrade mfsha
@@ -20,21 +30,18 @@
 - name: Configure mfsha
   ansible.builtin.import_tasks: settings.yml
 
-# The agent compares the file with its settings, so this also finds the changes of an interrupted run. A restart is not
-# attempted after a manual change to one of mfsha_fixed_settings or to the ports of mfsmaster.
+# The agent compares the file with its settings, so this also finds the changes of an interrupted run.
 - name: Reload the settings
   ansible.builtin.command: mfsha reload
   register: mfsha_reload
   changed_when: mfsha_reload.rc == 0 and not mfsha_reload.stdout.startswith('no settings have changed')
   failed_when:
     - mfsha_reload.rc != 0
-    - >-
-      'restart the agent on this node' not in mfsha_reload.stderr
-      or mfsha_reload.stderr is search(' (' ~ mfsha_fixed_settings | join('|') ~ ') has changed| the ports in ')
+    - "'restart the agent on this node' not in mfsha_reload.stderr or mfsha_reload.stderr is search(mfsha_unsafe_change)"
   when: not ansible_check_mode
 
 - name: Restart the agent if a setting requires it or if it runs an old version
-  when: mfsha_reload.rc | default(0) != 0 or 'agent-outdated' in mfsha_status.problems | map(attribute='id') | list
+  when: mfsha_reload.rc | default(0) != 0 or 'agent-outdated' in mfsha_problem_ids
   block:
     - name: Obtain a restart permit, and switch over if this node is the leader
       ansible.builtin.command: mfsha step-down

@@ -15,6 +15,8 @@ mfsha_fixed_settings:
   KEY_FILE: /etc/mfs/mfsha.key
   LEASE_MILLIS: "500"
   VIRTUAL_IP: ""
+# Matches the error of `mfsha reload` after a manual change to one of these keys or to the ports of mfsmaster.
+mfsha_unsafe_change: " ({{ mfsha_fixed_settings | join('|') }}) has changed| the ports in "
 
 # The requested settings as strings. An empty string unsets a key. YAML parses on and off as booleans.
 mfsha_wanted: >-
@@ -29,8 +31,10 @@ mfsha_set_options: "{{ mfsha_wanted.items() | selectattr(1) | map('join', '=') |
 
 # The result of the latest `mfsha status` on this host. Exit status 5 means that the cluster has no leader.
 mfsha_status: "{{ mfsha_status_result.stdout | from_json if mfsha_status_result.rc in [0, 5] else {'nodes': [], 'problems': []} }}"
+mfsha_problem_ids: "{{ mfsha_status.problems | map(attribute='id') | list }}"
+# A remote standby is never a hot standby, and no restart depends on it.
 mfsha_unready_nodes: >-
-  {{ mfsha_status.nodes | map(attribute='name') | reject('in', mfsha_ready_nodes) | list }}
+  {{ mfsha_status.nodes | rejectattr('kind', 'eq', 'remote') | map(attribute='name') | reject('in', mfsha_ready_nodes) | list }}
 mfsha_ready_nodes: >-
   {%- set reachable = mfsha_status.nodes | selectattr('reachable') | list -%}
   {{ (reachable | selectattr('hot') | list + reachable | selectattr('role', 'in', ['leader', 'witness', 'maintenance']) | list)

@@ -108,20 +108,44 @@ class AnsibleLabTest {
     void createsOneClusterChangesSettingsAndReplacesWipedNodes() throws Exception {
         for (String name : List.of("m1", "m2")) {
             shell(name, "cd /usr/share/doc/moosefs-master/examples && cp mfsmaster.cfg mfsexports.cfg /etc/mfs/");
+            shell(name, "ip link add lan2 type veth peer lan2-switch; ip link set lan2 up; ip link set lan2-switch up");
+            shell(name, "ip address add 10.79.0.1" + name.charAt(1) + "/24 dev lan2");
         }
         playbook.write("group_vars/all.yml", "mfsha_settings: {VERIFY_HOURS: 12}");
+        playbook.write("group_vars/mfsha_candidates.yml", "mfsha_virtual_ip: 10.77.0.100/24, 10.79.0.100/24");
         assertThat(checkMode()).contains("Would create a cluster", "Would join the cluster of m1");
         assertRefused("Do not use --limit", "--limit", "m1,m2");
         playbook.write("host_vars/m2.yml", "ansible_port: 1");
         assertRefused("UNREACHABLE");
         playbook.write("host_vars/m2.yml", "");
+        playbook.write("host_vars/m1.yml", "mfsha_settings: {HTTP_LISTEN: 10.77.0.11}");
+        assertRefused("m2 would inherit HTTP_LISTEN");
+        playbook.write("host_vars/m1.yml", "");
 
         createWithoutRevealingKey();
         assertThat(Playbook.changes(playbook.run())).isEqualTo(UNCHANGED);
         assertThat(Playbook.changes(checkMode())).isEqualTo(UNCHANGED);
 
+        assertThat(shell(status().leader().orElseThrow(), "ip address")).contains("10.77.0.100/24", "10.79.0.100/24");
+
+        restartStoppedClusterWithRemoteStandby();
         changeSettings();
         replaceWipedNodes();
+    }
+
+    /** The remote standby never runs, so all later runs show that they do not wait for it. */
+    private void restartStoppedClusterWithRemoteStandby() throws Exception {
+        assertRefused("A node cannot be renamed", "-e", "mfsha_node_name={{inventory_hostname}}x");
+        onEveryHost("systemctl stop mfsha; echo 'REMOTE_STANDBYS = r1@10.77.0.31' >>" + CONFIG);
+        assertRefused("-e mfsha_start_cluster=true");
+
+        onEveryHost("mv /var/lib/mfsha /var/lib/mfsha.aside");
+        assertRefused("must not vote under this name again", "-e", "mfsha_start_cluster=true");
+        onEveryHost("mv /var/lib/mfsha.aside /var/lib/mfsha");
+
+        playbook.run("-e", "mfsha_start_cluster=true");
+        assertThat(status().node("r1")).isPresent();
+        assertReady("m1", "m2", "w1");
     }
 
     private void createWithoutRevealingKey() throws Exception {
@@ -164,6 +188,10 @@ class AnsibleLabTest {
         assertRefused("did you mean LOG_LEVEL?", "-e", "{mfsha_settings: {LOG_LEVL: debug}}");
 
         List<String> agents = agents();
+        onEveryHost("echo 'LEASE_MILLIS = 400' >>" + CONFIG);
+        assertThat(playbook.runAndFail("-e", repack("1", ""))).contains("LEASE_MILLIS has changed");
+        onEveryHost("sed -i '/^LEASE_MILLIS/d' " + CONFIG);
+
         playbook.write("group_vars/all.yml", "mfsha_settings: {VERIFY_HOURS: null, SYNCHRONOUS: on}");
         assertThat(checkMode()).contains("-VERIFY_HOURS = 12", "+SYNCHRONOUS = on");
         playbook.run();
@@ -293,8 +321,10 @@ class AnsibleLabTest {
     private void assertReady(String... names) {
         AgentStatus status = status();
         assertThat(status.leader()).isPresent();
-        assertThat(status.nodes()).extracting(AgentStatus.Node::name).containsExactlyInAnyOrder(names);
         assertThat(status.nodes())
+                .filteredOn(node -> !node.kind().equals("remote"))
+                .hasSize(names.length)
+                .allMatch(node -> List.of(names).contains(node.name()))
                 .allMatch(node -> node.reachable()
                         && (node.hot() || List.of("leader", "witness").contains(node.role())));
     }
