@@ -54,6 +54,8 @@ demo-debian11: build ## Run takeovers under load on the kernel and nftables of D
 	@bin/emulate debian11
 
 test: build ## Run all checks: compiler warnings, Error Prone, formatting and tests
+	@command -v apt-get >/dev/null || { echo "make test: the tests use Debian's packages of several MooseFS versions;" \
+	    "run them in a container or virtual machine with Debian 12 or 13" >&2; exit 1; }
 	@$(PACKAGES) $(MAKE) --no-print-directory deb COMPRESSION=none
 	@bin/setup --tests || echo "make: tests that need a browser, Prometheus or ssh will be skipped" >&2
 	@$(if $(TESTS),bin/setup --ansible || echo "make: the test of the Ansible role will be skipped" >&2)
