@@ -43,7 +43,7 @@ services:
     build:
       context: ../..
       dockerfile: packaging/container/Containerfile
-      args: {BASE: "${MFSHA_BASE:-debian:stable}"}
+      args: {BASE: "${MFSHA_BASE:-debian:13}"}
     hostname: m1
     networks: {default: {ipv4_address: "${MFSHA_NETWORK:-10.77.0}.11"}}
     volumes: ["m1-config:/etc/mfs", "m1-data:/var/lib/mfsha", "key:/var/lib/mfsha-key"]

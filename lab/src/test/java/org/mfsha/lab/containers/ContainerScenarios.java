@@ -110,14 +110,14 @@ abstract class ContainerScenarios<C extends ContainerCluster> {
         long guard = cluster.pids(leader, "mfsha-guard").getFirst();
         assertThat(Commands.run("chrt", "--pid", Long.toString(guard))).contains("SCHED_OTHER");
         List<Long> agent = cluster.pids(leader, "java");
-        long master = cluster.pids(leader, "mfsmaster").getFirst();
+        // The container reads the state itself, shortly after the lease of 500 ms, because its load also delays this
+        // test.
+        String stateAfterLease =
+                "sh -c '" + busyLoop(2).repeat(4) + "kill -STOP $(pidof java); sleep 0.7; ps -o state= -C mfsmaster'";
 
         cluster.takeOver(
-                node -> cluster.exec(node, "sh -c '" + busyLoop(2).repeat(4) + "kill -STOP $(pidof java)'"),
-                node -> {
-                    awaitVirtualIpRemoved(node);
-                    assertThat(HostProcess.read(master).orElseThrow().state()).isEqualTo('T');
-                },
+                node -> assertThat(cluster.exec(node, stateAfterLease)).isEqualTo("T"),
+                this::awaitVirtualIpRemoved,
                 _ -> Signals.CONT.send(agent));
     }
 

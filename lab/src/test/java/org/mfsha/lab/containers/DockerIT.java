@@ -29,10 +29,19 @@ final class DockerIT extends ContainerScenarios<ComposeCluster> {
 
     @Test
     void agentRefusesToStartWithoutVolume() throws Exception {
-        Commands.Result result = engine.attempt("docker run --rm --network none localhost/mfsha");
+        Commands.Result result = engine.attempt(
+                "docker run --rm --network none --env 'MFSHA_SETTINGS=CANDIDATES = m1@10.0.0.1' localhost/mfsha");
 
         assertThat(result.exit()).isEqualTo(1);
         assertThat(result.output()).contains("/var/lib/mfsha is not in a volume");
+    }
+
+    @Test
+    void agentWithNewVolumeNamesSetupCommands() throws Exception {
+        Commands.Result result = engine.attempt("docker run --rm --network none --volume /etc/mfs localhost/mfsha");
+
+        assertThat(result.exit()).isEqualTo(1);
+        assertThat(result.output()).contains("does not define a cluster", "mfsha init");
     }
 
     @Test
@@ -42,7 +51,7 @@ final class DockerIT extends ContainerScenarios<ComposeCluster> {
 
         engine.run(run.formatted(41) + "init --yes --virtual-ip 10.77.0.101 --candidate n42@10.77.0.42"
                 + " --witness n43@10.77.0.43 --set SYNCHRONOUS=on");
-        engine.run(run.formatted(41) + "invite | " + run.formatted(42) + "join");
+        engine.run(run.formatted(41).replace("-i ", "--log-driver none ") + "invite | " + run.formatted(42) + "join");
 
         assertThat(Files.readAllLines(engine.file("/var/lib/docker/volumes/n42-config/_data/mfsha.cfg")))
                 .contains("NODE_NAME = n42", "SYNCHRONOUS = on");
