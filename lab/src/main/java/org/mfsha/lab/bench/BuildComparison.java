@@ -20,6 +20,7 @@ import org.mfsha.lab.experiment.Footprint;
  */
 record BuildComparison(Lab baseline, Lab current, boolean synchronous) {
     private static final List<Integer> THREADS = List.of(1, 16);
+    private static final long SETTLE_SECONDS = 5;
     private static final long IDLE_SECONDS = 10;
 
     /** Returns an entry for {@code comparison.json}: for each build, its loads followed by an idle period (0 threads). */
@@ -30,6 +31,9 @@ record BuildComparison(Lab baseline, Lab current, boolean synchronous) {
         clusters.put("baseline", baseline);
         clusters.put("current", current);
         Map<String, List<Map<String, Object>>> loads = new OverheadTrial(clusters, THREADS).run();
+        // Otherwise the idle period would include the work that remains from the last turn, which is always the same
+        // cluster's.
+        TimeUnit.SECONDS.sleep(SETTLE_SECONDS);
         Footprint baselineBefore = Footprint.of(baseline);
         Footprint currentBefore = Footprint.of(current);
         TimeUnit.SECONDS.sleep(IDLE_SECONDS);
