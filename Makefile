@@ -78,7 +78,7 @@ containers: deb ## Test takeovers in Docker, with the compose file, and in unpri
 
 containers-bench: deb ## Compare takeover times in Docker, in LXC and without containers (RUNS=5, root)
 	@$(call CONTAINERS,ComparisonIT -Dmfsha.runs=$(or $(RUNS),5))
-	@cat build/containers/containers.md
+	@echo "The results are in build/containers/containers.json; make bench-publish adds them to docs/benchmarks.md."
 
 sizes: build ## Measure resource use with 2, 5 and 10 million files; extrapolate to 100 million (SIZES_ARGS=--help, root)
 	@$(JAVA_ENV) $(LAB) org.mfsha.lab.bench.Sizes $(SIZES_ARGS)

@@ -1,4 +1,4 @@
-"""Generates the tables for `make losses`, `make demo-runs`, `make apps` and `make bench` with --compare-with."""
+"""Generates the tables for `make losses`, `demo-runs`, `apps`, `containers-bench`, and `bench` with --compare-with."""
 import json
 from statistics import median
 
@@ -97,6 +97,27 @@ def comparison_table(raw):
             rows.append(["on" if synchronous else "off", metric, len(runs), *builds, ratio])
     builds = [f"commit {raw['about']['baseline commit']}", f"build {raw['about']['mfsha build']}"]
     return table(["SYNCHRONOUS", "metric", "runs", *builds, "ratio: median (range)"], rows)
+
+
+def containers_table(raw):
+    """Returns a table of the median times on each platform, with their ratios to those on hosts."""
+    if not raw:
+        return NOT_MEASURED
+    figures = {"takeover_ms": "takeover", "metadata_stall_ms": "metadata stall", "data_stall_ms": "data stall"}
+    series = {}
+    for trial in raw["trials"]:
+        series.setdefault(trial["fault"], {}).setdefault(trial["platform"], []).append(trial)
+    rows = []
+    for fault, platforms in series.items():
+        for platform, trials in platforms.items():
+            row = [fault, platform, len(trials)]
+            for figure in figures:
+                times = [trial[figure] for trial in trials]
+                ratio = median(times) / median(trial[figure] for trial in platforms["hosts"])
+                row += [f"{rounded(median(times))} ({rounded(min(times))} to {rounded(max(times))})", rounded(ratio, 2)]
+            rows.append(row)
+    headers = [header for name in figures.values() for header in (f"{name}, ms", "ratio")]
+    return table(["fault", "platform", "runs", *headers], rows)
 
 
 def agent_cpu(load):

@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -21,7 +20,6 @@ import org.mfsha.lab.MooseFs;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.TestLabs;
 import org.mfsha.lab.control.AgentClient;
-import org.mfsha.lab.experiment.Percentiles;
 import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.HostProcess;
 import tools.jackson.jr.ob.JSON;
@@ -34,7 +32,6 @@ final class ComparisonIT {
     private static final int RUNS = Integer.getInteger("mfsha.runs", 5);
     private static final List<String> PLATFORMS = List.of("hosts", "docker", "lxc");
     private static final List<String> FAULTS = List.of("host-loss", "process-kill");
-    private static final List<String> FIGURES = List.of("takeover_ms", "metadata_stall_ms", "data_stall_ms");
 
     private final List<Map<String, Object>> trials = new ArrayList<>();
 
@@ -77,7 +74,6 @@ final class ComparisonIT {
         Files.writeString(
                 directory.resolve("containers.json"),
                 JSON.std.with(JSON.Feature.PRETTY_PRINT_OUTPUT).asString(json) + "\n");
-        Files.writeString(directory.resolve("containers.md"), table());
     }
 
     private static void enableSynchronousReplication(Lab lab) throws IOException {
@@ -101,32 +97,6 @@ final class ComparisonIT {
         trial.put("data_stall_ms", TimeUnit.NANOSECONDS.toMillis(takeover.data().stallNanos()));
         trial.put("phase_micros", takeover.info().phaseMicros());
         return trial;
-    }
-
-    /** Formats the medians, and their ratios to those of the hosts. */
-    private String table() {
-        var text = new StringBuilder(
-                "| Fault | Platform | Takeover | Metadata stall | Data stall |\n|---|---|---|---|---|\n");
-        for (String fault : FAULTS) {
-            for (String platform : PLATFORMS) {
-                text.append("| " + fault + " | " + platform + " |");
-                for (String figure : FIGURES) {
-                    double median = median(fault, platform, figure);
-                    double ratio = median / median(fault, "hosts", figure);
-                    text.append(String.format(Locale.ROOT, " %.0f ms (%.2f) |", median, ratio));
-                }
-                text.append('\n');
-            }
-        }
-        return text.toString();
-    }
-
-    private double median(String fault, String platform, String figure) {
-        return Percentiles.of(trials.stream()
-                        .filter(trial -> fault.equals(trial.get("fault")) && platform.equals(trial.get("platform")))
-                        .map(trial -> (Number) trial.get(figure))
-                        .toList())
-                .median();
     }
 
     /** A lab, whose daemons have all privileges of root and no cgroups of their own. */
