@@ -105,6 +105,7 @@ class WorkloadLabTest {
     }
 
     @Test
+    @Timeout(240)
     void findsAllAppendedLinesWithoutFaultsAndReportsThoseTruncatedLater() throws Exception {
         // While chunkservers are registering, MooseFS 4 delays the second writer of a chunk for 30 s
         // (docs/design/recovery.md).
