@@ -1,5 +1,6 @@
 package org.mfsha.lab.failover;
 
+import org.mfsha.moosefs.takeover.InheritedState;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThatCode;
 
@@ -25,7 +26,7 @@ import org.mfsha.linux.ProcessExit;
 /** Tests a rolling upgrade of MooseFS under client load, in the order that {@code mfsha doctor} recommends. */
 @Tag("long")
 @RequiresLab
-@Timeout(400)
+@Timeout(600)
 class UpgradeLabTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
@@ -118,8 +119,9 @@ class UpgradeLabTest {
         // still has it after the restart.
         for (HostProcess process : cluster.lab().processes(host, new ProcessSelector.Named(program))) {
             Commands.run("kill", Long.toString(process.pid()));
-            // mfschunkserver 4.57.5 can hang after logging "terminating aux threads". systemd would kill it too.
-            if (!ProcessExit.await(process.pid(), Duration.ofSeconds(20))) {
+            // A chunkserver first completes the writes in progress. Killing it earlier would leave their chunks with wrong
+            // checksums. Version 4.57.5 can also hang after logging "terminating aux threads"; systemd then kills it too.
+            if (!ProcessExit.await(process.pid(), Duration.ofSeconds(InheritedState.MAX_WRITE_SECONDS + 10))) {
                 cluster.lab().kill(host, new ProcessSelector.Named(program));
                 assertThat(ProcessExit.await(process.pid(), TIMEOUT)).isTrue();
             }
