@@ -98,7 +98,7 @@ class OnlineAdoptionLabTest {
         Await.until(
                 "the clients to be blocked",
                 Cluster.TIMEOUT,
-                () -> cluster.on("m1", "nft", "list", "set", "inet", "mfsha-" + Lab.VIRTUAL_IP, "shut")
+                () -> cluster.on("m1", "nft", "list", "set", "inet", "mfsha-" + Lab.VIRTUAL_IP, "blocked")
                         .output()
                         .contains("9421"));
 

@@ -1,6 +1,5 @@
 package org.mfsha.lab.failover;
 
-import org.mfsha.moosefs.takeover.InheritedState;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThatCode;
 
@@ -22,6 +21,7 @@ import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.HostProcess;
 import org.mfsha.linux.ProcessExit;
+import org.mfsha.moosefs.takeover.InheritedState;
 
 /** Tests a rolling upgrade of MooseFS under client load, in the order that {@code mfsha doctor} recommends. */
 @Tag("long")
@@ -119,8 +119,10 @@ class UpgradeLabTest {
         // still has it after the restart.
         for (HostProcess process : cluster.lab().processes(host, new ProcessSelector.Named(program))) {
             Commands.run("kill", Long.toString(process.pid()));
-            // A chunkserver first completes the writes in progress. Killing it earlier would leave their chunks with wrong
-            // checksums. Version 4.57.5 can also hang after logging "terminating aux threads"; systemd then kills it too.
+            // A chunkserver first completes the writes in progress. Killing it earlier would leave their chunks with
+            // wrong
+            // checksums. Version 4.57.5 can also hang after logging "terminating aux threads"; systemd then kills it
+            // too.
             if (!ProcessExit.await(process.pid(), Duration.ofSeconds(InheritedState.MAX_WRITE_SECONDS + 10))) {
                 cluster.lab().kill(host, new ProcessSelector.Named(program));
                 assertThat(ProcessExit.await(process.pid(), TIMEOUT)).isTrue();
