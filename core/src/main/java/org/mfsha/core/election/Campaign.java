@@ -432,11 +432,13 @@ final class Campaign extends Role {
     private String timeoutReason(CampaignState campaign) {
         boolean preVotePassed =
                 campaign.stage() instanceof PreVote && promiseCount(campaign) >= requiredPromises(campaign);
-        return preVotePassed
-                        && catchUpStage.verdict(campaign, Map.of())
-                                instanceof LogComparison.Verdict.Ineligible(String reason, boolean _)
+        if (!preVotePassed) {
+            return "not enough voters replied within the election timeout";
+        }
+        return catchUpStage.verdict(campaign, Map.of())
+                        instanceof LogComparison.Verdict.Ineligible(String reason, boolean _)
                 ? reason
-                : "not enough voters replied within the election timeout";
+                : "this node lacked changelog entries that no voter had";
     }
 
     void abort(CampaignState campaign, String reason) {

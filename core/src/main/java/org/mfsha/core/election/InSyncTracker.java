@@ -147,17 +147,28 @@ final class InSyncTracker extends Role {
         }
     }
 
-    /** Updates the in-sync set and returns it for the leader's next lease request. */
+    /**
+     * Updates the in-sync set and returns it for the leader's next lease request.
+     *
+     * <p>A suspended leader leaves the set unchanged. It may be able to send but not to receive, in which case all
+     * standbys appear unresponsive, and removing them would prevent the takeover. It serves no clients, so they fall no
+     * further behind.
+     */
     InSyncSet refresh() {
         LeaderState leadership = state.leadership.orElseThrow();
-        if (!(leadership.stage() instanceof Stage.Elected)) {
+        boolean isFrozen = leadership.suspended() && !leadership.pauseState().isActive();
+        if (!(leadership.stage() instanceof Stage.Elected) && !isFrozen) {
             Progress progress = progress(leadership);
-            LeaderState updated = leadership.withProgress(progress.with(
-                    progress.syncStandbys().sentIn(leadership.lease().round())));
-            context.updateLeadership(updated);
-            updateInSyncSet(updated);
+            update(leadership.withProgress(progress.with(
+                    progress.syncStandbys().sentIn(leadership.lease().round()))));
         }
         return state.inSync;
+    }
+
+    /** Updates the set when the service resumes, because the lease may expire again before the next request. */
+    void onResumed() {
+        LeaderState leadership = state.leadership.orElseThrow();
+        update(leadership.withProgress(progress(leadership)));
     }
 
     private Progress progress(LeaderState leadership) {
@@ -171,7 +182,8 @@ final class InSyncTracker extends Role {
                 : current;
     }
 
-    private void updateInSyncSet(LeaderState leadership) {
+    private void update(LeaderState leadership) {
+        context.updateLeadership(leadership);
         InSyncSet previous = state.inSync;
         Position position = leadership.progress().older();
         Set<NodeId> syncStandbys = leadership.progress().syncStandbys().standbys();

@@ -146,6 +146,7 @@ final class Leader extends Role {
             context.emit(new Action.StartServing(leadership.lineage(), until, isComplete(leadership)));
         } else if (leadership.suspended()) {
             context.updateLeadership(leadership.withSuspended(false));
+            inSyncTracker.onResumed();
             context.emit(new Action.Resume(until));
             context.log("the lease of epoch " + leadership.epoch()
                     + " was renewed after it had expired; resuming mfsmaster");

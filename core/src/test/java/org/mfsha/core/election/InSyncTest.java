@@ -61,6 +61,31 @@ final class InSyncTest {
     }
 
     @Test
+    void leaderThatReceivesNothingKeepsStandbyInSyncSoThatItCanTakeOver() {
+        runRounds(20, 10, 0, true);
+        InSyncSet before = latestRenew.inSync();
+
+        a.on(new Event.LocalStatusChanged(cold(1, version + 10)));
+        List<Renew> unanswered = a.runFor(20_000).sent(Renew.class);
+
+        assertThat(unanswered)
+                .allSatisfy(renew -> assertThat(renew.inSync().nodes()).containsExactly(A, B));
+        assertThat(unanswered.getLast().inSync().position().version())
+                .isBetween(before.position().version(), version);
+    }
+
+    @Test
+    void leaderWhoseLeaseIsRenewedOnlyBrieflyStillRemovesStaleStandby() {
+        runRounds(20, 10, 0, true);
+        a.on(new Event.LocalStatusChanged(cold(1, version + 10)));
+        long round = a.runFor(2_000).sent(Renew.class).getLast().round();
+
+        a.runFor(440).receive(W, new Grant(1, round, 1, ReplicaStatus.EMPTY));
+
+        assertThat(a.runFor(1_000).sent(Renew.class).getLast().inSync().nodes()).containsExactly(A);
+    }
+
+    @Test
     void standbyInMaintenanceModeRejoinsAfterCatchingUp() {
         runRounds(20, 10, 0, true);
         assertThat(runRounds(10, 10, 0, false)).containsExactly(A);
