@@ -111,9 +111,9 @@ abstract class ContainerScenarios<C extends ContainerCluster> {
         assertThat(Commands.run("chrt", "--pid", Long.toString(guard))).contains("SCHED_OTHER");
         List<Long> agent = cluster.pids(leader, "java");
         // The container reads the state itself, shortly after the lease of 500 ms, because its load also delays this
-        // test.
-        String stateAfterLease =
-                "sh -c '" + busyLoop(2).repeat(4) + "kill -STOP $(pidof java); sleep 0.7; ps -o state= -C mfsmaster'";
+        // test. The oldest mfsmaster process is the one that serves; the other is its background writer.
+        String stateAfterLease = "sh -c '" + busyLoop(2).repeat(4)
+                + "master=$(pgrep -o -x mfsmaster); kill -STOP $(pidof java); sleep 0.7; ps -o state= -p $master'";
 
         cluster.takeOver(
                 node -> assertThat(cluster.exec(node, stateAfterLease)).isEqualTo("T"),
