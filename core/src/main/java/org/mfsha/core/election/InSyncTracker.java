@@ -149,15 +149,11 @@ final class InSyncTracker extends Role {
 
     /**
      * Updates the in-sync set and returns it for the leader's next lease request.
-     *
-     * <p>A suspended leader leaves the set unchanged. It may be able to send but not to receive, in which case all
-     * standbys appear unresponsive, and removing them would prevent the takeover. It serves no clients, so they fall no
-     * further behind.
      */
     InSyncSet refresh() {
         LeaderState leadership = state.leadership.orElseThrow();
-        boolean isFrozen = leadership.suspended() && !leadership.pauseState().isActive();
-        if (!(leadership.stage() instanceof Stage.Elected) && !isFrozen) {
+
+        if (!(leadership.stage() instanceof Stage.Elected) && !isFrozen(leadership)) {
             Progress progress = progress(leadership);
             update(leadership.withProgress(progress.with(
                     progress.syncStandbys().sentIn(leadership.lease().round()))));
@@ -165,10 +161,25 @@ final class InSyncTracker extends Role {
         return state.inSync;
     }
 
-    /** Updates the set when the service resumes, because the lease may expire again before the next request. */
+    /**
+     * Returns whether the set must stay unchanged because the leader is suspended. Such a leader may be able to send but
+     * not to receive, and removing its standbys would prevent the takeover. It serves no clients, so they fall no
+     * further behind. The set still becomes asynchronous for a pause, and synchronous again afterwards.
+     */
+    private boolean isFrozen(LeaderState leadership) {
+        boolean mustBecomeSynchronous = !state.inSync.synchronous()
+                && !leadership.progress().syncStandbys().standbys().isEmpty();
+        return leadership.suspended() && !leadership.pauseState().isActive() && !mustBecomeSynchronous;
+    }
+
+    /** Updates the set when the service resumes, because the lease may expire again before the next regular request. */
     void onResumed() {
         LeaderState leadership = state.leadership.orElseThrow();
-        update(leadership.withProgress(progress(leadership)));
+        if (leadership.progress().syncStandbys().isAgreed()) {
+            update(leadership.withProgress(progress(leadership)));
+        } else {
+            context.leader.renew();
+        }
     }
 
     private Progress progress(LeaderState leadership) {
@@ -204,7 +215,10 @@ final class InSyncTracker extends Role {
     }
 
     private boolean isInSync(LeaderState leadership, NodeId node) {
-        long cutoff = now - timing.detectionNanos();
+        // A standby's silence counts only while a quorum replies. Otherwise the fault may be at this node.
+        long quorumRepliedAt = leadership.lease().until() - timing.leaseNanos();
+        long cutoff =
+                (leadership.pauseState().isActive() ? now : Math.min(now, quorumRepliedAt)) - timing.detectionNanos();
         boolean responsive =
                 leadership.lease().grants().isGrantedBy(node, cutoff) || state.follower.lastContactAt() > cutoff;
         boolean wasInSync = state.inSync.mayContain(node);

@@ -146,13 +146,13 @@ final class Leader extends Role {
             context.emit(new Action.StartServing(leadership.lineage(), until, isComplete(leadership)));
         } else if (leadership.suspended()) {
             context.updateLeadership(leadership.withSuspended(false));
-            inSyncTracker.onResumed();
             context.emit(new Action.Resume(until));
             context.log("the lease of epoch " + leadership.epoch()
                     + " was renewed after it had expired; resuming mfsmaster");
             // While suspended, this node may have promised its vote to a campaign that failed. It then needs an epoch
             // bump before this lease expires.
             state.backoff = state.backoff.capBackoffAt(until - timing.renewNanos());
+            inSyncTracker.onResumed();
         } else if (until == leadership.lease().until()) { // Otherwise the guard already has a later deadline.
             context.emit(new Action.ExtendLease(until));
         }

@@ -9,10 +9,12 @@ import static org.mfsha.core.election.ScriptedNode.hot;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
+import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.InSyncSet;
@@ -63,6 +65,7 @@ final class InSyncTest {
     @Test
     void leaderThatReceivesNothingKeepsStandbyInSyncSoThatItCanTakeOver() {
         runRounds(20, 10, 0, true);
+        runRounds(2, 10, 0, false);
         InSyncSet before = latestRenew.inSync();
 
         a.on(new Event.LocalStatusChanged(cold(1, version + 10)));
@@ -83,6 +86,32 @@ final class InSyncTest {
         a.runFor(440).receive(W, new Grant(1, round, 1, ReplicaStatus.EMPTY));
 
         assertThat(a.runFor(1_000).sent(Renew.class).getLast().inSync().nodes()).containsExactly(A);
+    }
+
+    @Test
+    void leaderWhoseLeaseIsRenewedOnlyBrieflyStillAnnouncesItsSynchronousStandbys() {
+        runRounds(20, 10, 0, true);
+        a.on(new Event.SyncStandbysChanged(1, Set.of(B), 0));
+        a.receive(W, new Grant(1, a.sent(Renew.class).getLast().round(), 1, ReplicaStatus.EMPTY));
+        a.runFor(2_000).on(new Event.SyncStandbysChanged(1, Set.of(), version));
+
+        for (int i = 0; i < 2; i++) {
+            long round = a.sent(Renew.class).getLast().round();
+            a.runFor(440).receive(W, new Grant(1, round, 1, ReplicaStatus.EMPTY));
+        }
+
+        assertThat(a.actions()).contains(new Action.AwaitAcks(1, Set.of()));
+    }
+
+    @Test
+    void setBecomesSynchronousAgainWhenExpiredLeaseCancelsPauseRequest() {
+        runRounds(20, 10, 0, true);
+        a.on(new Event.SyncStandbysChanged(1, Set.of(B), 0));
+        a.on(new Event.PauseRequested(60_000_000_000L, "test"));
+        assertThat(a.sent(Renew.class).getLast().inSync().synchronous()).isFalse();
+
+        assertThat(a.runFor(1_000).sent(Renew.class).getLast().inSync().synchronous())
+                .isTrue();
     }
 
     @Test
