@@ -95,6 +95,8 @@ final class SecondSite extends InternalElection {
         SimNode remote = world.node(REMOTE);
         List<SimNode> oldSite =
                 world.nodes().stream().filter(node -> node != remote).toList();
+        // The scheduled end of an earlier fault would restore a link to the lost site.
+        world.runFor(SimNetworkFaults.MAX_DURATION_MILLIS * SeededRandom.MILLI);
         setFailback(random.millis(200, 3_000));
         await("L1: the leadership did not return to the preferred candidate", () -> serves(preferred));
         await(

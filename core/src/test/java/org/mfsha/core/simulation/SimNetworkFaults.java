@@ -7,6 +7,8 @@ import java.util.stream.Collectors;
 
 /** Injects temporary network faults, each of which heals after a random duration. */
 final class SimNetworkFaults {
+    static final int MAX_DURATION_MILLIS = 4_000;
+
     private final Simulation world;
     private final SeededRandom random;
 
@@ -16,7 +18,7 @@ final class SimNetworkFaults {
     }
 
     boolean cut(SimNode one, SimNode other, boolean bothDirections) {
-        return one != other && cut(one, other, bothDirections, random.millis(50, 4000));
+        return one != other && cut(one, other, bothDirections, random.millis(50, MAX_DURATION_MILLIS));
     }
 
     private boolean cut(SimNode one, SimNode other, boolean bothDirections, long nanos) {
@@ -45,7 +47,7 @@ final class SimNetworkFaults {
     void partition() {
         Map<Boolean, List<SimNode>> sides =
                 world.nodes().stream().collect(Collectors.partitioningBy(_ -> random.chance(0.5)));
-        long nanos = random.millis(500, 4000);
+        long nanos = random.millis(500, MAX_DURATION_MILLIS);
         sides.get(true).forEach(one -> sides.get(false).forEach(other -> cut(one, other, true, nanos)));
     }
 
