@@ -2,11 +2,9 @@ package org.mfsha.lab;
 
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,8 +39,7 @@ final class HostFiles {
 
     HostFiles(LabSpec spec) throws IOException {
         this.spec = spec;
-        this.daemonUser =
-                isWorldAccessible(spec.home()) ? List.of() : List.of("WORKING_USER = root", "WORKING_GROUP = root");
+        this.daemonUser = spec.isWorldAccessible() ? List.of() : List.of("WORKING_USER = root", "WORKING_GROUP = root");
     }
 
     void write(Host host) throws IOException, InterruptedException {
@@ -208,15 +205,5 @@ final class HostFiles {
                 .filter(host -> host.kind() == kind)
                 .map(host -> host.name() + "@" + host.address())
                 .collect(Collectors.joining(", "));
-    }
-
-    private static boolean isWorldAccessible(Path directory) throws IOException {
-        for (Path path = directory; path != null; path = path.getParent()) {
-            if (!Files.getPosixFilePermissions(path, LinkOption.NOFOLLOW_LINKS)
-                    .contains(PosixFilePermission.OTHERS_EXECUTE)) {
-                return false;
-            }
-        }
-        return true;
     }
 }

@@ -2,8 +2,10 @@ package org.mfsha.lab;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -181,5 +183,16 @@ public record LabSpec(
             throw new LabException(
                     "lab \"" + name + "\" does not exist in " + home + "; create it with `bin/lab up`", noLab);
         }
+    }
+
+    /** Returns whether users other than root can reach the lab's directory. They cannot if it is under {@code /root}. */
+    public boolean isWorldAccessible() throws IOException {
+        for (Path path = home; path != null; path = path.getParent()) {
+            if (!Files.getPosixFilePermissions(path, LinkOption.NOFOLLOW_LINKS)
+                    .contains(PosixFilePermission.OTHERS_EXECUTE)) {
+                return false;
+            }
+        }
+        return true;
     }
 }

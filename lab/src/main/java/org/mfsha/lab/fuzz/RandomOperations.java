@@ -85,6 +85,7 @@ final class RandomOperations {
     private final Map<String, Count> counts = new TreeMap<>();
     private final OpenFiles openFiles = new OpenFiles(DESCRIPTORS);
     private final Path trash;
+    private final List<Integer> users;
     private SplittableRandom random;
     private Host client;
     private int user;
@@ -94,6 +95,14 @@ final class RandomOperations {
         this.lab = lab;
         this.seeds = new SplittableRandom(seed);
         this.random = seeds.split();
+        // In a private directory, other users could neither reach the mounts nor load this program's classes.
+        this.users = lab.spec().isWorldAccessible() ? USERS : List.of(0);
+        if (users.size() == 1) {
+            LOG.log(
+                    Level.WARNING,
+                    "all operations run as root, because other users cannot access {0}",
+                    lab.spec().home());
+        }
         for (String name : List.of("client2", "client1")) {
             client = lab.host(name);
             Mounts.detach(client.mountPoint());
@@ -263,7 +272,7 @@ final class RandomOperations {
     void next() throws IOException, InterruptedException, TimeoutException {
         random = seeds.split(); // An operation that fails half-way must not shift the later ones.
         client = lab.host(pick(List.of("client1", "client2")));
-        user = pick(USERS);
+        user = pick(users);
         int position = random.nextInt(kinds.stream().mapToInt(Kind::weight).sum());
         for (Kind kind : kinds) {
             position -= kind.weight();
