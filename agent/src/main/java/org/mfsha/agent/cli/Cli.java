@@ -105,6 +105,7 @@ public final class Cli {
                 new ArchiveCommand(),
                 new RestoreCommand(),
                 new KeygenCommand(),
+                new RotateKeyCommand(),
                 new VersionCommand(),
                 new WarmUpCommand(daemon));
     }

@@ -75,7 +75,7 @@ final class InitCommand implements Callable<Integer> {
             NewNode node = NewNode.write(
                     setupOptions.configFile(),
                     ClusterInit.settings(network, yes ? options : promptForMissing(options, network, out)),
-                    KeyFile::read,
+                    file -> KeyFile.read(file).getFirst(),
                     file -> KeyFile.create(file, new SecureRandom()));
             out.print(SetupReport.forFirstNode(node, setupOptions.configFile()));
             out.flush();

@@ -82,7 +82,7 @@ final class JoinCommand implements Callable<Integer> {
 
     private static ClusterKey readMatchingKey(Path file, JoinToken token) throws KeyException {
         if (KeyFile.export(file).equals(token.key())) {
-            return KeyFile.read(file);
+            return KeyFile.read(file).getFirst();
         }
         throw new KeyException(file
                 + " already exists and contains the key of another cluster; move it away if it is no longer needed");

@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import org.mfsha.agent.cluster.crypto.ClusterKey;
 import org.mfsha.agent.cluster.crypto.DatagramSecurity;
 import org.mfsha.agent.cluster.crypto.KeyFile;
+import org.mfsha.agent.cluster.crypto.KeyRing;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.ControlClient;
 import org.mfsha.agent.cluster.rpc.ControlServer;
@@ -53,7 +53,7 @@ final class WarmUpCommand implements Callable<Integer> {
             Path keyFile = scratch.resolve("key");
             KeyFile.create(keyFile, new SecureRandom());
             readConfig(scratch);
-            ClusterKey key = KeyFile.read(keyFile);
+            var key = new KeyRing(KeyFile.read(keyFile));
             exchangeDatagrams(key);
             exchangeStream(key);
             exchangeCommands(scratch.resolve("control.sock"));
@@ -80,7 +80,7 @@ final class WarmUpCommand implements Callable<Integer> {
         }
     }
 
-    private static void exchangeDatagrams(ClusterKey key) {
+    private static void exchangeDatagrams(KeyRing key) {
         InetAddress loopback = InetAddress.getLoopbackAddress();
         DatagramSecurity security = new DatagramSecurity(key, "a", 1, new SecureRandom());
         DatagramSecurity other = new DatagramSecurity(key, "b", 1, new SecureRandom());
@@ -95,7 +95,7 @@ final class WarmUpCommand implements Callable<Integer> {
         }
     }
 
-    private static void exchangeStream(ClusterKey key) throws Exception {
+    private static void exchangeStream(KeyRing key) throws Exception {
         InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         try (StreamServer server = new StreamServer(
                         any, "a", key, StreamLimits.DEFAULT, _ -> true, (_, body, out) -> body.transferTo(out));

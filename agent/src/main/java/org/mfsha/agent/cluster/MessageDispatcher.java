@@ -3,6 +3,7 @@ package org.mfsha.agent.cluster;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.mfsha.agent.cluster.codec.PeerCodec;
 import org.mfsha.agent.cluster.codec.PeerMessage;
@@ -25,6 +26,8 @@ public final class MessageDispatcher implements Consumer<Received> {
     private final PeerTable nonMembers = new PeerTable();
     private final HealthTable health = new HealthTable();
     private volatile Consumer<Event> electionListener = _ -> {};
+
+    private volatile BiConsumer<String, String> keyListener = (_, _) -> {};
 
     /** Decides from which nodes messages are accepted. */
     interface SenderFilter {
@@ -68,6 +71,11 @@ public final class MessageDispatcher implements Consumer<Received> {
         electionListener = listener;
     }
 
+    /** Sets the receiver of each peer's name and the fingerprint of its newest key. */
+    void setKeyListener(BiConsumer<String, String> listener) {
+        keyListener = listener;
+    }
+
     @Override
     public void accept(Received received) {
         var from = new NodeId(received.sender());
@@ -109,6 +117,7 @@ public final class MessageDispatcher implements Consumer<Received> {
                         health.accept(from.name(), report);
                     }
                 }
+                case PeerMessage.NewestKey(String fingerprint) -> keyListener.accept(from.name(), fingerprint);
                 case PeerMessage.Connections message -> connections.accept(message);
             }
         } catch (IOException | IllegalArgumentException e) { // For example, an invalid address.

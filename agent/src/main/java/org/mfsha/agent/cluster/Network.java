@@ -16,8 +16,8 @@ import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.codec.PeerCodec;
 import org.mfsha.agent.cluster.codec.PeerMessage;
 import org.mfsha.agent.cluster.codec.PeerStatus;
-import org.mfsha.agent.cluster.crypto.ClusterKey;
 import org.mfsha.agent.cluster.crypto.DatagramSecurity;
+import org.mfsha.agent.cluster.crypto.KeyRing;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.transport.DatagramTransport;
@@ -55,6 +55,7 @@ public final class Network implements AutoCloseable {
             StreamLimits.DEFAULT.maxUnauthenticated());
 
     private final Members members;
+    private final KeyRing keys;
     private final PeerTable nonMembers;
     private final PeerFilter peerFilter;
 
@@ -75,13 +76,15 @@ public final class Network implements AutoCloseable {
      *
      * @param session the incarnation number of this agent process
      */
-    public Network(Members members, PeerFilter peerFilter, ClusterKey key, long session, MessageDispatcher dispatcher)
+    public Network(Members members, PeerFilter peerFilter, KeyRing keys, long session, MessageDispatcher dispatcher)
             throws IOException {
         this.members = members;
         this.peerFilter = peerFilter;
 
         this.health = dispatcher.health();
         this.nonMembers = dispatcher.nonMembers();
+        this.keys = keys;
+        dispatcher.setKeyListener(keys::setNewestOf);
         Node self = members.cluster().self();
         this.listenAddresses = members.cluster().agentAddresses(self);
         this.clientNetworkAddress = members.config()
@@ -91,10 +94,10 @@ public final class Network implements AutoCloseable {
         this.transport = new DatagramTransport(
                 listenAddresses,
                 peers(),
-                new DatagramSecurity(key, self.name(), session, new SecureRandom()),
+                new DatagramSecurity(keys, self.name(), session, new SecureRandom()),
                 dispatcher);
-        this.streams = new StreamClient(self.name(), key, REQUEST_LIMITS);
-        this.remoteStreams = new StreamClient(self.name(), key, REMOTE_LIMITS);
+        this.streams = new StreamClient(self.name(), keys, REQUEST_LIMITS);
+        this.remoteStreams = new StreamClient(self.name(), keys, REMOTE_LIMITS);
     }
 
     /** Sends an election message from this node's core. */
@@ -122,6 +125,7 @@ public final class Network implements AutoCloseable {
      * Sends a heartbeat to all other nodes, and to running remote standbys that are not members. Such a node may have missed its removal. It must see that the cluster is alive, or the operator could force a new cluster on it.
      */
     public void broadcastHeartbeat(PeerStatus status) {
+        broadcast(_ -> new PeerMessage.NewestKey(keys.all().getFirst().fingerprint()));
         broadcast(settingsHash -> new PeerMessage.Heartbeat(settingsHash, status));
         for (NodeId node : nonMembers.reachableWithRole(Role.REMOTE)) {
             send(node, new PeerMessage.Heartbeat(peerFilter.settingsHashFor(node), status));
@@ -249,6 +253,11 @@ public final class Network implements AutoCloseable {
     private Map<String, List<InetSocketAddress>> peers() {
         ClusterConfig cluster = members.cluster();
         return cluster.peers().stream().collect(Collectors.toMap(Node::name, cluster::agentAddresses));
+    }
+
+    /** Returns the cluster keys, which all connections to other nodes use. */
+    public KeyRing keys() {
+        return keys;
     }
 
     /** Returns the datagram statistics since this agent started. */

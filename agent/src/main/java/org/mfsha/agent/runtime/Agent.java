@@ -27,9 +27,9 @@ import org.mfsha.agent.cluster.PeerFilter;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.RecoveryTracker;
 import org.mfsha.agent.cluster.TakeoverHistory;
-import org.mfsha.agent.cluster.crypto.ClusterKey;
 import org.mfsha.agent.cluster.crypto.KeyException;
 import org.mfsha.agent.cluster.crypto.KeyFile;
+import org.mfsha.agent.cluster.crypto.KeyRing;
 import org.mfsha.agent.cluster.rpc.ControlServer;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.config.ClusterConfig;
@@ -90,7 +90,7 @@ public final class Agent implements AutoCloseable {
     private Optional<ControlServer> control = Optional.empty();
     private final ScheduledExecutorService timer = Workers.scheduler("timer");
 
-    private Agent(Config config, ClusterKey key, InstanceLock lock) throws IOException {
+    private Agent(Config config, KeyRing keys, InstanceLock lock) throws IOException {
         this.config = config;
         this.lock = lock;
         Path dataPath = config.local().dataPath();
@@ -115,7 +115,7 @@ public final class Agent implements AutoCloseable {
         this.dispatcher = new MessageDispatcher(peers, pauses, connections, recoveries, peerFilter);
         this.cluster = new Cluster(
                 members,
-                new Network(members, peerFilter, key, session, dispatcher),
+                new Network(members, peerFilter, keys, session, dispatcher),
                 peers,
                 dispatcher.health(),
                 new EventQueue(),
@@ -183,9 +183,9 @@ public final class Agent implements AutoCloseable {
     public static Agent start(Config config) throws IOException {
         InstanceLock lock = InstanceLock.acquire(config.local().dataPath());
         try {
-            ClusterKey key = KeyFile.read(config.local().keyFile());
-            var agent = new Agent(config, key, lock);
-            agent.run(key);
+            var keys = new KeyRing(KeyFile.read(config.local().keyFile()));
+            var agent = new Agent(config, keys, lock);
+            agent.run(keys);
             return agent;
         } catch (KeyException e) {
             throw new IOException(e.getMessage(), e);
@@ -236,9 +236,9 @@ public final class Agent implements AutoCloseable {
         return new NodeId(config.cluster().self().name());
     }
 
-    private void run(ClusterKey key) throws IOException {
+    private void run(KeyRing keys) throws IOException {
         Thread.setDefaultUncaughtExceptionHandler(failures);
-        node.start(key, operations::handleForwarded);
+        node.start(keys, operations::handleForwarded);
         inSyncWriter.start();
         core.start();
         configureFailback(config);

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.mfsha.agent.admin.operations.FailoverManagerOperations;
 import org.mfsha.agent.admin.operations.FailoverOperation;
+import org.mfsha.agent.admin.operations.FinishKeyRotationOperation;
 import org.mfsha.agent.admin.operations.LostChangesOperation;
 import org.mfsha.agent.admin.operations.MaintenanceOperation;
 import org.mfsha.agent.admin.operations.MemberOperation;
@@ -71,7 +72,8 @@ final class AgentOperations {
         long promotionMillis = config.cluster().settleMillis() + config.master().startTimeoutMillis();
         this.failoverManager = new FailoverManagerOperations(
                 cluster.core(), node::pollVirtualIp, node::hasUnmanagedMaster, Duration.ofMillis(promotionMillis));
-        this.reload = new ReloadOperation(cluster.members()::config, reconfigure);
+        this.reload =
+                new ReloadOperation(cluster.members()::config, cluster.network().keys(), reconfigure);
         this.settings = new SettingsOperation(cluster.members()::config);
         this.permits = new RestartPermits(cluster.members()::cluster, cluster.peers());
         var failover = new FailoverOperation(self, cluster.core(), node::lastEntryTimeSeconds);
@@ -88,6 +90,10 @@ final class AgentOperations {
         table.add(Api.NEW_CLUSTER_PREVIEW, (_, _) -> newCluster.preview());
         table.add(Api.NEW_CLUSTER, newCluster);
         table.add(Api.RELOAD, reload);
+        table.add(
+                Api.FINISH_KEY_ROTATION,
+                new FinishKeyRotationOperation(
+                        cluster.members()::config, cluster.network().keys()));
         failoverManager.addTo(table);
         node.addOperations(table, failoverManager);
     }

@@ -29,7 +29,7 @@ import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
 import org.mfsha.agent.cluster.codec.PeerStatus;
-import org.mfsha.agent.cluster.crypto.ClusterKey;
+import org.mfsha.agent.cluster.crypto.KeyRing;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.rpc.OperationTable;
@@ -185,7 +185,7 @@ final class Candidate implements LocalNode {
     }
 
     @Override
-    public void start(ClusterKey key, StreamHandler operations) throws IOException {
+    public void start(KeyRing keys, StreamHandler operations) throws IOException {
         replica.start();
         verifyService.start();
         archiveService.start();
@@ -193,7 +193,7 @@ final class Candidate implements LocalNode {
                 .map(local -> new StreamServer(
                         local,
                         config.cluster().self().name(),
-                        key,
+                        keys,
                         StreamLimits.DEFAULT,
                         source -> cluster.members().cluster().hasNodeAt(source),
                         (request, body, response) ->

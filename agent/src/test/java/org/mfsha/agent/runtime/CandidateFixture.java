@@ -39,6 +39,7 @@ import org.mfsha.agent.cluster.RecoveryTracker;
 import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.Views;
 import org.mfsha.agent.cluster.crypto.ClusterKey;
+import org.mfsha.agent.cluster.crypto.KeyRing;
 import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ArchiveConfig;
@@ -371,7 +372,7 @@ final class CandidateFixture implements AutoCloseable {
                 peers, new PauseTracker(Optional::empty), knownConnections, new RecoveryTracker(), filter);
         return new Cluster(
                 members,
-                new Network(members, filter, new ClusterKey(new byte[ClusterKey.BYTES]), 1, dispatcher),
+                new Network(members, filter, KeyRing.of(new ClusterKey(new byte[ClusterKey.BYTES])), 1, dispatcher),
                 peers,
                 dispatcher.health(),
                 new EventQueue(),

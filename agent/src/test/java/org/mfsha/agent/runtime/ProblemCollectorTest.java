@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.cluster.crypto.ClusterKey;
 import org.mfsha.agent.cluster.crypto.DatagramSecurity;
 import org.mfsha.agent.cluster.crypto.DropReason;
+import org.mfsha.agent.cluster.crypto.KeyRing;
 import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.Problem;
@@ -61,7 +62,7 @@ final class ProblemCollectorTest {
     void open() throws IOException {
         masterCfg = Files.createFile(directory.resolve("mfsmaster.cfg"));
         Files.createFile(Files.createDirectory(directory.resolve("etc")).resolve("passwd"));
-        var security = new DatagramSecurity(new ClusterKey(new byte[32]), "a", 1, new SecureRandom());
+        var security = new DatagramSecurity(KeyRing.of(new ClusterKey(new byte[32])), "a", 1, new SecureRandom());
         transport = new DatagramTransport(
                 List.of(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)), Map.of(), security, _ -> {});
         Config config = config(List.of());

@@ -2,6 +2,7 @@ package org.mfsha.agent.admin.doctor;
 
 import java.nio.file.Path;
 import java.util.List;
+import org.mfsha.agent.cluster.crypto.ClusterKey;
 import org.mfsha.agent.cluster.crypto.KeyException;
 import org.mfsha.agent.cluster.crypto.KeyFile;
 
@@ -9,14 +10,16 @@ import org.mfsha.agent.cluster.crypto.KeyFile;
  * Checks that the cluster key file on this node is usable, and reports the key's fingerprint.
  *
  * @param fingerprint identical on all nodes that have the same key; an empty string if the file is unusable
+ * @param rotating whether the file also contains an old key
  * @param error the reason why the file is unusable, or an empty string if it is usable
  */
-record KeyCheck(String fingerprint, String error) implements Check {
+record KeyCheck(String fingerprint, boolean rotating, String error) implements Check {
     static KeyCheck of(Path file) {
         try {
-            return new KeyCheck(KeyFile.read(file).fingerprint(), "");
+            List<ClusterKey> keys = KeyFile.read(file);
+            return new KeyCheck(keys.getFirst().fingerprint(), keys.size() > 1, "");
         } catch (KeyException e) {
-            return new KeyCheck("", e.getMessage());
+            return new KeyCheck("", false, e.getMessage());
         }
     }
 
@@ -27,6 +30,12 @@ record KeyCheck(String fingerprint, String error) implements Check {
 
     @Override
     public List<Finding> findings() {
+        if (rotating) {
+            return List.of(Finding.warning(
+                    "the rotation of the cluster key is not finished",
+                    "the old key still grants access to this node",
+                    "run `mfsha rotate-key finish`"));
+        }
         return error.isEmpty() ? List.of() : List.of(Finding.critical(error, "", ""));
     }
 }

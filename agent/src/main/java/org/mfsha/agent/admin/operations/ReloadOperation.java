@@ -5,6 +5,10 @@ import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.mfsha.agent.cluster.crypto.ClusterKey;
+import org.mfsha.agent.cluster.crypto.KeyException;
+import org.mfsha.agent.cluster.crypto.KeyFile;
+import org.mfsha.agent.cluster.crypto.KeyRing;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.Operation;
@@ -14,7 +18,7 @@ import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 
 /**
- * Implements {@code mfsha reload} and SIGHUP, which reread the configuration file. Either all changes take effect, or,
+ * Implements {@code mfsha reload} and SIGHUP, which reread the configuration file and the key file. Either all changes take effect, or,
  * if any change is invalid or requires a restart, none does. Thread-safe.
  */
 public final class ReloadOperation implements Operation<Api.Empty, String> {
@@ -22,12 +26,14 @@ public final class ReloadOperation implements Operation<Api.Empty, String> {
 
     private final Consumer<Config> apply;
     private final Supplier<Config> currentConfig;
+    private final KeyRing ring;
 
     /**
      * @param currentConfig supplies the configuration in effect
      * @param apply passes the new configuration to all components
      */
-    public ReloadOperation(Supplier<Config> currentConfig, Consumer<Config> apply) {
+    public ReloadOperation(Supplier<Config> currentConfig, KeyRing ring, Consumer<Config> apply) {
+        this.ring = ring;
         this.currentConfig = currentConfig;
         this.apply = apply;
     }
@@ -37,13 +43,21 @@ public final class ReloadOperation implements Operation<Api.Empty, String> {
         try {
             Config before = currentConfig.get();
             Config reloaded = new ConfigReader().reload(before);
+            List<ClusterKey> keys = KeyFile.read(reloaded.local().keyFile());
+            if (keys.stream()
+                    .allMatch(key -> ring.byFingerprint(key.fingerprint()).isEmpty())) {
+                throw new OperationException(
+                        "nothing was changed: " + reloaded.local().keyFile()
+                                + " contains no key that the agent uses, so this node would lose contact with the others. Restore the file, and see `mfsha rotate-key --help`");
+            }
             List<String> changes = ConfigReader.changes(before, reloaded);
+            ring.replace(keys);
             apply.accept(reloaded);
             return changes.isEmpty()
                     ? "no settings have changed in " + reloaded.source().file()
                             + "; to apply changes to the MooseFS configuration files, run `mfsha apply`"
                     : String.join(", ", changes);
-        } catch (ConfigException e) {
+        } catch (ConfigException | KeyException e) {
             throw new OperationException("nothing was changed:\n" + e.getMessage());
         }
     }

@@ -43,6 +43,7 @@ public final class PeerCodec {
     private static final int PAUSE = 4;
     private static final int RECOVERY = 5;
     private static final int HEALTH = 6;
+    private static final int NEWEST_KEY = 7;
     private static final HexFormat MAC = HexFormat.ofDelimiter(":");
     private static final int MAC_BYTES = 6;
     private static final int IPV4_BYTES = 4;
@@ -87,6 +88,10 @@ public final class PeerCodec {
                     out.writeLong(epoch);
                     writeRecovery(out, status);
                 }
+                case PeerMessage.NewestKey(String fingerprint) -> {
+                    out.writeByte(NEWEST_KEY);
+                    out.writeUTF(fingerprint);
+                }
                 case Connections connections -> {
                     out.writeByte(CONNECTIONS);
                     writeConnections(out, connections);
@@ -116,6 +121,7 @@ public final class PeerCodec {
                 case HEALTH -> readHealth(in);
                 case HEARTBEAT -> new Heartbeat(in.readLong(), readStatus(in));
                 case CONNECTIONS -> readConnections(in);
+                case NEWEST_KEY -> new PeerMessage.NewestKey(in.readUTF());
                 case PAUSE -> new PauseUpdate(in.readLong(), readNotice(in));
                 case RECOVERY -> new RecoveryReport(in.readLong(), readRecovery(in));
                 default -> throw new IOException("unknown message type " + kind);

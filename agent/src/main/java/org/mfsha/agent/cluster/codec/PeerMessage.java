@@ -65,6 +65,11 @@ public sealed interface PeerMessage {
     record Heartbeat(long settingsHash, PeerStatus status) implements PeerMessage {}
 
     /**
+     * The fingerprint of the sender's newest cluster key, sent with each of its heartbeats.
+     */
+    record NewestKey(String fingerprint) implements PeerMessage {}
+
+    /**
      * A node's view of the current pause.
      *
      * @param settingsHash the sender's settings hash, as in {@link ElectionMessage}

@@ -17,6 +17,7 @@ public final class ClusterKey {
     public static final int BYTES = 32;
 
     private final SecretKey secret;
+    private final String fingerprint;
 
     /** @throws IllegalArgumentException if the array is not exactly 32 bytes long */
     public ClusterKey(byte[] bytes) {
@@ -24,6 +25,7 @@ public final class ClusterKey {
             throw new IllegalArgumentException("a cluster key must have " + BYTES + " bytes, not " + bytes.length);
         }
         this.secret = new SecretKeySpec(bytes, "HKDF");
+        this.fingerprint = HexFormat.of().formatHex(deriveBytes("mfsha fingerprint", new byte[0], 4));
     }
 
     /**
@@ -41,7 +43,7 @@ public final class ClusterKey {
      * does not reveal the key.
      */
     public String fingerprint() {
-        return HexFormat.of().formatHex(deriveBytes("mfsha fingerprint", new byte[0], 4));
+        return fingerprint;
     }
 
     private byte[] deriveBytes(String purpose, byte[] context, int length) {

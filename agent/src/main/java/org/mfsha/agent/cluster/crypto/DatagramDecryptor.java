@@ -2,6 +2,7 @@ package org.mfsha.agent.cluster.crypto;
 
 import java.net.InetAddress;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -11,17 +12,17 @@ import java.util.Optional;
  * names. Not thread-safe.
  */
 final class DatagramDecryptor {
-    /** The state of a sender's latest session. */
-    private record Session(long number, SessionSalt salt, Aead aead, ReplayWindow window) {}
+    /** The state of a sender's latest session, with its ciphers by key fingerprint. */
+    private record Session(long number, SessionSalt salt, Map<String, Aead> ciphers, ReplayWindow window) {}
 
-    private final ClusterKey key;
+    private final KeyRing keys;
     private final String self;
     private final SessionSalt salt;
     private final Map<String, Session> sessions = new HashMap<>();
     private final RateLimiter rateLimiter = new RateLimiter();
 
-    DatagramDecryptor(ClusterKey key, String self, SessionSalt salt) {
-        this.key = key;
+    DatagramDecryptor(KeyRing keys, String self, SessionSalt salt) {
+        this.keys = keys;
         this.self = self;
         this.salt = salt;
     }
@@ -40,13 +41,32 @@ final class DatagramDecryptor {
                 && !rateLimiter.tryAcquire(nodeAddress, header.echo().equals(salt), nowNanos)) {
             return new DecryptResult.Rejected(DropReason.RATE_LIMITED);
         }
-        Session session = established.orElseGet(() -> derive(header));
+        // A new session is stored only after a datagram has been authenticated with it.
+        Session session = established.orElseGet(
+                () -> new Session(header.session(), header.salt(), new HashMap<>(), new ReplayWindow()));
         byte[] headerBytes = parsed.get().bytes();
         byte[] associatedData = DatagramKeys.associatedData(headerBytes, self);
-        Optional<byte[]> payload = session.aead()
-                .decrypt(header.counter(), associatedData, datagram, headerBytes.length, length - headerBytes.length);
-        return payload.map(bytes -> admit(header, session, bytes))
-                .orElseGet(() -> new DecryptResult.Rejected(DropReason.UNDECRYPTABLE));
+        List<ClusterKey> accepted = keys.all();
+        for (ClusterKey key : accepted) {
+            Aead aead = session.ciphers()
+                    .computeIfAbsent(
+                            key.fingerprint(),
+                            _ -> new Aead(
+                                    DatagramKeys.derive(key, header.sender(), self, header.session(), header.salt())));
+            Optional<byte[]> payload = aead.decrypt(
+                    header.counter(), associatedData, datagram, headerBytes.length, length - headerBytes.length);
+            if (payload.isPresent()) {
+                DecryptResult result = admit(header, session, payload.get());
+                // A peer that has dropped the old key can no longer be reached with it, not even to start a session.
+                if (accepted.size() > 1
+                        && key.equals(accepted.getFirst())
+                        && !(result instanceof DecryptResult.Rejected)) {
+                    keys.setNewestOf(header.sender(), key.fingerprint());
+                }
+                return result;
+            }
+        }
+        return new DecryptResult.Rejected(DropReason.UNDECRYPTABLE);
     }
 
     /** Returns the salt of the sender's latest authenticated session. */
@@ -58,12 +78,6 @@ final class DatagramDecryptor {
         return Optional.ofNullable(sessions.get(header.sender()))
                 .filter(known ->
                         known.number() == header.session() && known.salt().equals(header.salt()));
-    }
-
-    /** Derives the state for a new session. It is stored only after a datagram has been authenticated with it. */
-    private Session derive(DatagramHeader header) {
-        Aead aead = new Aead(DatagramKeys.derive(key, header.sender(), self, header.session(), header.salt()));
-        return new Session(header.session(), header.salt(), aead, new ReplayWindow());
     }
 
     private DecryptResult admit(DatagramHeader header, Session session, byte[] payload) {

@@ -6,23 +6,21 @@ import java.util.Map;
 /** Encrypts the datagrams that this node sends during one session. Thread-safe. */
 final class DatagramEncryptor {
     private static final class Channel {
-        private final Aead aead;
+        /** The ciphers by key fingerprint. They share the counter, so a rotation never repeats a nonce. */
+        private final Map<String, Aead> ciphers = new HashMap<>();
+
         private long counter;
         private SessionSalt echo = SessionSalt.NONE;
-
-        Channel(Aead aead) {
-            this.aead = aead;
-        }
     }
 
-    private final ClusterKey key;
+    private final KeyRing keys;
     private final String self;
     private final long session;
     private final SessionSalt salt;
     private final Map<String, Channel> channels = new HashMap<>();
 
-    DatagramEncryptor(ClusterKey key, String self, long session, SessionSalt salt) {
-        this.key = key;
+    DatagramEncryptor(KeyRing keys, String self, long session, SessionSalt salt) {
+        this.keys = keys;
         this.self = self;
         this.session = session;
         this.salt = salt;
@@ -33,7 +31,10 @@ final class DatagramEncryptor {
         channel.counter++;
         byte[] header = new DatagramHeader(self, session, salt, channel.echo, channel.counter).encode();
         byte[] associatedData = DatagramKeys.associatedData(header, receiver);
-        byte[] ciphertext = channel.aead.encrypt(channel.counter, associatedData, payload, 0, payload.length);
+        ClusterKey key = keys.forPeer(receiver);
+        Aead aead = channel.ciphers.computeIfAbsent(
+                key.fingerprint(), _ -> new Aead(DatagramKeys.derive(key, self, receiver, session, salt)));
+        byte[] ciphertext = aead.encrypt(channel.counter, associatedData, payload, 0, payload.length);
         byte[] datagram = new byte[header.length + ciphertext.length];
         System.arraycopy(header, 0, datagram, 0, header.length);
         System.arraycopy(ciphertext, 0, datagram, header.length, ciphertext.length);
@@ -46,7 +47,6 @@ final class DatagramEncryptor {
     }
 
     private Channel channel(String receiver) {
-        return channels.computeIfAbsent(
-                receiver, to -> new Channel(new Aead(DatagramKeys.derive(key, self, to, session, salt))));
+        return channels.computeIfAbsent(receiver, _ -> new Channel());
     }
 }

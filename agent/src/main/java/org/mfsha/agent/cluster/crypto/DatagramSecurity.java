@@ -20,14 +20,14 @@ public final class DatagramSecurity {
      * @param self this node's name, 1 to 32 ASCII characters
      * @param session the session number, which must be higher than in all earlier runs of this node's agent
      */
-    public DatagramSecurity(ClusterKey key, String self, long session, SecureRandom random) {
+    public DatagramSecurity(KeyRing keys, String self, long session, SecureRandom random) {
         int nameBytes = self.getBytes(StandardCharsets.US_ASCII).length;
         if (nameBytes < 1 || nameBytes > DatagramHeader.MAX_NAME_BYTES) {
             throw new IllegalArgumentException("a node name must have 1 to 32 characters: " + self);
         }
         SessionSalt salt = SessionSalt.random(random);
-        this.encryptor = new DatagramEncryptor(key, self, session, salt);
-        this.decryptor = new DatagramDecryptor(key, self, salt);
+        this.encryptor = new DatagramEncryptor(keys, self, session, salt);
+        this.decryptor = new DatagramDecryptor(keys, self, salt);
     }
 
     /** Encrypts a payload for one node and returns the complete datagram. */

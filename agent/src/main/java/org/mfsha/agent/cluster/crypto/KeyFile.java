@@ -9,6 +9,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -20,13 +21,15 @@ import java.util.Set;
 
 /**
  * Reads and writes the file that stores the {@link ClusterKey}. It consists of comment lines, the header
- * {@code mfsha-key-v1}, and a line of 64 hexadecimal digits. Only the owner may have permissions on the file.
+ * {@code mfsha-key-v1}, and a line of 64 hexadecimal digits. During a rotation there are two such lines, with the new key first. Only the owner may have permissions on the file.
  */
 public final class KeyFile {
     /** The first line that is not a comment. */
     public static final String HEADER = "mfsha-key-v1";
 
-    private static final int MAX_BYTES = 4096;
+    /** The maximum size of a key file. */
+    public static final int MAX_BYTES = 4096;
+
     private static final Set<PosixFilePermission> OWNER_ONLY =
             EnumSet.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
 
@@ -47,10 +50,12 @@ public final class KeyFile {
     /**
      * Returns the header line and the key line, for transfer to another node. The result contains the secret key.
      *
-     * @throws KeyException under the same conditions as {@link #read}
+     * @throws KeyException under the same conditions as {@link #read}, and during a rotation
      */
     public static String export(Path file) throws KeyException {
-        return String.join("\n", readLines(file)) + "\n";
+        List<String> lines = readLines(file);
+        requireOneKey(file.toString(), lines);
+        return String.join("\n", lines) + "\n";
     }
 
     /**
@@ -59,9 +64,55 @@ public final class KeyFile {
      * @throws KeyException if the exported key is invalid, or the file exists or cannot be written
      */
     public static ClusterKey copy(Path file, String exported) throws KeyException {
-        ClusterKey key = parse("the supplied key", contentLines(exported));
+        ClusterKey key = parse("the supplied key", contentLines(exported)).getFirst();
         write(file, exported);
         return key;
+    }
+
+    /**
+     * Starts a rotation by adding a key in front of the existing one. Does nothing if it is the newest key already.
+     *
+     * @param text the content of a key file with one key
+     * @throws KeyException if either is invalid, another rotation is in progress, or the file cannot be replaced
+     */
+    public static ClusterKey addNewKey(Path file, String text) throws KeyException {
+        List<String> added = contentLines(text);
+        ClusterKey key = parse("the supplied key", added).getFirst();
+        requireOneKey("the supplied key", added);
+        List<String> lines = readLines(file);
+        if (!lines.get(1).equalsIgnoreCase(added.get(1))) {
+            requireOneKey(file.toString(), lines);
+            replace(file, List.of(HEADER, added.get(1), lines.get(1)));
+        }
+        return key;
+    }
+
+    /** Ends a rotation by keeping only the newest key. */
+    public static void dropOldKey(Path file) throws KeyException {
+        replace(file, readLines(file).subList(0, 2));
+    }
+
+    private static void requireOneKey(String file, List<String> lines) throws KeyException {
+        if (lines.size() > 2) {
+            throw new KeyException(file
+                    + " contains two keys, because a rotation is in progress: run `mfsha rotate-key finish` first");
+        }
+    }
+
+    /** Replaces the file atomically, so that a crash cannot leave the node without a key. */
+    private static void replace(Path file, List<String> lines) throws KeyException {
+        try {
+            Path real = file.toRealPath();
+            Path temporary = real.resolveSibling(real.getFileName() + ".new");
+            Files.deleteIfExists(temporary);
+            write(temporary, String.join("\n", lines) + "\n");
+            Files.move(temporary, real, StandardCopyOption.ATOMIC_MOVE);
+            try (FileChannel directory = FileChannel.open(real.getParent())) {
+                directory.force(true);
+            }
+        } catch (IOException e) {
+            throw new KeyException("could not replace " + file + ": " + e, e);
+        }
     }
 
     private static void write(Path file, String lines) throws KeyException {
@@ -89,11 +140,11 @@ public final class KeyFile {
     }
 
     /**
-     * Reads the key from a file.
+     * Reads the keys from a file: one, or during a rotation the new and the old one.
      *
      * @throws KeyException if the file is missing, is accessible to the group or to others, or is not a valid key file
      */
-    public static ClusterKey read(Path file) throws KeyException {
+    public static List<ClusterKey> read(Path file) throws KeyException {
         return parse(file.toString(), readLines(file));
     }
 
@@ -133,15 +184,20 @@ public final class KeyFile {
                 .toList();
     }
 
-    private static ClusterKey parse(String file, List<String> lines) throws KeyException {
+    private static List<ClusterKey> parse(String file, List<String> lines) throws KeyException {
         if (lines.isEmpty() || !lines.getFirst().equals(HEADER)) {
             throw new KeyException(file + " is not a valid mfsha key file: the line " + HEADER + " is missing");
         }
-        if (lines.size() != 2 || !lines.get(1).matches("[0-9a-fA-F]{" + 2 * ClusterKey.BYTES + "}")) {
+        List<String> keys = lines.subList(1, lines.size());
+        if (keys.isEmpty()
+                || keys.size() > 2
+                || !keys.stream().allMatch(key -> key.matches("[0-9a-fA-F]{" + 2 * ClusterKey.BYTES + "}"))) {
             String remedy = "; copy it again from a working node";
             throw new KeyException(file + " is damaged: " + HEADER
-                    + " must be followed by exactly one line of 64 hexadecimal digits" + remedy);
+                    + " must be followed by one line of 64 hexadecimal digits, or by two during a rotation" + remedy);
         }
-        return new ClusterKey(HexFormat.of().parseHex(lines.get(1)));
+        return keys.stream()
+                .map(key -> new ClusterKey(HexFormat.of().parseHex(key)))
+                .toList();
     }
 }

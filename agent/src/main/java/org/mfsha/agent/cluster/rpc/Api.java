@@ -44,6 +44,7 @@ public final class Api {
             ofRecord("new-cluster-preview", Empty.class, NewClusterPreview.class);
     public static final OperationType<NewCluster, String> NEW_CLUSTER = ofText("new-cluster", NewCluster.class);
     public static final OperationType<Empty, String> RELOAD = ofText("reload", Empty.class);
+    public static final OperationType<Empty, String> FINISH_KEY_ROTATION = ofText("finish-key-rotation", Empty.class);
     public static final OperationType<Apply, String> APPLY = ofText("apply", Apply.class);
     public static final OperationType<SkipEntry, String> SKIP_ENTRY = ofText("skip-entry", SkipEntry.class);
 

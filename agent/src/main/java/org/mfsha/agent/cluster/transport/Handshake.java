@@ -10,6 +10,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import org.mfsha.agent.cluster.crypto.ClusterKey;
+import org.mfsha.agent.cluster.crypto.KeyRing;
 import org.mfsha.agent.cluster.crypto.StreamKeys;
 
 /**
@@ -18,16 +19,16 @@ import org.mfsha.agent.cluster.crypto.StreamKeys;
  */
 final class Handshake {
     private static final int MAGIC = 0x6d667354;
-    private static final int VERSION = 1;
+    private static final int VERSION = 2;
     private static final int MAX_NAME_BYTES = 32;
     private static final byte[] EMPTY = {};
 
-    private final ClusterKey key;
+    private final KeyRing keys;
     private final String self;
     private final SecureRandom random;
 
-    Handshake(ClusterKey key, String self, SecureRandom random) {
-        this.key = key;
+    Handshake(KeyRing keys, String self, SecureRandom random) {
+        this.keys = keys;
         this.self = self;
         this.random = random;
     }
@@ -41,12 +42,15 @@ final class Handshake {
         out.writeByte(VERSION);
         writeName(out, self);
         writeName(out, server);
+        ClusterKey key = keys.forPeer(server);
+        writeName(out, key.fingerprint());
         out.write(localNonce);
         out.flush();
         byte[] remoteNonce = new byte[StreamKeys.NONCE_BYTES];
         in.readFully(remoteNonce);
-        StreamKeys keys = new StreamKeys(key, self, server, localNonce, remoteNonce);
-        EncryptedChannel channel = new EncryptedChannel(in, out, keys.serverToClient(), keys.clientToServer(), timeout);
+        StreamKeys derived = new StreamKeys(key, self, server, localNonce, remoteNonce);
+        EncryptedChannel channel =
+                new EncryptedChannel(in, out, derived.serverToClient(), derived.clientToServer(), timeout);
         channel.readReady();
         // Not flushed: the record is sent together with the request.
         channel.write(RecordType.READY, EMPTY, 0, 0);
@@ -66,11 +70,14 @@ final class Handshake {
         if (!server.equals(self)) {
             throw new ProtocolException("the connection is intended for node " + server + ", but this node is " + self);
         }
+        // With an unknown fingerprint, continue with any key: the client then reports that the keys differ.
+        ClusterKey key = keys.byFingerprint(readName(in)).orElse(keys.all().getFirst());
         byte[] remoteNonce = new byte[StreamKeys.NONCE_BYTES];
         in.readFully(remoteNonce);
         byte[] localNonce = nonce();
-        StreamKeys keys = new StreamKeys(key, client, server, remoteNonce, localNonce);
-        EncryptedChannel channel = new EncryptedChannel(in, out, keys.clientToServer(), keys.serverToClient(), timeout);
+        StreamKeys derived = new StreamKeys(key, client, server, remoteNonce, localNonce);
+        EncryptedChannel channel =
+                new EncryptedChannel(in, out, derived.clientToServer(), derived.serverToClient(), timeout);
         out.write(localNonce);
         channel.write(RecordType.READY, EMPTY, 0, 0);
         channel.flush();

@@ -8,7 +8,7 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.security.SecureRandom;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import org.mfsha.agent.cluster.crypto.ClusterKey;
+import org.mfsha.agent.cluster.crypto.KeyRing;
 import org.mfsha.agent.workers.Workers;
 
 /** Sends requests to other agents over TCP, with one connection per request. Thread-safe. */
@@ -18,8 +18,8 @@ public final class StreamClient implements AutoCloseable {
     private final ScheduledThreadPoolExecutor timer = Workers.scheduler("mfsha-request-deadlines");
 
     /** @param self this node's name */
-    public StreamClient(String self, ClusterKey key, StreamLimits limits) {
-        this.handshake = new Handshake(key, self, new SecureRandom());
+    public StreamClient(String self, KeyRing keys, StreamLimits limits) {
+        this.handshake = new Handshake(keys, self, new SecureRandom());
         this.limits = limits;
     }
 

@@ -17,8 +17,8 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
-import org.mfsha.agent.cluster.crypto.ClusterKey;
 import org.mfsha.agent.cluster.crypto.DropReason;
+import org.mfsha.agent.cluster.crypto.KeyRing;
 import org.mfsha.agent.workers.Workers;
 
 /**
@@ -58,12 +58,12 @@ public final class StreamServer implements AutoCloseable {
     public StreamServer(
             InetSocketAddress local,
             String self,
-            ClusterKey key,
+            KeyRing keys,
             StreamLimits limits,
             Predicate<InetAddress> isNode,
             StreamHandler handler) {
         this.local = local;
-        this.handshake = new Handshake(key, self, new SecureRandom());
+        this.handshake = new Handshake(keys, self, new SecureRandom());
         this.handler = handler;
         this.limits = limits;
         this.isNode = isNode;

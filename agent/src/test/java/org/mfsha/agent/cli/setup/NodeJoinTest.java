@@ -37,7 +37,11 @@ final class NodeJoinTest {
     }
 
     private NewNode write(Path file, Map<String, String> settings) throws Exception {
-        return NewNode.write(file, settings, KeyFile::read, keyFile -> KeyFile.copy(keyFile, token.key()));
+        return NewNode.write(
+                file,
+                settings,
+                keyFile -> KeyFile.read(keyFile).getFirst(),
+                keyFile -> KeyFile.copy(keyFile, token.key()));
     }
 
     private Map<String, String> witnessSettings() throws SetupException {
@@ -90,7 +94,7 @@ final class NodeJoinTest {
         NewNode node = write(file, witnessSettings());
 
         assertThat(node.config().cluster().self().name()).isEqualTo("w1");
-        assertThat(node.fingerprint()).isEqualTo(KeyFile.read(key).fingerprint());
+        assertThat(node.fingerprint()).isEqualTo(KeyFile.read(key).getFirst().fingerprint());
         Path copied = directory.resolve("mfsha.key");
         assertThat(Files.getPosixFilePermissions(copied)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
         assertThat(Files.readString(file))

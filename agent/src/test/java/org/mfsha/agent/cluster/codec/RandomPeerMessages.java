@@ -58,6 +58,7 @@ final class RandomPeerMessages {
                         new Degradation("n".repeat(32), ProblemId.CONFIG_WARNING, "m".repeat(225))),
                 "t".repeat(225)));
         all.add(heartbeat());
+        all.add(new PeerMessage.NewestKey("53022ff9"));
         all.add(connections());
         all.add(pauseUpdate());
         all.add(new PeerMessage.RecoveryReport(anyLong(), StatusExamples.registering(anyLong())));

@@ -22,7 +22,7 @@ final class DatagramSecurityTest {
     private static final InetAddress NODE = InetAddress.getLoopbackAddress();
 
     private long nowNanos;
-    private final ClusterKey key = new ClusterKey(filled(1));
+    private final KeyRing key = KeyRing.of(new ClusterKey(filled(1)));
     private final DatagramSecurity a = node("a", 10);
     private final DatagramSecurity b = node("b", 10);
 
@@ -36,7 +36,7 @@ final class DatagramSecurityTest {
         return node(name, session, key);
     }
 
-    private static DatagramSecurity node(String name, long session, ClusterKey key) {
+    private static DatagramSecurity node(String name, long session, KeyRing key) {
         return new DatagramSecurity(key, name, session, new SecureRandom());
     }
 
@@ -122,20 +122,20 @@ final class DatagramSecurityTest {
 
     @Test
     void rejectsDatagramEncryptedWithDifferentKey() {
-        DatagramSecurity wrongKeyNode = node("a", 99, new ClusterKey(filled(2)));
+        DatagramSecurity wrongKeyNode = node("a", 99, KeyRing.of(new ClusterKey(filled(2))));
         assertRejected(decrypt(b, wrongKeyNode.encrypt("b", HELLO)), DropReason.UNDECRYPTABLE);
     }
 
     @Test
     void forgedHigherSessionDoesNotEvictRealSession() {
         handshake(a, "a", b, "b");
-        decrypt(b, node("a", 99, new ClusterKey(filled(2))).encrypt("b", HELLO));
+        decrypt(b, node("a", 99, KeyRing.of(new ClusterKey(filled(2)))).encrypt("b", HELLO));
         assertThat(decrypt(b, a.encrypt("b", HELLO))).isInstanceOf(DecryptResult.Message.class);
     }
 
     /** Floods node b with forged datagrams from new sessions and returns how many of them caused a key derivation. */
     private long countKeyDerivationsInFlood(int datagrams, Optional<InetAddress> source) {
-        ClusterKey other = new ClusterKey(filled(2));
+        KeyRing other = KeyRing.of(new ClusterKey(filled(2)));
         return IntStream.range(0, datagrams)
                 .mapToObj(session -> decrypt(b, node("a", session, other).encrypt("b", HELLO), source))
                 .filter(new DecryptResult.Rejected(DropReason.UNDECRYPTABLE)::equals)

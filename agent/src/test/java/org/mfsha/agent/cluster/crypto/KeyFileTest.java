@@ -28,7 +28,7 @@ final class KeyFileTest {
     @Test
     void readsBackCreatedKey() throws Exception {
         ClusterKey created = KeyFile.create(file, new SecureRandom());
-        assertThat(KeyFile.read(file).fingerprint()).isEqualTo(created.fingerprint());
+        assertThat(KeyFile.read(file).getFirst().fingerprint()).isEqualTo(created.fingerprint());
     }
 
     @Test

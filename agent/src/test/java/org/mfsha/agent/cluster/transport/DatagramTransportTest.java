@@ -25,11 +25,12 @@ import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.crypto.ClusterKey;
 import org.mfsha.agent.cluster.crypto.DatagramSecurity;
 import org.mfsha.agent.cluster.crypto.DropReason;
+import org.mfsha.agent.cluster.crypto.KeyRing;
 
 final class DatagramTransportTest {
     private static final byte[] HELLO = "hello".getBytes(StandardCharsets.UTF_8);
 
-    private final ClusterKey key = new ClusterKey(new byte[32]);
+    private final KeyRing key = KeyRing.of(new ClusterKey(new byte[32]));
     private final BlockingQueue<Received> inboxA = new LinkedBlockingQueue<>();
     private final BlockingQueue<Received> inboxB = new LinkedBlockingQueue<>();
     private final List<DatagramTransport> opened = new ArrayList<>();
@@ -59,7 +60,7 @@ final class DatagramTransportTest {
         return open("b", session, key, inboxB);
     }
 
-    private DatagramTransport open(String name, long session, ClusterKey usedKey, BlockingQueue<Received> inbox) {
+    private DatagramTransport open(String name, long session, KeyRing usedKey, BlockingQueue<Received> inbox) {
         return name.equals("a")
                 ? open(name, session, usedKey, inbox, List.of(addressA), Map.of("b", List.of(addressB)))
                 : open(name, session, usedKey, inbox, List.of(addressB), Map.of("a", List.of(addressA)));
@@ -68,7 +69,7 @@ final class DatagramTransportTest {
     private DatagramTransport open(
             String name,
             long session,
-            ClusterKey usedKey,
+            KeyRing usedKey,
             BlockingQueue<Received> inbox,
             List<InetSocketAddress> local,
             Map<String, List<InetSocketAddress>> peers) {
@@ -157,7 +158,7 @@ final class DatagramTransportTest {
         byte[] otherKey = new byte[32];
         otherKey[0] = 1;
         DatagramTransport a = a(1);
-        DatagramTransport wrongKeyNode = open("b", 1, new ClusterKey(otherKey), inboxB);
+        DatagramTransport wrongKeyNode = open("b", 1, KeyRing.of(new ClusterKey(otherKey)), inboxB);
         Await.until("a rejected peer", () -> {
             wrongKeyNode.send("a", HELLO);
             return a.health().rejectedPeers().size() == 1;

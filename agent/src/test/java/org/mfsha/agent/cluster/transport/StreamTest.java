@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.crypto.ClusterKey;
+import org.mfsha.agent.cluster.crypto.KeyRing;
 
 final class StreamTest {
     private static final Duration LONG_TIMEOUT = Duration.ofSeconds(20);
@@ -32,7 +33,7 @@ final class StreamTest {
     private StreamLimits limits =
             new StreamLimits(LONG_TIMEOUT, LONG_TIMEOUT, LONG_TIMEOUT, MAX_CONNECTIONS, MAX_UNAUTHENTICATED);
 
-    private final ClusterKey key = new ClusterKey(new byte[32]);
+    private final KeyRing key = KeyRing.of(new ClusterKey(new byte[32]));
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
     private final AtomicInteger handled = new AtomicInteger();
@@ -64,7 +65,7 @@ final class StreamTest {
         return new InetSocketAddress(InetAddress.getLoopbackAddress(), Await.present("a port", server::port));
     }
 
-    private StreamClient client(ClusterKey usedKey) {
+    private StreamClient client(KeyRing usedKey) {
         StreamClient client = new StreamClient("client", usedKey, limits);
         opened.add(client);
         return client;
@@ -143,7 +144,8 @@ final class StreamTest {
         byte[] other = new byte[32];
         other[31] = 1;
         InetSocketAddress address = serve((_, _, _) -> {});
-        assertThatThrownBy(() -> client(new ClusterKey(other)).request("server", linkTo(address), "tail", new byte[0]))
+        assertThatThrownBy(() -> client(KeyRing.of(new ClusterKey(other)))
+                        .request("server", linkTo(address), "tail", new byte[0]))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("different cluster key");
         assertThat(handled).hasValue(0);

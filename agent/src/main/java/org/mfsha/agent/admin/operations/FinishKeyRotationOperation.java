@@ -1,0 +1,48 @@
+package org.mfsha.agent.admin.operations;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Supplier;
+import org.mfsha.agent.cluster.crypto.ClusterKey;
+import org.mfsha.agent.cluster.crypto.KeyException;
+import org.mfsha.agent.cluster.crypto.KeyFile;
+import org.mfsha.agent.cluster.crypto.KeyRing;
+import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.rpc.Caller;
+import org.mfsha.agent.cluster.rpc.Operation;
+import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Node;
+
+/** Implements {@code mfsha rotate-key finish}: drops this node's old key, but only if no member still needs it. */
+public final class FinishKeyRotationOperation implements Operation<Api.Empty, String> {
+    private final Supplier<Config> config;
+    private final KeyRing ring;
+
+    public FinishKeyRotationOperation(Supplier<Config> config, KeyRing ring) {
+        this.config = config;
+        this.ring = ring;
+    }
+
+    @Override
+    public synchronized String run(Api.Empty request, Caller caller) throws OperationException {
+        try {
+            Path file = config.get().local().keyFile();
+            ClusterKey newest = KeyFile.read(file).getFirst();
+            List<String> lacking = config.get().cluster().peers().stream()
+                    .map(Node::name)
+                    .filter(peer -> !ring.has(peer, newest))
+                    .toList();
+            if (!lacking.isEmpty()) {
+                throw new OperationException("nothing was changed: " + String.join(", ", lacking)
+                        + " did not report the key " + newest.fingerprint()
+                        + ". Run `mfsha rotate-key start` there, or remove a lost node with `mfsha member remove`");
+            }
+            KeyFile.dropOldKey(file);
+            ring.replace(List.of(newest));
+            return "this node accepts only the key " + newest.fingerprint();
+        } catch (KeyException e) {
+            throw new OperationException(String.valueOf(e.getMessage()));
+        }
+    }
+}

@@ -1,0 +1,71 @@
+package org.mfsha.agent.cli;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import org.mfsha.agent.cluster.crypto.ClusterKey;
+import org.mfsha.agent.cluster.crypto.KeyException;
+import org.mfsha.agent.cluster.crypto.KeyFile;
+import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.config.ConfigException;
+import org.mfsha.agent.config.ConfigReader;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+@Command(
+        name = "rotate-key",
+        description =
+                "Replace the cluster key without interrupting the service. Create a key with `mfsha keygen`, run `start` on every node, and then `finish` on every node.",
+        synopsisSubcommandLabel = "COMMAND",
+        subcommands = {RotateKeyCommand.Start.class, RotateKeyCommand.Finish.class})
+final class RotateKeyCommand {
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    @Command(
+            name = "start",
+            description =
+                    "Read a new key from standard input, add it to this node's key file, and reload the agent. The node then accepts both keys, and uses the new one for every node that has it. It is safe to run the command again.")
+    static final class Start implements Callable<Integer> {
+        @Mixin
+        private AgentOptions agent;
+
+        @Spec
+        private CommandSpec spec;
+
+        @Override
+        public Integer call() throws CommandException {
+            PrintWriter out = spec.commandLine().getOut();
+            try {
+                Path file = ConfigReader.keyFile(new ConfigReader().readExplicitSettings(agent.configFile()));
+                String text = new String(System.in.readNBytes(KeyFile.MAX_BYTES), StandardCharsets.ISO_8859_1);
+                ClusterKey added = KeyFile.addNewKey(file, text);
+                out.println(file + " now contains the key " + added.fingerprint());
+                out.flush();
+            } catch (ConfigException | KeyException | IOException e) {
+                throw new CommandException(ExitStatus.CONFIGURATION, e);
+            }
+            agent.request(Api.RELOAD, Api.EMPTY, TIMEOUT);
+            return ExitStatus.OK;
+        }
+    }
+
+    @Command(
+            name = "finish",
+            description =
+                    "Delete the old key on this node. The command is refused until every node has reported the new key. The old key grants access until this has been done on every node.")
+    static final class Finish extends SimpleCommand<Api.Empty> {
+        Finish() {
+            super(Api.FINISH_KEY_ROTATION, TIMEOUT);
+        }
+
+        @Override
+        Api.Empty request() {
+            return Api.EMPTY;
+        }
+    }
+}
