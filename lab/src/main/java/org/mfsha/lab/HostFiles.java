@@ -166,6 +166,13 @@ final class HostFiles {
             lines.add("MASTER_PROGRAM = " + spec.masterProgram(host));
             lines.add("MASTER_CFG = " + host.etc("mfsmaster.cfg"));
             lines.add("MASTER_DATA_PATH = " + host.var("mfs"));
+            String metaloggers = spec.hosts().stream()
+                    .filter(other -> other.kind() == HostKind.METALOGGER)
+                    .map(Host::address)
+                    .collect(Collectors.joining(", "));
+            if (!metaloggers.isEmpty()) {
+                lines.add("METALOGGERS = " + metaloggers);
+            }
             lines.add("HOOKS_PATH = " + Files.createDirectories(host.etc("mfsha.d")));
         }
         Files.write(host.etc("mfsha.cfg"), lines);

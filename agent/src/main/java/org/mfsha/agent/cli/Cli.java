@@ -86,6 +86,7 @@ public final class Cli {
                 new InviteCommand(),
                 new JoinCommand(),
                 new DoctorCommand(),
+                new SupportBundleCommand(),
                 new ApplyCommand(),
                 new RunCommand(daemon),
                 new StatusCommand(),

@@ -2,6 +2,7 @@ package org.mfsha.agent.cli;
 
 import java.io.PrintWriter;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +41,7 @@ final class DoctorCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws CommandException {
-        DoctorReport report = DoctorReport.of(checks());
+        DoctorReport report = DoctorReport.of(checks(agent.configFile()));
         PrintWriter out = spec.commandLine().getOut();
         out.print(json ? RecordJson.pretty(report.toMap()) + "\n" : report.text());
         out.flush();
@@ -53,9 +54,10 @@ final class DoctorCommand implements Callable<Integer> {
                 .orElse(ExitStatus.OK);
     }
 
-    private List<Check> checks() {
+    /** Runs all checks for the node that has the given configuration file. */
+    static List<Check> checks(Path configFile) {
         try {
-            Config config = new ConfigReader().read(agent.configFile());
+            Config config = new ConfigReader().read(configFile);
             boolean hasRunBefore = Files.exists(config.local().dataPath().resolve("voter-state"));
             ClusterChecks clusterChecks =
                     ClusterChecks.of(new ControlClient(config.local().controlSocket(), TIMEOUT));

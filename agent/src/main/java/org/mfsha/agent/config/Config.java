@@ -3,6 +3,7 @@ package org.mfsha.agent.config;
 import java.net.Inet4Address;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The complete, validated configuration of an agent. Immutable.
@@ -37,6 +38,17 @@ public record Config(
     /** Returns the primary virtual IP, the only one that chunkservers and the agent itself use. */
     public Optional<VirtualIpConfig> virtualIp() {
         return virtualIps.stream().findFirst();
+    }
+
+    /** Returns the hosts that may read the metadata from the metalogger port: the nodes with a replica, and METALOGGERS. */
+    public List<Subnet> metadataReaders() {
+        return Stream.concat(
+                        cluster.nodes().stream()
+                                .filter(node -> node.kind().hasReplica())
+                                .flatMap(node -> node.addresses().ipv4().stream())
+                                .map(address -> new Subnet(address, Integer.SIZE)),
+                        master.metaloggers().stream())
+                .toList();
     }
 
     /** Returns the addresses of all virtual IPs. */

@@ -331,7 +331,8 @@ public final class ConfigReader {
                 settings.number(Key.MAX_CLOCK_OFFSET_SECONDS),
                 synchronous(settings),
                 settings.number(Key.FAILBACK_SECONDS),
-                settings.size(Key.DOWNLOAD_BYTES_PER_SECOND));
+                settings.size(Key.DOWNLOAD_BYTES_PER_SECOND),
+                List.copyOf(settings.subnets(Key.METALOGGERS)));
     }
 
     private static MasterPorts masterPorts(Settings settings, Path cfg) {

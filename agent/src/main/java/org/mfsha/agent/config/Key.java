@@ -34,6 +34,7 @@ enum Key {
     RENEW_MILLIS("100", 10, 200_000, false),
     DETECTION_MILLIS("500", 50, 600_000, false),
     DRIFT_MARGIN_MILLIS("50", 1, 60_000, false),
+    METALOGGERS("", 0, 0, true),
     MASTER_HANG_MILLIS("3000", 100, 3_600_000, true),
     START_TIMEOUT_MILLIS("5000", 100, 3_600_000, true),
     CHUNKSERVER_WAIT_MILLIS("6000", 0, 60_000, true),

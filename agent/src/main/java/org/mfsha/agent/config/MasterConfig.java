@@ -1,6 +1,7 @@
 package org.mfsha.agent.config;
 
 import java.nio.file.Path;
+import java.util.List;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.moosefs.config.MasterPorts;
 
@@ -24,6 +25,7 @@ import org.mfsha.moosefs.config.MasterPorts;
  * @param synchronous whether a change is acknowledged to clients only after the standbys have received it
  * @param failbackSeconds how long a candidate with a higher priority must be a hot standby before the leader switches over to it; 0 disables failback
  * @param downloadBytesPerSecond the rate limit for downloading checkpoints from the leader; 0 for no limit
+ * @param metaloggers the hosts outside the cluster that may connect to the metalogger port
  */
 public record MasterConfig(
         Path program,
@@ -39,4 +41,5 @@ public record MasterConfig(
         long maxClockOffsetSeconds,
         SynchronousStandbys.Mode synchronous,
         long failbackSeconds,
-        long downloadBytesPerSecond) {}
+        long downloadBytesPerSecond,
+        List<Subnet> metaloggers) {}

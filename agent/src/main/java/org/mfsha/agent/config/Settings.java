@@ -120,6 +120,21 @@ final class Settings {
         return nodes;
     }
 
+    /** Parses a list of IPv4 addresses and networks. Reports the invalid entries and returns the valid ones. */
+    List<Subnet> subnets(Key key) {
+        List<Subnet> subnets = new ArrayList<>();
+        for (String item : text(key).map(list -> List.of(list.split(",", -1))).orElse(List.of())) {
+            Subnet.parse(item.strip())
+                    .ifPresentOrElse(
+                            subnets::add,
+                            () -> report(
+                                    key,
+                                    key + ": '" + item.strip() + "' is not an IPv4 address or network",
+                                    "use entries such as 10.77.0.31 or 10.77.1.0/24"));
+        }
+        return subnets;
+    }
+
     private Optional<Node> node(Key key, NodeKind kind, String item) {
         int at = item.indexOf('@');
         String name = at < 0 ? item : item.substring(0, at);

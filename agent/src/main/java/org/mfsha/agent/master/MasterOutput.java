@@ -40,6 +40,9 @@ final class MasterOutput {
     private static final Pattern CONSEQUENCE = Pattern.compile(
             "^init: .* failed|^error occurred during init|^error applying changelogs|^error$|^can't open changelog file: changelog_ml");
 
+    /** Matches the file name in a message (filesystem.c), which must not reach the unauthenticated status. */
+    private static final Pattern FILE_NAME = Pattern.compile("(?<=file [0-9]{1,10}: ).*|(?<=edge: [0-9]{1,10},).*");
+
     /** metadata.c, meta_dostoreall. */
     private static final String SAVE_FAILED = "can't store metadata - exiting";
 
@@ -134,6 +137,8 @@ final class MasterOutput {
             return SAVE_FAILED + ". MooseFS 4 exits when it cannot fork for its hourly save: add memory, or run"
                     + " `sysctl vm.overcommit_memory=1`. Also check the free space in DATA_PATH";
         }
-        return exited || failed ? error.orElse(lastLine) : lastLine;
+        return FILE_NAME
+                .matcher(exited || failed ? error.orElse(lastLine) : lastLine)
+                .replaceFirst("(not shown)");
     }
 }

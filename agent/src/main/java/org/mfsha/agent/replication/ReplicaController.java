@@ -61,6 +61,7 @@ public final class ReplicaController
             new DownloadLimit(() -> config.master().downloadBytesPerSecond());
     private final ReplicaBuilder builder;
     private final MasterLauncher launcher;
+    private final VirtualIp virtualIp;
     private final UnmanagedMaster unmanagedMaster;
     private final Cluster cluster;
     private final SharedState shared;
@@ -88,6 +89,7 @@ public final class ReplicaController
         this.store = store;
         this.builder = new ReplicaBuilder(store, launcher, logFetchClient, downloadLimit);
         this.launcher = launcher;
+        this.virtualIp = virtualIp;
         this.unmanagedMaster = unmanagedMaster;
         this.cluster = cluster;
         this.shared = new SharedState(cluster.peers());
@@ -240,6 +242,9 @@ public final class ReplicaController
     /** Applies a reloaded configuration. Some settings take effect immediately, others at the next takeover. */
     public void reconfigure(Config newConfig) {
         config = newConfig;
+        thread.run(
+                "update the hosts that may read the metadata",
+                () -> virtualIp.allowMetaloggers(newConfig.metadataReaders()));
         thread.run("apply the reloaded replication settings", () -> {
             prepareTakeover();
             shared.state

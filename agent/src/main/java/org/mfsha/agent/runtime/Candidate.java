@@ -89,6 +89,7 @@ final class Candidate implements LocalNode {
         Path dataPath = config.local().dataPath();
         VirtualIpConfig virtualIpConfig = config.virtualIp().orElseThrow();
         this.virtualIp = VirtualIp.open(config.virtualIps(), config.master().ports(), connections);
+        virtualIp.allowMetaloggers(config.metadataReaders());
         this.maintenance = Maintenance.open(
                 dataPath.resolve("maintenance"), config.cluster().self().name());
         this.unmanagedMaster = new UnmanagedMaster(config);

@@ -67,7 +67,8 @@ final class ConfigReaderTest {
                         30,
                         SynchronousStandbys.Mode.OFF,
                         0,
-                        0));
+                        0,
+                        List.of()));
         assertThat(config.local())
                 .isEqualTo(new LocalConfig(
                         Path.of("/etc/mfs/mfsha.key"),

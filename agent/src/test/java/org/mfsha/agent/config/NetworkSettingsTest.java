@@ -54,6 +54,7 @@ final class NetworkSettingsTest {
             VIRTUAL_IP = 10.77.0.100/24;REMOTE_STANDBYS = m2@10.88.0.11 | 4 | more than once
             VIRTUAL_IP = 10.77.0.100/24;REMOTE_STANDBYS = r1@fd00::1 | 4 | IPv4
             VIRTUAL_IP = 10.77.0.100/24;DOWNLOAD_BYTES_PER_SECOND = 10 | 4 | less than 64 KiB
+            VIRTUAL_IP = 10.77.0.100/24;METALOGGERS = 10.77.0.31, 10.77.1.0/33 | 4 | not an IPv4 address or network
             """)
     void rejectsInvalidSettingWithItsLine(String lines, int line, String message) {
         assertThatThrownBy(() -> read(lines))

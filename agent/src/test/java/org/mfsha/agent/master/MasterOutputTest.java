@@ -57,4 +57,12 @@ final class MasterOutputTest {
         assertThat(output.hasFailed()).isTrue();
         assertThat(output.cause(false)).contains("cannot fork", "vm.overcommit_memory");
     }
+
+    @Test
+    void omitsFileNameFromCause() {
+        var damaged = new MasterOutput();
+        damaged.accept("* currently unavailable file 17: private/name");
+
+        assertThat(damaged.cause(false)).isEqualTo("* currently unavailable file 17: (not shown)");
+    }
 }

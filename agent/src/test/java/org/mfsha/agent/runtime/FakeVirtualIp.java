@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.mfsha.agent.cluster.codec.ClientConnection;
+import org.mfsha.agent.config.Subnet;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.linux.net.ReplyQueue;
@@ -162,4 +163,7 @@ final class FakeVirtualIp implements VirtualIp {
     public void close() {
         throw new UnsupportedOperationException();
     }
+
+    @Override
+    public void allowMetaloggers(List<Subnet> sources) {}
 }

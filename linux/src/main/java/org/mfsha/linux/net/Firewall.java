@@ -37,7 +37,11 @@ public final class Firewall implements AutoCloseable {
         /**
          * Resets connections to the client port at any address other than the virtual IPs. Needed if mfsmaster listens on all addresses: such connections would bypass the other rules, including synchronous replication.
          */
-        REFUSE_OTHER_ADDRESSES
+        REFUSE_OTHER_ADDRESSES,
+        /**
+         * Resets connections to the metalogger port, on any local address, unless they come from this host or from a source passed to {@link #allowMetaloggers}. mfsmaster sends all metadata to any peer on that port.
+         */
+        RESTRICT_METALOGGERS
     }
 
     /** The time after which {@link Rule#BLOCK_INCOMING} expires. */
@@ -82,6 +86,7 @@ public final class Firewall implements AutoCloseable {
     private final Ports ports;
     private String connected = "";
     private String hosted = "";
+    private List<String> metaloggers = List.of();
     private boolean mayHaveHostedRules;
     private boolean hasOrphanRules;
     private String newOrphans = "";
@@ -161,6 +166,15 @@ public final class Firewall implements AutoCloseable {
     public void resetOrphaned(Set<InetSocketAddress> peers) {
         hasOrphanRules = true;
         newOrphans = elements(peers);
+    }
+
+    /**
+     * Sets the sources for {@link Rule#RESTRICT_METALOGGERS}. Takes effect with the next {@link #apply}.
+     *
+     * @param sources IPv4 networks in CIDR notation; they may overlap
+     */
+    public void allowMetaloggers(List<String> sources) {
+        metaloggers = List.copyOf(sources);
     }
 
     private static String elements(Set<InetSocketAddress> peers) {
@@ -264,17 +278,26 @@ public final class Firewall implements AutoCloseable {
                 add chain %1$s divert { type filter hook output priority 1; policy accept; }
                 add chain %1$s commands
                 add chain %1$s replies
+                add chain %1$s metaloggers
                 flush chain %1$s divert
                 flush chain %1$s outgoing
                 flush chain %1$s incoming
                 flush chain %1$s commands
                 flush chain %1$s replies
+                flush chain %1$s metaloggers
                 flush set %1$s blocked
                 flush set %1$s connected
                 add rule %1$s incoming tcp dport @blocked drop
                 """.formatted(name));
         if (!connected.isEmpty()) {
             text.append("add element " + name + " connected { " + connected + " }\n");
+        }
+        if (rules.contains(Rule.RESTRICT_METALOGGERS)) {
+            text.append("add rule " + name + " incoming tcp dport " + ports.metaloggers
+                    + " iifname != lo jump metaloggers\n");
+            metaloggers.forEach(
+                    source -> text.append("add rule " + name + " metaloggers ip saddr " + source + " return\n"));
+            text.append("add rule " + name + " metaloggers meta l4proto tcp reject with tcp reset\n");
         }
         if (rules.contains(Rule.REFUSE_OTHER_ADDRESSES)) {
             text.append("add rule " + name + " incoming tcp dport " + ports.clients + " ip daddr != " + virtualIp

@@ -247,7 +247,7 @@ public final class HostChecks {
     /** Adds the check only if it finds stranded peers, because most hosts have no unmanaged mfsmaster. */
     private void checkStrandedPeers() {
         try {
-            StrandedPeersCheck check = StrandedPeersCheck.of(config.master().ports(), config.virtualIpAddresses());
+            StrandedPeersCheck check = StrandedPeersCheck.of(config);
             if (!check.peers().isEmpty()) {
                 checks.add(check);
             }

@@ -57,12 +57,11 @@ public record MasterConfigCheck(
         }
         MetaloggerListenHost metaloggers = MetaloggerListenHost.of(file.get(), nodeAddress);
         if (!metaloggers.allowsReplication()) {
-            findings.add(
-                    Finding.warning(
-                            cfg + " has MATOML_LISTEN_HOST = " + metaloggers.configured(),
-                            "standbys cannot replicate from that address, so mfsmaster instead serves the metadata to standbys, and to any other host that connects, at "
-                                    + metaloggers.effective(),
-                            "set MATOML_LISTEN_HOST to the latter address, and allow only candidates and metaloggers to reach the port"));
+            findings.add(Finding.warning(
+                    cfg + " has MATOML_LISTEN_HOST = " + metaloggers.configured(),
+                    "standbys cannot replicate from that address, so mfsmaster instead serves the metadata at "
+                            + metaloggers.effective(),
+                    "set MATOML_LISTEN_HOST to the latter address"));
         }
         return List.copyOf(findings);
     }

@@ -2,19 +2,21 @@ package org.mfsha.agent.admin.doctor;
 
 import java.io.IOException;
 import java.net.Inet4Address;
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Subnet;
 import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.linux.net.TcpConnections.Connection;
 import org.mfsha.moosefs.config.MasterPorts;
 
 /**
  * Finds the clients and chunkservers that connect to an unmanaged mfsmaster on this host through an address other than
- * the virtual IP. An mfsmaster started by mfsha accepts them only on the virtual IP, so they would hang after the
- * adoption.
+ * the virtual IP. An mfsmaster started by mfsha accepts them only on the virtual IP, so they would hang after the adoption. Also finds the metaloggers that the firewall would then refuse.
  *
  * @param peers one line per peer, such as {@code client 10.0.0.7 connects to 10.0.0.1}
  */
@@ -25,17 +27,28 @@ public record StrandedPeersCheck(List<String> peers, Inet4Address virtualIp) imp
     }
 
     /** Reads this host's TCP connections. A peer that is disconnected at this moment is not found. */
-    public static StrandedPeersCheck of(MasterPorts ports, List<Inet4Address> virtualIps) throws IOException {
-        return of(TcpConnections.established(Path.of("/proc/thread-self"), _ -> true), ports, virtualIps);
+    public static StrandedPeersCheck of(Config config) throws IOException {
+        return of(
+                TcpConnections.established(Path.of("/proc/thread-self"), _ -> true),
+                config.master().ports(),
+                config.virtualIpAddresses(),
+                config.metadataReaders());
     }
 
-    static StrandedPeersCheck of(List<Connection> connections, MasterPorts ports, List<Inet4Address> virtualIps) {
-        Map<Integer, String> kinds = Map.of(ports.clients(), "client", ports.chunkservers(), "chunkserver");
+    static StrandedPeersCheck of(
+            List<Connection> connections,
+            MasterPorts ports,
+            List<Inet4Address> virtualIps,
+            List<Subnet> metadataReaders) {
+        Map<Integer, String> kinds = Map.of(
+                ports.clients(), "client", ports.chunkservers(), "chunkserver", ports.metaloggers(), "metalogger");
         Map<String, Long> counts = connections.stream()
                 .filter(connection -> kinds.containsKey(connection.local().getPort())
-                        && virtualIps.stream()
-                                .limit(connection.local().getPort() == ports.clients() ? virtualIps.size() : 1)
-                                .noneMatch(connection.local().getAddress()::equals))
+                        && (connection.local().getPort() == ports.metaloggers()
+                                ? !isAllowed(connection, metadataReaders)
+                                : virtualIps.stream()
+                                        .limit(connection.local().getPort() == ports.clients() ? virtualIps.size() : 1)
+                                        .noneMatch(connection.local().getAddress()::equals)))
                 .collect(Collectors.groupingBy(
                         connection -> kinds.get(connection.local().getPort()) + " "
                                 + connection.remote().getAddress().getHostAddress() + " connects to "
@@ -49,6 +62,13 @@ public record StrandedPeersCheck(List<String> peers, Inet4Address virtualIp) imp
                 virtualIps.getFirst());
     }
 
+    private static boolean isAllowed(Connection metalogger, List<Subnet> metadataReaders) {
+        InetAddress source = metalogger.remote().getAddress();
+        return source.isLoopbackAddress()
+                || source.equals(metalogger.local().getAddress())
+                || metadataReaders.stream().anyMatch(subnet -> subnet.contains(source));
+    }
+
     @Override
     public String subject() {
         return "connections to the unmanaged mfsmaster";
@@ -58,11 +78,13 @@ public record StrandedPeersCheck(List<String> peers, Inet4Address virtualIp) imp
     public List<Finding> findings() {
         return peers.isEmpty()
                 ? List.of()
-                : List.of(Finding.warning(
-                        "some clients or chunkservers do not use the virtual IP " + virtualIp.getHostAddress(),
-                        "they will hang after the adoption, because mfsmaster then listens only on the virtual IP:\n"
-                                + String.join("\n", peers),
-                        "remount these clients with -H " + virtualIp.getHostAddress()
-                                + ", and set MASTER_HOST on these chunkservers to the same address"));
+                : List.of(
+                        Finding.warning(
+                                "some clients or chunkservers do not use the virtual IP " + virtualIp.getHostAddress()
+                                        + ", or some metaloggers are not listed in METALOGGERS",
+                                "they will hang after the adoption, because mfsmaster then listens only on the virtual IP:\n"
+                                        + String.join("\n", peers),
+                                "remount these clients with -H " + virtualIp.getHostAddress()
+                                        + ", and set MASTER_HOST on these chunkservers to the same address; add these metaloggers to METALOGGERS in mfsha.cfg"));
     }
 }

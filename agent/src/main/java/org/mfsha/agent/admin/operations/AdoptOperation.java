@@ -34,7 +34,7 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
     /** Covers an election with all nodes reachable, and the adoption itself. */
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
-    private final Config config;
+    private final Supplier<Config> currentConfig;
     private final ClusterConfig cluster;
     private final CoreClient core;
     private final PeerTable peers;
@@ -56,7 +56,7 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
             Supplier<String> notReadyReason,
             ConfigSync configSync,
             FailoverManagerOperations failoverManager) {
-        this.config = config;
+        this.currentConfig = shared.members()::config;
         this.cluster = config.cluster();
         this.core = shared.core();
         this.peers = shared.peers();
@@ -147,8 +147,7 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
     /** Fails with a list of the clients and chunkservers that the adoption would disconnect, if there are any. */
     private void requireNoStrandedPeers() throws OperationException {
         try {
-            List<Finding> findings = StrandedPeersCheck.of(config.master().ports(), config.virtualIpAddresses())
-                    .findings();
+            List<Finding> findings = StrandedPeersCheck.of(currentConfig.get()).findings();
             if (!findings.isEmpty()) {
                 throw new OperationException("could not adopt mfsmaster: "
                         + findings.getFirst().toMessage() + ". `mfsha adopt --force` disconnects them");

@@ -1,8 +1,10 @@
 package org.mfsha.agent.admin.operations;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
+import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.crypto.ClusterKey;
 import org.mfsha.agent.cluster.crypto.KeyException;
 import org.mfsha.agent.cluster.crypto.KeyFile;
@@ -16,6 +18,9 @@ import org.mfsha.agent.config.Node;
 
 /** Implements {@code mfsha rotate-key finish}: drops this node's old key, but only if no member still needs it. */
 public final class FinishKeyRotationOperation implements Operation<Api.Empty, String> {
+    /** A node that has just added the key reports it with its next heartbeat. */
+    private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(3);
+
     private final Supplier<Config> config;
     private final KeyRing ring;
 
@@ -29,10 +34,9 @@ public final class FinishKeyRotationOperation implements Operation<Api.Empty, St
         try {
             Path file = config.get().local().keyFile();
             ClusterKey newest = KeyFile.read(file).getFirst();
-            List<String> lacking = config.get().cluster().peers().stream()
-                    .map(Node::name)
-                    .filter(peer -> !ring.has(peer, newest))
-                    .toList();
+            List<String> peers =
+                    config.get().cluster().peers().stream().map(Node::name).toList();
+            List<String> lacking = ring.awaitPeers(peers, newest, REPORT_TIMEOUT);
             if (!lacking.isEmpty()) {
                 throw new OperationException("nothing was changed: " + String.join(", ", lacking)
                         + " did not report the key " + newest.fingerprint()
@@ -43,6 +47,8 @@ public final class FinishKeyRotationOperation implements Operation<Api.Empty, St
             return "this node accepts only the key " + newest.fingerprint();
         } catch (KeyException e) {
             throw new OperationException(String.valueOf(e.getMessage()));
+        } catch (InterruptedException e) {
+            throw CoreClient.interrupted();
         }
     }
 }

@@ -1,9 +1,11 @@
 package org.mfsha.agent.cluster.crypto;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Holds the cluster keys that this node accepts, and selects the one to use for each peer. There are two keys during a
@@ -49,12 +51,22 @@ public final class KeyRing {
     }
 
     /** Records the fingerprint of a peer's newest key, from an authenticated message. */
-    public void setNewestOf(String peer, String fingerprint) {
+    public synchronized void setNewestOf(String peer, String fingerprint) {
         peerFingerprints.put(peer, fingerprint);
+        notifyAll();
     }
 
-    /** Returns whether the given key is known to be a peer's newest. */
-    public boolean has(String peer, ClusterKey key) {
+    /** Waits until the key is the newest on all given peers, or until the timeout. Returns the peers on which it is not. */
+    public synchronized List<String> awaitPeers(List<String> peers, ClusterKey key, Duration timeout)
+            throws InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        while (!peers.stream().allMatch(peer -> has(peer, key)) && deadline - System.nanoTime() > 0) {
+            TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
+        }
+        return peers.stream().filter(peer -> !has(peer, key)).toList();
+    }
+
+    private boolean has(String peer, ClusterKey key) {
         return key.fingerprint().equals(peerFingerprints.get(peer));
     }
 }

@@ -16,6 +16,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.codec.ClientConnection;
+import org.mfsha.agent.config.Subnet;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.net.ArpSocket;
@@ -222,9 +223,19 @@ final class HostVirtualIp implements VirtualIp {
     }
 
     private Set<Firewall.Rule> servingRules() {
-        return hasSeveral()
-                ? EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE, Firewall.Rule.REFUSE_OTHER_ADDRESSES)
-                : EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE);
+        Set<Firewall.Rule> serving = EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE, Firewall.Rule.RESTRICT_METALOGGERS);
+        if (hasSeveral()) {
+            serving.add(Firewall.Rule.REFUSE_OTHER_ADDRESSES);
+        }
+        return serving;
+    }
+
+    @Override
+    public synchronized void allowMetaloggers(List<Subnet> sources) throws IOException {
+        firewall.allowMetaloggers(sources.stream().map(Subnet::toString).toList());
+        if (rules.contains(Firewall.Rule.RESTRICT_METALOGGERS)) {
+            firewall.apply(rules);
+        }
     }
 
     @Override

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.codec.ClientConnection;
+import org.mfsha.agent.config.Subnet;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.linux.net.Firewall;
 import org.mfsha.linux.net.HostedNetworks;
@@ -98,6 +99,11 @@ public interface VirtualIp extends AutoCloseable {
      * mfsmaster dies.
      */
     void suppressResetsTo(List<ClientConnection> connections) throws IOException;
+
+    /**
+     * Sets the remote hosts that may connect to the metalogger port. The restriction applies from {@link #prepareTakeover} on, so an unmanaged mfsmaster is not affected.
+     */
+    void allowMetaloggers(List<Subnet> sources) throws IOException;
 
     /** Reinstalls the firewall rules if they are missing, for example after {@code nft flush ruleset}. */
     void restoreRules() throws IOException;

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.net.Inet4Address;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,7 +43,8 @@ final class MasterConfigCheckTest {
                         30,
                         SynchronousStandbys.Mode.OFF,
                         0,
-                        0),
+                        0,
+                        List.of()),
                 NODE_ADDRESS);
     }
 

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
+import org.mfsha.agent.config.Subnet;
 import org.mfsha.linux.net.TcpConnections.Connection;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.wire.ChunkserverList;
@@ -190,14 +191,18 @@ final class MooseFsChecksTest {
                             connection("127.0.0.1", 9421, "127.0.0.1"),
                             connection("127.0.0.1", 9421, "127.0.0.1"),
                             connection("10.0.0.1", 9420, "10.0.0.8"),
+                            connection("10.0.0.100", 9419, "10.0.0.30"),
+                            connection("10.0.0.100", 9419, "10.0.1.30"),
                             connection("10.0.0.1", 22, "10.0.0.9")),
                     MasterPorts.DEFAULT,
-                    List.of(Inet4Address.ofLiteral("10.0.0.100")));
+                    List.of(Inet4Address.ofLiteral("10.0.0.100")),
+                    List.of(new Subnet(Inet4Address.ofLiteral("10.0.1.0"), 24)));
 
             assertThat(check.peers())
                     .containsExactly(
                             "chunkserver 10.0.0.8 connects to 10.0.0.1",
-                            "client 127.0.0.1 connects to 127.0.0.1 (2 times)");
+                            "client 127.0.0.1 connects to 127.0.0.1 (2 times)",
+                            "metalogger 10.0.0.30 connects to 10.0.0.100");
         }
     }
 

@@ -257,7 +257,8 @@ public final class PrivateHost implements AutoCloseable {
                         30,
                         SynchronousStandbys.Mode.OFF,
                         0,
-                        0),
+                        0,
+                        List.of()),
                 new LocalConfig(
                         root.resolve("key"),
                         root.resolve("data"),

@@ -1,0 +1,53 @@
+package org.mfsha.agent.cli;
+
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.mfsha.agent.config.SettingsFile;
+
+/** Removes secrets and the names of files in MooseFS from the text of a support bundle. Immutable. */
+final class Redaction {
+    private static final String MASK = "(not shown)";
+
+    /** The rest of a line after the start of a message that quotes a lost change, a difference or a hook's output. */
+    private static final Pattern QUOTED_DATA =
+            Pattern.compile("(lost changelog entry: |replica differs from the leader: |INFO hook \\S+: ).*");
+    /** The arguments of a changelog entry, which may contain any character up to the end of the line. */
+    private static final Pattern ENTRY = Pattern.compile("([0-9]+\\|[A-Z0-9_]+\\().*");
+
+    private static final Pattern KEY = Pattern.compile("[0-9a-fA-F]{64}");
+    private static final Pattern AUTH_CODE = Pattern.compile("(?i)(AUTH_CODE\\s*=).*");
+    /** An absolute path, which may contain spaces. The slash of a network or of a class name does not start one. */
+    private static final Pattern PATH = Pattern.compile("(?<![\\w.)$/])/(?![0-9.]+:[0-9]|\\s|$)");
+
+    private static final List<String> SYSTEM_DIRECTORIES =
+            List.of("/etc/mfs", "/etc/systemd/", "/usr/", "/proc/", "/sys/");
+
+    private final List<String> knownPaths;
+
+    /** @param configuredPaths the paths on this host that mfsha's configuration names */
+    Redaction(List<String> configuredPaths) {
+        this.knownPaths = Stream.concat(SYSTEM_DIRECTORIES.stream(), configuredPaths.stream())
+                .toList();
+    }
+
+    /** Returns the text with every sensitive part masked. */
+    String apply(String text) {
+        return text.lines().map(this::applyToLine).collect(Collectors.joining("\n"));
+    }
+
+    private String applyToLine(String line) {
+        String masked = SettingsFile.redacted(KEY.matcher(line).replaceAll(MASK));
+        for (Pattern pattern : List.of(QUOTED_DATA, ENTRY, AUTH_CODE)) {
+            masked = pattern.matcher(masked).replaceFirst("$1" + MASK);
+        }
+        for (Matcher path = PATH.matcher(masked); path.find(); ) {
+            if (knownPaths.stream().noneMatch(masked.substring(path.start())::startsWith)) {
+                return masked.substring(0, path.start()) + MASK;
+            }
+        }
+        return masked;
+    }
+}

@@ -1,0 +1,155 @@
+package org.mfsha.agent.cli;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.mfsha.agent.admin.doctor.DoctorReport;
+import org.mfsha.agent.admin.doctor.Finding;
+import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.status.StatusText;
+import org.mfsha.agent.config.ConfigException;
+import org.mfsha.agent.config.ConfigReader;
+import org.mfsha.agent.config.MasterFiles;
+import org.mfsha.agent.config.SettingsFile;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+@Command(
+        name = "support-bundle",
+        description =
+                "Write this node's status, takeover history, doctor findings, configuration and log to one text file for a bug report. Keys, passwords and the names of files in MooseFS are left out; node names and IP addresses are not. It also works while the agent is down. Read the file before you send it.")
+final class SupportBundleCommand implements Callable<Integer> {
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
+    private static final int LOG_LINES = 5_000;
+
+    @Mixin
+    private AgentOptions agent;
+
+    @Parameters(paramLabel = "FILE", description = "file to create; an existing file is never overwritten")
+    private Path file;
+
+    @Option(
+            names = "--log",
+            paramLabel = "FILE",
+            description = "read the agent's log from this file instead of the systemd journal")
+    private Optional<Path> log = Optional.empty();
+
+    @Spec
+    private CommandSpec spec;
+
+    private final List<String> sections = new ArrayList<>();
+    private final List<String> configuredPaths = new ArrayList<>();
+
+    private interface Source {
+        String read() throws CommandException, ConfigException, IOException, InterruptedException;
+    }
+
+    @Override
+    public Integer call() throws CommandException {
+        configuredPaths.add(agent.configFile().toString());
+        add("versions", SupportBundleCommand::versions);
+        add("status", () -> StatusText.render(agent.request(Api.STATUS, Api.EMPTY, TIMEOUT)));
+        add("history", this::history);
+        add("doctor", this::doctor);
+        add("mfsha.cfg", this::configuration);
+        for (SettingsFile settings : SettingsFile.values()) {
+            add(settings.defaultName(), () -> mooseFsSettings(settings));
+        }
+        add("log", this::log);
+        try {
+            Files.createFile(file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+            Files.writeString(file, new Redaction(configuredPaths).apply(String.join("\n", sections)) + "\n");
+        } catch (FileAlreadyExistsException e) {
+            throw new CommandException(ExitStatus.FAILED, file + " already exists and will not be overwritten");
+        } catch (IOException e) {
+            throw new CommandException(ExitStatus.FAILED, "could not write " + file + ": " + e);
+        }
+        spec.commandLine().getOut().println("Wrote " + file + ". Read it before you send it.");
+        spec.commandLine().getOut().flush();
+        return ExitStatus.OK;
+    }
+
+    /** A failure becomes the content of its section, because a bundle is needed most when something is broken. */
+    private void add(String title, Source source) throws CommandException {
+        String text;
+        try {
+            text = source.read();
+        } catch (CommandException | ConfigException | IOException e) {
+            text = "not available: " + e.getMessage();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new CommandException(ExitStatus.FAILED, "interrupted while collecting the " + title);
+        }
+        sections.add("===== " + title + "\n" + text.strip() + "\n");
+    }
+
+    private static String versions() {
+        return "mfsha " + VersionCommand.version() + ", Java " + Runtime.version() + ", Linux "
+                + System.getProperty("os.version") + " on " + System.getProperty("os.arch") + ", at " + Instant.now();
+    }
+
+    private String history() throws CommandException {
+        return agent.request(Api.HISTORY, Api.EMPTY, TIMEOUT).stream()
+                .map(takeover -> StatusText.render(takeover.withLost(List.of(), takeover.lostCount())))
+                .collect(Collectors.joining());
+    }
+
+    /** Omits the details, which quote the exports, and does not wrap lines, which would separate a path from its mask. */
+    private String doctor() {
+        return DoctorReport.of(DoctorCommand.checks(agent.configFile())).findings().stream()
+                .map((Finding finding) -> finding.severity() + " " + finding.summary())
+                .collect(Collectors.joining("\n"));
+    }
+
+    private String configuration() throws ConfigException {
+        var settings = new ConfigReader().readExplicitSettings(agent.configFile());
+        settings.values().stream().filter(value -> value.matches("/.+")).forEach(configuredPaths::add);
+        return settings.entrySet().stream()
+                .map(setting -> setting.getKey() + " = " + setting.getValue())
+                .collect(Collectors.joining("\n"));
+    }
+
+    private String mooseFsSettings(SettingsFile settings) throws ConfigException, IOException {
+        MasterFiles files = new ConfigReader().readMasterFiles(agent.configFile());
+        configuredPaths.add(files.dataPath().toString());
+        return settings.significantLines(settings.read(files.cfg()).orElse("")).stream()
+                // An export is ADDRESS DIRECTORY OPTIONS, and the directory need not start with a slash.
+                .map(line ->
+                        settings == SettingsFile.EXPORTS ? line.replaceFirst(" (?![/.]( |$))\\S+", " DIRECTORY") : line)
+                .collect(Collectors.joining("\n"));
+    }
+
+    private String log() throws IOException, InterruptedException {
+        List<String> command = log.map(path -> List.of("tail", "-n", "" + LOG_LINES, "--", path.toString()))
+                .orElse(List.of("journalctl", "--no-pager", "-o", "short-iso", "-n", "" + LOG_LINES, "-u", "mfsha*"));
+        Path output = Files.createTempFile("mfsha-log", "");
+        try {
+            Process process = new ProcessBuilder(command)
+                    .redirectErrorStream(true)
+                    .redirectOutput(output.toFile())
+                    .start();
+            if (!process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+                process.destroyForcibly();
+                throw new IOException(command.getFirst() + " did not finish within " + TIMEOUT.toSeconds() + " s");
+            }
+            return new String(Files.readAllBytes(output), StandardCharsets.UTF_8);
+        } finally {
+            Files.delete(output);
+        }
+    }
+}
