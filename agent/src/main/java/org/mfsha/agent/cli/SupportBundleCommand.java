@@ -129,8 +129,9 @@ final class SupportBundleCommand implements Callable<Integer> {
         configuredPaths.add(files.dataPath().toString());
         return settings.significantLines(settings.read(files.cfg()).orElse("")).stream()
                 // An export is ADDRESS DIRECTORY OPTIONS, and the directory need not start with a slash.
-                .map(line ->
-                        settings == SettingsFile.EXPORTS ? line.replaceFirst(" (?![/.]( |$))\\S+", " DIRECTORY") : line)
+                .map(line -> settings == SettingsFile.EXPORTS
+                        ? line.replaceFirst("^(\\S+) (?![/.]( |$))\\S+", "$1 DIRECTORY")
+                        : line)
                 .collect(Collectors.joining("\n"));
     }
 

@@ -458,7 +458,7 @@ final class ConfigReaderTest {
             String expected = key.defaultText()
                     .map(text -> "(default is " + text + bounds + ")" + (key.isReloadable() ? " [reload]" : "") + " "
                             + key + " = " + text + "\n")
-                    .orElse(") " + key + " = ");
+                    .orElse(")" + (key.isReloadable() ? " [reload] " : " ") + key + " = ");
             assertThat(example).contains(expected);
         }
     }
