@@ -28,6 +28,7 @@ CONTAINERS = bin/setup --containers; lab/src/test/resources/org/mfsha/lab/contai
              bin/moosefs stable $(MVN) -pl lab -am test -DforkCount=1 -Dsurefire.failIfNoSpecifiedTests=false -Dtest=$(1) \
              >build/containers/test.log 2>&1 || true; bin/test-summary build/containers/test.log
 
+.PHONY: unit lint sanitize fuzz-parsers docs release
 .PHONY: help build deb packages containers containers-bench demo demo-arm64 demo-debian11 test test-all bench bench-publish demo-runs losses apps sizes search chaos fuzz simulate clean setup guard FORCE
 
 help: ## List the available targets
@@ -53,6 +54,12 @@ demo-debian11: build ## Run takeovers under load on the kernel and nftables of D
 	@bin/setup --debian11
 	@bin/emulate debian11
 
+unit: guard ## Run the tests that need neither root nor MooseFS; needs a JDK 25, Maven and gcc, and installs nothing
+	@mkdir -p build
+	@$(JAVA_ENV) MAVEN_OPTS="-XX:TieredStopAtLevel=1 $${MAVEN_OPTS:-}" $(MVN) -T 3 -Punit test \
+	    -Dspotless.check.skip=true -Dspotless.apply.skip=true -Dmfsha.simulation.first=$(FIRST_SEED) >build/unit.log 2>&1 || true
+	@bin/test-summary build/unit.log
+
 test: build ## Run all checks: compiler warnings, Error Prone, formatting and tests
 	@command -v apt-get >/dev/null || { echo "make test: the tests use Debian's packages of several MooseFS versions;" \
 	    "run them in a container or virtual machine with Debian 12 or 13" >&2; exit 1; }
@@ -60,6 +67,35 @@ test: build ## Run all checks: compiler warnings, Error Prone, formatting and te
 	@bin/setup --tests || echo "make: tests that need a browser, Prometheus or ssh will be skipped" >&2
 	@$(if $(TESTS),bin/setup --ansible || echo "make: the test of the Ansible role will be skipped" >&2)
 	@bin/test $(TESTS) -Dmfsha.simulation.first=$(FIRST_SEED)
+	@if bin/setup --analysis; then $(MAKE) --no-print-directory lint sanitize fuzz-parsers; \
+	    else echo "make: skipping the linters, sanitizers and fuzzers" >&2; [ -z "$${CI:-}" ]; fi
+
+lint: ## Run shellcheck and clang-format
+	@bin/setup --analysis
+	@bin/lint
+
+sanitize: ## Test the replication library with AddressSanitizer, ThreadSanitizer and UndefinedBehaviorSanitizer
+	@bin/setup --analysis
+	@$(MAKE) --no-print-directory -s -j 2 -C guard check
+
+fuzz-parsers: build ## Fuzz all parsers briefly, or for longer with FUZZ_ARGS='--seconds 1200 --save'
+	@bin/setup --analysis
+	@$(MAKE) --no-print-directory -s -j 2 -C guard fuzzers
+	@$(JAVA_ENV) $(MVN) -pl agent -am test-compile dependency:copy@fuzzers >build/fuzzers/build.log 2>&1 \
+	    || { grep ERROR build/fuzzers/build.log | head -40 >&2; exit 1; }
+	@bin/fuzz $(FUZZ_ARGS)
+
+docs: ## Build a searchable site from the documentation: build/site/index.html
+	@bin/setup --docs
+	@bin/docs
+
+release: ## Build the packages of the current commit from scratch, with checksums and an SBOM: build/release
+	@[ -z "$$(git status --porcelain)" ] || { echo "make release: commit or remove all changes first" >&2; exit 1; }
+	@rm -rf $(HOME_DIR) build/guard $(MODULES:%=%/target)
+	@$(MAKE) --no-print-directory packages COMPRESSION=xz
+	@$(JAVA_ENV) $(MVN) -pl agent -am package cyclonedx:makeBom -Dmaven.test.skip=true >build/sbom.log 2>&1 \
+	    || { grep ERROR build/sbom.log | head -40 >&2; exit 1; }
+	@packaging/release
 
 test-all: TESTS = --all
 test-all: PACKAGES = $(MAKE) --no-print-directory packages ||
@@ -80,8 +116,8 @@ containers-bench: deb ## Compare takeover times in Docker, in LXC and without co
 	@$(call CONTAINERS,ComparisonIT -Dmfsha.runs=$(or $(RUNS),5))
 	@echo "The results are in build/containers/containers.json; make bench-publish adds them to docs/benchmarks.md."
 
-sizes: build ## Measure resource use with 2, 5 and 10 million files; extrapolate to 100 million (SIZES_ARGS=--help, root)
-	@$(JAVA_ENV) $(LAB) org.mfsha.lab.bench.Sizes $(SIZES_ARGS)
+sizes: build ## Measure resource use with 2, 5 and 10 million files; extrapolate to 100 million (RUNS=5, SIZES_ARGS=--help, root)
+	@$(JAVA_ENV) $(LAB) org.mfsha.lab.bench.Sizes --runs $(or $(RUNS),5) $(SIZES_ARGS)
 
 demo-runs: build ## Repeat the demo and print the median and worst values (RUNS=10, root)
 	@$(JAVA_ENV) $(LAB) org.mfsha.lab.experiment.Demo --runs $(or $(RUNS),10) --output build/demo-runs
@@ -150,7 +186,7 @@ $(HOME_DIR)/mfsha.aot: $(HOME_DIR)/classpath bin/mfsha
 	@MFSHA_JAVA_OPTIONS="-XX:AOTCacheOutput=$(CURDIR)/$@" bin/mfsha warm-up >build/aot.log 2>&1 \
 	    || { cat build/aot.log >&2; echo "make: could not create the AOT cache; mfsha will start more slowly" >&2; }
 
-$(DEB): $(HOME_DIR)/classpath bin/mfsha $(wildcard guard/*.* guard/*/*) README.md $(shell find docs packaging -type f) \
+$(DEB): $(HOME_DIR)/classpath bin/mfsha $(wildcard guard/*.* guard/*/*) $(wildcard *.md) $(shell find docs packaging -type f) \
         $(wildcard agent/src/test/java/org/mfsha/agent/cli/manual/*)
 	@echo "make: packaging"
 	@COMPRESSION=$(COMPRESSION) packaging/build deb

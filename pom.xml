@@ -35,9 +35,20 @@
     <assertj.version>3.27.7</assertj.version>
     <archunit.version>1.5.0</archunit.version>
     <errorprone.version>2.52.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
+    <jspecify.version>1.0.1</jspecify.version>
+    <jazzer.version>0.30.0</jazzer.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <!-- Most tests are too short to benefit from the C2 compiler. -->
     <mfsha.test.argLine>--enable-native-access=ALL-UNNAMED --add-exports=java.base/sun.nio.ch=ALL-UNNAMED -Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1</mfsha.test.argLine>
+    <jacoco.argLine/>
+    <!-- Each module sets its own floors. -->
+    <mfsha.coverage.lines>1</mfsha.coverage.lines>
+    <mfsha.coverage.branches>1</mfsha.coverage.branches>
+    <!-- picocli assigns the annotated fields. -->
+    <mfsha.nullaway>-XepOpt:NullAway:AnnotatedPackages=org.mfsha -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.*</mfsha.nullaway>
+    <mfsha.checks.main>-Xplugin:ErrorProne ${mfsha.nullaway}</mfsha.checks.main>
+    <mfsha.checks.test>-Xplugin:ErrorProne -Xep:NullAway:OFF</mfsha.checks.test>
     <mfsha.root>${maven.multiModuleProjectDirectory}</mfsha.root>
   </properties>
 
@@ -92,6 +103,12 @@
 
   <dependencies>
     <dependency>
+      <groupId>org.jspecify</groupId>
+      <artifactId>jspecify</artifactId>
+      <version>${jspecify.version}</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
@@ -132,6 +149,62 @@
         <plugin>
           <artifactId>maven-dependency-plugin</artifactId>
           <version>3.11.0</version>
+          <executions>
+            <!-- Provides the libraries for bin/fuzz. -->
+            <execution>
+              <id>fuzzers</id>
+              <configuration>
+                <outputDirectory>${mfsha.root}/build/fuzzers/lib</outputDirectory>
+                <stripVersion>true</stripVersion>
+                <artifactItems>
+                  <artifactItem>
+                    <groupId>com.code-intelligence</groupId>
+                    <artifactId>jazzer</artifactId>
+                    <version>${jazzer.version}</version>
+                  </artifactItem>
+                  <artifactItem>
+                    <groupId>com.code-intelligence</groupId>
+                    <artifactId>jazzer-api</artifactId>
+                    <version>${jazzer.version}</version>
+                  </artifactItem>
+                  <artifactItem>
+                    <groupId>org.assertj</groupId>
+                    <artifactId>assertj-core</artifactId>
+                  </artifactItem>
+                </artifactItems>
+              </configuration>
+            </execution>
+          </executions>
+        </plugin>
+        <!-- Mutation testing; see CONTRIBUTING.md. The simulation and the search are too slow to run for each mutant. -->
+        <plugin>
+          <groupId>org.pitest</groupId>
+          <artifactId>pitest-maven</artifactId>
+          <version>1.30.2</version>
+          <configuration>
+            <targetClasses>org.mfsha.*</targetClasses>
+            <excludedTestClasses>*IT,*.ArchitectureTest,*.simulation.*,*.search.*</excludedTestClasses>
+            <jvmArgs>--enable-native-access=ALL-UNNAMED,-Xmx512m,-XX:+UseSerialGC,-Dmfsha.root=${mfsha.root}</jvmArgs>
+            <parseSurefireArgLine>false</parseSurefireArgLine>
+            <outputFormats>HTML,CSV</outputFormats>
+          </configuration>
+          <dependencies>
+            <dependency>
+              <groupId>org.pitest</groupId>
+              <artifactId>pitest-junit5-plugin</artifactId>
+              <version>1.2.3</version>
+            </dependency>
+          </dependencies>
+        </plugin>
+        <plugin>
+          <groupId>org.cyclonedx</groupId>
+          <artifactId>cyclonedx-maven-plugin</artifactId>
+          <version>2.9.3</version>
+          <configuration>
+            <projectType>application</projectType>
+            <outputFormat>json</outputFormat>
+            <includeProvidedScope>false</includeProvidedScope>
+          </configuration>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -147,7 +220,6 @@
             <arg>-Xlint:all,-processing,-serial,-restricted</arg>
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode</arg>
           </compilerArgs>
           <annotationProcessorPaths>
             <path>
@@ -155,14 +227,42 @@
               <artifactId>error_prone_core</artifactId>
               <version>${errorprone.version}</version>
             </path>
+            <path>
+              <groupId>com.uber.nullaway</groupId>
+              <artifactId>nullaway</artifactId>
+              <version>${nullaway.version}</version>
+            </path>
           </annotationProcessorPaths>
         </configuration>
+        <executions>
+          <execution>
+            <id>default-compile</id>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <arg>${mfsha.checks.main}</arg>
+              </compilerArgs>
+            </configuration>
+          </execution>
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <arg>${mfsha.checks.test}</arg>
+              </compilerArgs>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.1</version>
         <configuration>
-          <argLine>${mfsha.test.argLine}</argLine>
+          <argLine>@{jacoco.argLine} ${mfsha.test.argLine}</argLine>
+          <!-- The unit tests, which need neither root nor MooseFS. The profile "integration" adds the others. -->
+          <excludes>
+            <exclude>**/*LabTest.java</exclude>
+            <exclude>**/*$*</exclude>
+          </excludes>
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>
             <mfsha.root>${mfsha.root}</mfsha.root>
@@ -199,6 +299,89 @@
   </build>
 
   <profiles>
+    <!-- Error Prone takes longer than the unit tests. The output is separate, so that a later build still runs it. -->
+    <profile>
+      <id>unit</id>
+      <properties>
+        <mfsha.checks.main>-proc:none</mfsha.checks.main>
+        <mfsha.checks.test>-proc:none</mfsha.checks.test>
+        <forkCount>2</forkCount>
+        <excludedGroups>long,root</excludedGroups>
+      </properties>
+      <build>
+        <directory>${mfsha.root}/build/unit/${project.artifactId}/target</directory>
+      </build>
+    </profile>
+    <profile>
+      <id>integration</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <includes>
+                <include>**/*Test.java</include>
+                <include>**/*IT.java</include>
+              </includes>
+              <!-- `make containers` runs these. -->
+              <excludes combine.self="override">
+                <exclude>org/mfsha/lab/containers/*</exclude>
+              </excludes>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- Writes MODULE/target/site/jacoco, and enforces the floors in each module's pom. They assume a run as root. -->
+    <profile>
+      <id>coverage</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <version>0.8.16</version>
+            <executions>
+              <execution>
+                <id>instrument</id>
+                <goals>
+                  <goal>prepare-agent</goal>
+                </goals>
+                <configuration>
+                  <propertyName>jacoco.argLine</propertyName>
+                  <includes>
+                    <include>org.mfsha.*</include>
+                  </includes>
+                </configuration>
+              </execution>
+              <execution>
+                <id>check</id>
+                <goals>
+                  <goal>report</goal>
+                  <goal>check</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <rule>
+                      <limits>
+                        <limit>
+                          <counter>LINE</counter>
+                          <minimum>${mfsha.coverage.lines}</minimum>
+                        </limit>
+                        <limit>
+                          <counter>BRANCH</counter>
+                          <minimum>${mfsha.coverage.branches}</minimum>
+                        </limit>
+                      </limits>
+                    </rule>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- A developer's build formats the code; CI only checks the formatting. -->
     <profile>
       <id>developer</id>

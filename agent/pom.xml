@@ -30,6 +30,11 @@
     </resources>
   </build>
 
+  <properties>
+    <mfsha.coverage.lines>0.71</mfsha.coverage.lines>
+    <mfsha.coverage.branches>0.64</mfsha.coverage.branches>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.mfsha</groupId>

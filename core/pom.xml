@@ -15,8 +15,11 @@
   <description>Pure decision logic: which node becomes the leader, when, and at which log position</description>
 
   <properties>
+    <mfsha.coverage.lines>0.97</mfsha.coverage.lines>
+    <mfsha.coverage.branches>0.88</mfsha.coverage.branches>
     <!-- The exhaustive search and the simulation run long enough to benefit from both JIT compilers. -->
     <mfsha.test.argLine>--enable-native-access=ALL-UNNAMED -Xmx512m</mfsha.test.argLine>
+    <forkCount>1</forkCount>
   </properties>
 
   <dependencies>

@@ -23,6 +23,30 @@ $(OUT)/%: Makefile
 	@mkdir -p $(OUT)
 	$(CC) $(CFLAGS) $(filter %.c,$^) $(LDFLAGS) -o $@
 
-.PHONY: all clean
+# The tests in test/. GCC has no libFuzzer, so they need Clang.
+CLANG := clang-19
+SANITIZED_CFLAGS = $(filter-out -D_FORTIFY_SOURCE=%,$(CFLAGS)) -fno-sanitize-recover=all
+FUZZERS := $(patsubst test/%.c,../build/fuzzers/%,$(wildcard test/*_fuzzer.c))
+SOURCES := $(wildcard *.[ch] */*.[ch]) Makefile
+
+fuzzers: $(FUZZERS)
+
+../build/fuzzers/%: test/%.c $(SOURCES)
+	@mkdir -p $(@D)
+	$(CLANG) $(SANITIZED_CFLAGS) -fsanitize=fuzzer,address,undefined $< -o $@
+
+check: check-address check-thread
+
+# Builds the programs and the library's test with one sanitizer and UBSan, and runs that test.
+check-%:
+	$(MAKE) CC=$(CLANG) CFLAGS='$(SANITIZED_CFLAGS) -fsanitize=$*,undefined' LDFLAGS= \
+	    OUT=../build/sanitized/$* $(addprefix ../build/sanitized/$*/,mfsha-guard mfsha-hook-client synchronous-test)
+	../build/sanitized/$*/synchronous-test
+
+$(OUT)/synchronous-test: test/synchronous_test.c $(SOURCES)
+	@mkdir -p $(OUT)
+	$(CC) $(CFLAGS) $< -o $@
+
+.PHONY: all check clean fuzzers
 clean:
 	rm -rf $(OUT)

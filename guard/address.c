@@ -18,20 +18,19 @@
 bool address_parse(struct address *address, const char *interface, const char *text) {
     char ip[INET_ADDRSTRLEN];
     const char *slash = strchr(text, '/');
-    if (slash == NULL || (size_t)(slash - text) >= sizeof ip || strlen(interface) >= IF_NAMESIZE
+    if (slash == NULL || (size_t) (slash - text) >= sizeof ip || strlen(interface) >= IF_NAMESIZE
         || interface[0] == '\0' || strchr(interface, '/') != NULL || address->count == MAX_ADDRESSES) {
         return false;
     }
     struct virtual_ip *virtual_ip = &address->virtual_ips[address->count++];
-    memcpy(ip, text, (size_t)(slash - text));
+    memcpy(ip, text, (size_t) (slash - text));
     ip[slash - text] = '\0';
     char *end;
     long prefix = strtol(slash + 1, &end, 10);
-    if (end == slash + 1 || *end != '\0' || prefix < 1 || prefix > 32
-        || inet_pton(AF_INET, ip, &virtual_ip->ip) != 1) {
+    if (end == slash + 1 || *end != '\0' || prefix < 1 || prefix > 32 || inet_pton(AF_INET, ip, &virtual_ip->ip) != 1) {
         return false;
     }
-    virtual_ip->prefix = (uint8_t)prefix;
+    virtual_ip->prefix = (uint8_t) prefix;
     snprintf(virtual_ip->interface, sizeof virtual_ip->interface, "%s", interface);
     return true;
 }
@@ -42,7 +41,7 @@ static int open_netlink(uint32_t groups) {
         return -1;
     }
     struct sockaddr_nl local = {.nl_family = AF_NETLINK, .nl_groups = groups};
-    if (bind(fd, (struct sockaddr *)&local, sizeof local) < 0) {
+    if (bind(fd, (struct sockaddr *) &local, sizeof local) < 0) {
         int error = errno;
         close(fd);
         errno = error;
@@ -94,10 +93,10 @@ static int await_reply(struct address *address) {
         if (length < 0 && errno != EAGAIN && errno != EINTR) {
             return errno;
         }
-        if (length >= (ssize_t)NLMSG_LENGTH(sizeof(struct nlmsgerr))) {
-            struct nlmsghdr *header = (struct nlmsghdr *)(void *)buffer;
+        if (length >= (ssize_t) NLMSG_LENGTH(sizeof(struct nlmsgerr))) {
+            struct nlmsghdr *header = (struct nlmsghdr *) (void *) buffer;
             if (header->nlmsg_type == NLMSG_ERROR && header->nlmsg_seq == address->sequence) {
-                return -((struct nlmsgerr *)NLMSG_DATA(header))->error;
+                return -((struct nlmsgerr *) NLMSG_DATA(header))->error;
             }
         }
         int64_t remaining = (deadline - boot_nanos()) / 1000000;
@@ -105,7 +104,7 @@ static int await_reply(struct address *address) {
             return ETIMEDOUT;
         }
         struct pollfd ready = {.fd = address->request_fd, .events = POLLIN};
-        poll(&ready, 1, (int)remaining);
+        poll(&ready, 1, (int) remaining);
     }
 }
 
@@ -122,7 +121,7 @@ static int request(struct address *address, const struct virtual_ip *virtual_ip,
         struct rtattr address_header;
         struct in_addr address;
     } message = {
-        .header = {.nlmsg_type = type, .nlmsg_flags = (uint16_t)(NLM_F_REQUEST | NLM_F_ACK | flags)},
+        .header = {.nlmsg_type = type, .nlmsg_flags = (uint16_t) (NLM_F_REQUEST | NLM_F_ACK | flags)},
         .body = {.ifa_family = AF_INET, .ifa_prefixlen = virtual_ip->prefix, .ifa_index = index},
         .local_header = {.rta_type = IFA_LOCAL, .rta_len = RTA_LENGTH(sizeof(struct in_addr))},
         .local = virtual_ip->ip,
@@ -131,10 +130,10 @@ static int request(struct address *address, const struct virtual_ip *virtual_ip,
     };
     /* A removal omits IFA_ADDRESS, so that it matches the address with any prefix length. */
     size_t length = type == RTM_DELADDR ? sizeof message - RTA_LENGTH(sizeof(struct in_addr)) : sizeof message;
-    message.header.nlmsg_len = (uint32_t)length;
+    message.header.nlmsg_len = (uint32_t) length;
     message.header.nlmsg_seq = ++address->sequence;
     struct sockaddr_nl kernel = {.nl_family = AF_NETLINK};
-    if (sendto(address->request_fd, &message, length, 0, (struct sockaddr *)&kernel, sizeof kernel) < 0) {
+    if (sendto(address->request_fd, &message, length, 0, (struct sockaddr *) &kernel, sizeof kernel) < 0) {
         return errno;
     }
     return await_reply(address);
@@ -163,7 +162,7 @@ int address_check(struct in_addr ip) {
         return errno;
     }
     struct sockaddr_in name = {.sin_family = AF_INET, .sin_addr = ip};
-    int error = bind(fd, (struct sockaddr *)&name, sizeof name) == 0 ? 0 : errno;
+    int error = bind(fd, (struct sockaddr *) &name, sizeof name) == 0 ? 0 : errno;
     close(fd);
     return error;
 }
@@ -187,7 +186,7 @@ int address_remove(struct address *address) {
 
 static bool matches_address(const struct nlmsghdr *notification, struct in_addr ip) {
     const struct ifaddrmsg *body = NLMSG_DATA(notification);
-    unsigned remaining = (unsigned)IFA_PAYLOAD(notification);
+    unsigned remaining = (unsigned) IFA_PAYLOAD(notification);
     for (const struct rtattr *attr = IFA_RTA(body); RTA_OK(attr, remaining); attr = RTA_NEXT(attr, remaining)) {
         if (attr->rta_type == IFA_LOCAL) {
             return memcmp(RTA_DATA(attr), &ip, sizeof ip) == 0;
@@ -205,13 +204,13 @@ enum address_change address_read_changes(struct address *address) {
     enum address_change change = ADDRESS_UNCHANGED;
     for (;;) {
         _Alignas(struct nlmsghdr) char buffer[8192];
-        const struct nlmsghdr *notification = (void *)buffer;
+        const struct nlmsghdr *notification = (void *) buffer;
         ssize_t received = recv(address->notify_fd, buffer, sizeof buffer, 0);
         if (received < 0 && errno != ENOBUFS && errno != EINTR) {
             return change;
         }
         bool overflowed = received < 0 && errno == ENOBUFS; /* notifications were dropped; one may be a removal */
-        bool removed = received >= (ssize_t)NLMSG_LENGTH(sizeof(struct ifaddrmsg))
+        bool removed = received >= (ssize_t) NLMSG_LENGTH(sizeof(struct ifaddrmsg))
             && notification->nlmsg_type == RTM_DELADDR && matches_address(notification, address->node_ip);
         if (overflowed || removed) {
             change = ADDRESS_NODE_IP_REMOVED;

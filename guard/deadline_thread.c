@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 /* The C library's minimum stack size is 16 KiB on x86-64, but 128 KiB on arm64 (pthread_attr_setstacksize(3)). */
-#define STACK_BYTES ((size_t)PTHREAD_STACK_MIN + 48 * 1024)
+#define STACK_BYTES ((size_t) PTHREAD_STACK_MIN + 48 * 1024)
 
 static void on_timer(struct deadline_thread *self) {
     uint64_t count;

@@ -78,7 +78,8 @@ bool options_parse(struct options *options, struct address *address, int argc, c
 /* Parses a decimal number of at most 18 digits, without a sign. Returns false if the text is not one. */
 bool parse_number(const char *text, int64_t *number);
 
-/* The descriptor at which mfsmaster inherits the gate's directory, and the name of the pipe in it; see PipeGate.java. */
+/* The descriptor at which mfsmaster inherits the gate's directory, and the name of the pipe in it; see PipeGate.java.
+ */
 #define GATE_DIRECTORY_FD 100
 #define GATE_PIPE "entries"
 

@@ -43,7 +43,7 @@ struct guard {
 int64_t boot_nanos(void) {
     struct timespec now;
     clock_gettime(CLOCK_BOOTTIME, &now);
-    return (int64_t)now.tv_sec * 1000000000 + now.tv_nsec;
+    return (int64_t) now.tv_sec * 1000000000 + now.tv_nsec;
 }
 
 /* Drops the text if the write would block: stderr is shared with mfsmaster and may fill up if the agent stalls. */
@@ -61,7 +61,7 @@ static void write_or_drop(int fd, const char *text, size_t length) {
 void warn_errno(const char *message, int error) {
     char line[256];
     int length = snprintf(line, sizeof line, "mfsha-guard: %s: %s\n", message, strerrordesc_np(error));
-    write_or_drop(STDERR_FILENO, line, length < (int)sizeof line ? (size_t)length : sizeof line - 1);
+    write_or_drop(STDERR_FILENO, line, length < (int) sizeof line ? (size_t) length : sizeof line - 1);
 }
 
 /* Sends one line to the agent in a single write. If the agent is not reading, the line is dropped. */
@@ -71,7 +71,7 @@ __attribute__((format(printf, 1, 2))) static void send_event(const char *format,
     va_start(arguments, format);
     int length = vsnprintf(line, sizeof line - 1, format, arguments);
     va_end(arguments);
-    size_t end = length < (int)sizeof line - 1 ? (size_t)length : sizeof line - 2;
+    size_t end = length < (int) sizeof line - 1 ? (size_t) length : sizeof line - 2;
     line[end] = '\n';
     write_or_drop(STDOUT_FILENO, line, end + 1);
 }
@@ -260,7 +260,7 @@ static void execute_without_argument(struct guard *guard, const char *command) {
         kill_child(guard);
         send_event("killed");
     } else if (strcmp(command, "pid") == 0) {
-        send_event("pid %d", (int)guard->child.pid);
+        send_event("pid %d", (int) guard->child.pid);
     } else {
         send_event("error unknown command");
     }
@@ -462,7 +462,7 @@ int main(int argc, char *argv[]) {
     if (error != 0) {
         return fail("could not start the deadline thread", error); /* the command dies with the guard */
     }
-    send_event("started %d", (int)guard.child.pid);
+    send_event("started %d", (int) guard.child.pid);
     guard_loop(&guard);
     return EXIT_SUCCESS;
 }

@@ -13,4 +13,9 @@
   <artifactId>mfsha-linux</artifactId>
   <name>mfsha-linux</name>
   <description>Linux bindings that use the Foreign Function and Memory API</description>
+
+  <properties>
+    <mfsha.coverage.lines>0.70</mfsha.coverage.lines>
+    <mfsha.coverage.branches>0.51</mfsha.coverage.branches>
+  </properties>
 </project>

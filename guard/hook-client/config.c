@@ -23,25 +23,25 @@ static char *read_text(const char *file) {
     ssize_t bytes_read = -1;
     int fd = open(file, O_RDONLY | O_CLOEXEC);
     while (fd >= 0 && length <= MAX_FILE_BYTES
-           && (bytes_read = read(fd, text + length, MAX_FILE_BYTES + 1 - length)) > 0) {
-        length += (size_t)bytes_read;
+        && (bytes_read = read(fd, text + length, MAX_FILE_BYTES + 1 - length)) > 0) {
+        length += (size_t) bytes_read;
     }
     if (fd < 0 && errno == ENOENT) {
         fail(CONFIGURATION,
-             "%s: the configuration file does not exist;"
-             " create it with `mfsha init` or `mfsha join`, or specify another file with -c",
-             file);
+            "%s: the configuration file does not exist;"
+            " create it with `mfsha init` or `mfsha join`, or specify another file with -c",
+            file);
     }
     if (bytes_read < 0) {
         fail(CONFIGURATION,
-             "%s: could not read the configuration file: %s;"
-             " make sure that it is a text file and that the current user can read it",
-             file, strerrordesc_np(errno));
+            "%s: could not read the configuration file: %s;"
+            " make sure that it is a text file and that the current user can read it",
+            file, strerrordesc_np(errno));
     }
     if (length > MAX_FILE_BYTES) {
         fail(CONFIGURATION,
-             "%s: the file is larger than %d characters; check that this is the mfsha configuration file", file,
-             MAX_FILE_BYTES);
+            "%s: the file is larger than %d characters; check that this is the mfsha configuration file", file,
+            MAX_FILE_BYTES);
     }
     close(fd);
     return text;
@@ -95,7 +95,7 @@ static void normalize(const char *path, char *out, size_t size) {
             while (length > 0 && out[--length] != '/') {
             }
         } else if (name != 1 || *path != '.') {
-            length += (size_t)snprintf(out + length, size - length, "/%.*s", (int)name, path);
+            length += (size_t) snprintf(out + length, size - length, "/%.*s", (int) name, path);
             if (length >= size) {
                 return; /* truncated; the caller rejects it as too long for a socket path */
             }
@@ -108,7 +108,7 @@ static void normalize(const char *path, char *out, size_t size) {
 static void require_absolute(const char *file, const struct setting *setting) {
     if (setting->value != NULL && *setting->value != '/') {
         fail(CONFIGURATION, "%s:%d: %s = %s is not an absolute path; use a path that starts with /", file,
-             setting->line, setting->key, setting->value);
+            setting->line, setting->key, setting->value);
     }
 }
 
@@ -130,14 +130,14 @@ struct sockaddr_un control_socket(const char *config) {
     struct sockaddr_un socket = {.sun_family = AF_UNIX};
     char path[4096];
     normalize(socket_path->value != NULL ? socket_path->value
-              : data_path->value != NULL ? data_path->value
+            : data_path->value != NULL   ? data_path->value
                                          : "/var/lib/mfsha",
-              path, sizeof path);
+        path, sizeof path);
     const char *name = socket_path->value == NULL ? "/control.sock" : *path == '\0' ? "/" : "";
     int length = snprintf(socket.sun_path, sizeof socket.sun_path, "%s%s", path, name);
-    if (length >= (int)sizeof socket.sun_path) {
+    if (length >= (int) sizeof socket.sun_path) {
         fail(CONFIGURATION, "%s: the control socket path is longer than %zu bytes; set a shorter CONTROL_SOCKET",
-             config, sizeof socket.sun_path - 1);
+            config, sizeof socket.sun_path - 1);
     }
     return socket;
 }

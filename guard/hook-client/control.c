@@ -15,7 +15,7 @@
 static int64_t now_millis(void) {
     struct timespec now;
     clock_gettime(CLOCK_MONOTONIC, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+    return (int64_t) now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
 static _Noreturn void fail_invalid_reply(const char *path, const char *reason) {
@@ -31,20 +31,20 @@ static int connect_to_agent(const struct sockaddr_un *address, int timeout_milli
     if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout) < 0) {
         fail(FAILED, "could not create a socket: %s", strerrordesc_np(errno));
     }
-    if (connect(fd, (const struct sockaddr *)address, sizeof *address) == 0) {
+    if (connect(fd, (const struct sockaddr *) address, sizeof *address) == 0) {
         return fd;
     }
     int error = errno;
     if (access(path, F_OK) != 0) {
         fail(UNREACHABLE,
-             "could not find the control socket %s: the mfsha agent is not running on this host, -c names a different"
-             " configuration, or this user lacks permission; start the agent, or run this command as root",
-             path);
+            "could not find the control socket %s: the mfsha agent is not running on this host, -c names a different"
+            " configuration, or this user lacks permission; start the agent, or run this command as root",
+            path);
     }
     fail(UNREACHABLE,
-         "could not connect to the mfsha agent on %s (%s): run this command as root,"
-         " and check that the agent (`mfsha run`) is running",
-         path, strerrordesc_np(error));
+        "could not connect to the mfsha agent on %s (%s): run this command as root,"
+        " and check that the agent (`mfsha run`) is running",
+        path, strerrordesc_np(error));
 }
 
 /* Reads one line and returns it without the line terminator. */
@@ -55,7 +55,7 @@ static char *read_line(int fd, const char *path, int timeout_millis) {
     for (;;) {
         int64_t remaining = deadline - now_millis();
         struct pollfd ready = {.fd = fd, .events = POLLIN};
-        if (remaining <= 0 || poll(&ready, 1, (int)remaining) == 0) {
+        if (remaining <= 0 || poll(&ready, 1, (int) remaining) == 0) {
             fail(FAILED, "the agent did not respond within %d s", timeout_millis / 1000);
         }
         ssize_t received = recv(fd, line + length, sizeof line - length, MSG_DONTWAIT);
@@ -63,15 +63,15 @@ static char *read_line(int fd, const char *path, int timeout_millis) {
             continue;
         }
         if (received <= 0) {
-            fail_invalid_reply(path,
-                               received < 0 ? strerrordesc_np(errno) : "connection closed before the end of the line");
+            fail_invalid_reply(
+                path, received < 0 ? strerrordesc_np(errno) : "connection closed before the end of the line");
         }
-        char *end = memchr(line + length, '\n', (size_t)received);
+        char *end = memchr(line + length, '\n', (size_t) received);
         if (end != NULL) {
             *end = '\0';
             return line;
         }
-        length += (size_t)received;
+        length += (size_t) received;
         if (length == sizeof line) {
             fail_invalid_reply(path, "line too long");
         }
@@ -102,8 +102,8 @@ static const char *parse_string(char **cursor) {
         } else if (escape != NULL) {
             *out++ = unescaped[escape - escapes];
             in += 2;
-        } else if (sscanf(in, "\\u00%2x", &control) == 1) {
-            *out++ = (char)control;
+        } else if (sscanf(in, "\\u00%2x", &control) == 1 && in[5] != '\0') {
+            *out++ = (char) control;
             in += strlen("\\u0000");
         } else {
             return NULL;
@@ -138,7 +138,7 @@ struct reply control_request(const struct sockaddr_un *address, const char *oper
     char request[64];
     int length = snprintf(request, sizeof request, "{\"operation\":\"%s\"}\n", operation);
     int fd = connect_to_agent(address, timeout_millis);
-    if (send(fd, request, (size_t)length, MSG_NOSIGNAL) != length) {
+    if (send(fd, request, (size_t) length, MSG_NOSIGNAL) != length) {
         fail_invalid_reply(address->sun_path, strerrordesc_np(errno));
     }
     struct reply reply;

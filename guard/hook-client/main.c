@@ -17,11 +17,11 @@ static const struct command {
     const char *help;
 } commands[] = {
     {"promote", 60000,
-     "Makes this node the leader after the virtual IP has been added to this host.\n"
-     "Returns when the node is serving, and fails if it cannot be promoted."},
+        "Makes this node the leader after the virtual IP has been added to this host.\n"
+        "Returns when the node is serving, and fails if it cannot be promoted."},
     {"demote", 15000,
-     "Makes this node stop serving because the virtual IP is leaving this host.\n"
-     "Returns when the node has stopped serving. No acknowledged change is lost."},
+        "Makes this node stop serving because the virtual IP is leaving this host.\n"
+        "Returns when the node has stopped serving. No acknowledged change is lost."},
     {"external-check", 3000, "Fails if the virtual IP should move to another host."},
 };
 
@@ -41,7 +41,7 @@ void fail(enum exit_status status, const char *format, ...) {
     vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
     print_error(text);
-    exit(status);
+    exit((int) status);
 }
 
 static const struct command *find_command(const char *operation) {
@@ -59,7 +59,7 @@ static void print_help(void) {
            "%s\n"
            "  -c, --config FILE   the configuration file (default: /etc/mfs/mfsha.cfg)\n"
            "  -h, --help          show this help\n",
-           command->operation, command->help);
+        command->operation, command->help);
 }
 
 int main(int argc, char *argv[]) {

@@ -95,8 +95,7 @@ static int64_t received_version(const struct ack_sender *sender) {
 static void send_ack(const struct ack_sender *sender) {
     int64_t next = received_version(sender);
     if (sender->socket >= 0 && next > 0) {
-        struct ack ack = {
-            htobe64((uint64_t) next), htobe64(siphash24(sender->key, (uint64_t) next))};
+        struct ack ack = {htobe64((uint64_t) next), htobe64(siphash24(sender->key, (uint64_t) next))};
         (void) !send(sender->socket, &ack, sizeof ack, MSG_DONTWAIT);
     }
 }
@@ -239,7 +238,7 @@ static void scan_packets(struct receiver *receiver, const uint8_t *at, size_t le
             memcpy(&type, receiver->head, sizeof type);
             memcpy(&version, receiver->head + HEAD_BYTES + 1, sizeof version);
             if (ntohl(type) == ENTRY_PACKET && receiver->filled == sizeof receiver->head
-                && receiver->head[HEAD_BYTES] == ENTRY_MARK) {
+                && receiver->head[HEAD_BYTES] == ENTRY_MARK && be64toh(version) < INT64_MAX) {
                 record_version(receiver, (int64_t) be64toh(version));
             }
             receiver->filled = 0;

@@ -101,7 +101,8 @@ static void parse_versions(struct changelog *log, int64_t *end, const char *text
             log->at_line_start = true;
             log->version = 0;
         } else if (*at >= '0' && *at <= '9') {
-            log->version = 10 * log->version + (*at - '0');
+            /* A damaged line must not wrap around to a version that is already acknowledged. */
+            log->version = log->version < INT64_MAX / 10 ? 10 * log->version + (*at - '0') : INT64_MAX - 1;
         } else {
             log->at_line_start = false;
             if (log->version + 1 > *end) {

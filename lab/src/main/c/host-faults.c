@@ -28,7 +28,8 @@ __attribute__((constructor)) static void map_faults(void) {
     int fd = path == NULL ? -1 : open(path, O_RDONLY | O_CLOEXEC);
     if (fd >= 0) {
         void *mapped = mmap(NULL, sizeof(struct faults), PROT_READ, MAP_SHARED, fd, 0);
-        if (mapped != MAP_FAILED) faults = mapped;
+        if (mapped != MAP_FAILED)
+            faults = mapped;
         close(fd);
     }
 }
@@ -42,15 +43,21 @@ static int call_after_delay(const char *name, int fd) {
     return real(fd);
 }
 
-int fsync(int fd) { return call_after_delay("fsync", fd); }
+int fsync(int fd) {
+    return call_after_delay("fsync", fd);
+}
 
-int fdatasync(int fd) { return call_after_delay("fdatasync", fd); }
+int fdatasync(int fd) {
+    return call_after_delay("fdatasync", fd);
+}
 
 int clock_gettime(clockid_t clock, struct timespec *now) {
     static int (*real)(clockid_t, struct timespec *);
-    if (real == NULL) real = dlsym(RTLD_NEXT, "clock_gettime");
+    if (real == NULL)
+        real = dlsym(RTLD_NEXT, "clock_gettime");
     int result = real(clock, now);
-    if (result == 0 && (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE)) now->tv_sec += faults->clock_seconds;
+    if (result == 0 && (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE))
+        now->tv_sec += faults->clock_seconds;
     return result;
 }
 
@@ -65,6 +72,7 @@ int gettimeofday(struct timeval *now, __attribute__((unused)) void *zone) {
 time_t time(time_t *result) {
     struct timespec now;
     clock_gettime(CLOCK_REALTIME, &now);
-    if (result != NULL) *result = now.tv_sec;
+    if (result != NULL)
+        *result = now.tv_sec;
     return now.tv_sec;
 }

@@ -2,6 +2,7 @@ package org.mfsha.agent.cli;
 
 import java.io.PrintWriter;
 import java.util.List;
+import org.mfsha.agent.workers.Failures;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
@@ -114,7 +115,7 @@ public final class Cli {
     private static int reportFailure(Exception e, CommandLine command) {
         String name = command.getCommandSpec().qualifiedName();
         if (e instanceof CommandException failure) {
-            e.getMessage().lines().forEach(text -> command.getErr().println(name + ": " + text));
+            Failures.message(e).lines().forEach(text -> command.getErr().println(name + ": " + text));
             command.getErr().flush();
             return failure.exitStatus();
         }

@@ -1,5 +1,7 @@
 package org.mfsha.agent.config;
 
+import static java.util.Objects.requireNonNull;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -43,7 +45,7 @@ public record SharedConfig(long version, Map<SettingsFile, String> texts) {
         }
         texts.put(
                 SettingsFile.MASTER,
-                MasterConfigFile.parse(texts.get(SettingsFile.MASTER))
+                MasterConfigFile.parse(requireNonNull(texts.get(SettingsFile.MASTER)))
                         .without(SettingsFile::isHostSpecific)
                         .text());
         return new SharedConfig(0, texts);
@@ -64,7 +66,7 @@ public record SharedConfig(long version, Map<SettingsFile, String> texts) {
 
     /** Returns the content of one file. */
     public String text(SettingsFile file) {
-        return texts.get(file);
+        return requireNonNull(texts.get(file));
     }
 
     /** Returns a host's complete mfsmaster.cfg: the shared settings plus the host-specific keys from its local file. */

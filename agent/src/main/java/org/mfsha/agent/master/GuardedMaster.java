@@ -20,6 +20,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.ProcessExit;
 import org.mfsha.moosefs.takeover.RejectedEntry;
@@ -136,8 +137,7 @@ public final class GuardedMaster implements AutoCloseable {
             initialized.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
             return true;
         } catch (ExecutionException e) {
-            throw new IOException(
-                    "mfsmaster did not start listening: " + e.getCause().getMessage(), e);
+            throw new IOException("mfsmaster did not start listening: " + Failures.causeMessage(e), e);
         } catch (TimeoutException _) {
             return false;
         }
@@ -294,7 +294,7 @@ public final class GuardedMaster implements AutoCloseable {
                 LOG.log(
                         Level.DEBUG,
                         "could not close the command pipe because the guard has already exited: {0}",
-                        e.getMessage());
+                        Failures.message(e));
             }
         }
     }
@@ -377,7 +377,7 @@ public final class GuardedMaster implements AutoCloseable {
             LOG.log(
                     Level.ERROR,
                     "the guard has exited, but its mfsmaster may not have; kill that mfsmaster if it is still running: {0}",
-                    e.getMessage());
+                    Failures.message(e));
         }
         try {
             virtualIpRemover.remove();
@@ -385,7 +385,7 @@ public final class GuardedMaster implements AutoCloseable {
             LOG.log(
                     Level.ERROR,
                     "could not remove the virtual IP after the guard exited; it may still be assigned to this host: {0}",
-                    e.getMessage());
+                    Failures.message(e));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -459,7 +459,7 @@ public final class GuardedMaster implements AutoCloseable {
         try {
             return future.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {
-            throw new IOException(failure + ": " + e.getCause().getMessage(), e);
+            throw new IOException(failure + ": " + Failures.causeMessage(e), e);
         } catch (TimeoutException e) {
             throw new IOException(failure + " within " + timeout.toMillis() + " ms", e);
         }

@@ -1,5 +1,7 @@
 package org.mfsha.agent.master;
 
+import static java.util.Objects.requireNonNull;
+
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.nio.file.Files;
@@ -188,7 +190,7 @@ public final class MasterLauncher {
      */
     public GuardedMaster launchStandby(Path replicaDir) throws IOException {
         new EmergencySaves(Path.of("/"), user()).hide();
-        files.deleteStaleFiles(replicaDir.toAbsolutePath().getParent());
+        files.deleteStaleFiles(requireNonNull(replicaDir.toAbsolutePath().getParent()));
         Path cfg = files.configuration(replicaDir);
         revisionsRead.keySet().removeIf(Files::notExists);
         writeConfiguration(replicaDir);

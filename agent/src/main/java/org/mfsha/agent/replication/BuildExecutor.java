@@ -7,6 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.ReplicaThread;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 
 /**
@@ -70,7 +71,7 @@ final class BuildExecutor {
             listener.onBuilt(buildId, build.run());
         } catch (IOException | RuntimeException | Error e) {
             LOG.log(Level.WARNING, "could not build a replica " + description, e);
-            listener.onFailed(buildId, description, String.valueOf(e.getMessage()));
+            listener.onFailed(buildId, description, Failures.message(e));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

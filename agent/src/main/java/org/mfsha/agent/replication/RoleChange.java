@@ -15,6 +15,7 @@ import org.mfsha.agent.serving.ReplicaThread;
 import org.mfsha.agent.serving.TakeoverRequest;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.storage.QuarantineMarker;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.moosefs.files.MetadataException;
@@ -97,7 +98,7 @@ final class RoleChange implements LocalReplica {
                     .run(standby, request.epoch(), leaseUntilNanos, request.phases());
         } catch (IOException | RuntimeException e) {
             LOG.log(Level.ERROR, "could not adopt the unmanaged mfsmaster", e);
-            String reason = String.valueOf(e.getMessage());
+            String reason = Failures.message(e);
             unmanagedMaster.adoptionFailed(reason);
             if (e instanceof MetadataException) {
                 thread.run(

@@ -18,6 +18,7 @@ import org.mfsha.agent.serving.ActiveMaster;
 import org.mfsha.agent.serving.ReplicaThread;
 import org.mfsha.agent.storage.QuarantineMarker;
 import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
@@ -147,7 +148,7 @@ final class StandbyController {
                 new TailFetch(logFetchClient, from, upTo).applyTo(standby, () -> generation == fetchGeneration.get());
                 result = new Event.TailFetched(status());
             } catch (IOException e) {
-                result = new Event.TailFailed(from, String.valueOf(e.getMessage()));
+                result = new Event.TailFailed(from, Failures.message(e));
             }
             // The core would mistake the result of an abandoned fetch for that of a later one.
             if (generation == fetchGeneration.get()) {

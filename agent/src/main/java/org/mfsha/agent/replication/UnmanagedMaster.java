@@ -14,6 +14,7 @@ import org.mfsha.agent.master.InstallationFiles;
 import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.moosefs.config.MasterConfigFile;
 
 /**
@@ -123,7 +124,7 @@ public final class UnmanagedMaster {
             return MasterProcess.find(config.dataPath());
         } catch (IOException e) {
             if (!lastSearchError.equals(e.getMessage())) {
-                lastSearchError = String.valueOf(e.getMessage());
+                lastSearchError = Failures.message(e);
                 LOG.log(
                         Level.WARNING,
                         "could not determine whether an mfsmaster is running in {0}: {1}",

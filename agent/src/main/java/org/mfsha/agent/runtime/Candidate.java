@@ -48,6 +48,7 @@ import org.mfsha.agent.replication.UnmanagedMaster;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.storage.progress.Progress;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.protocol.Event;
@@ -246,7 +247,7 @@ final class Candidate implements LocalNode {
         try {
             return configSync.apply(withoutQuorum);
         } catch (IOException e) {
-            throw new OperationException(String.valueOf(e.getMessage()));
+            throw new OperationException(Failures.message(e));
         } catch (InterruptedException e) {
             throw CoreClient.interrupted();
         }

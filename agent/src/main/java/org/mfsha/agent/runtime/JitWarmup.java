@@ -1,5 +1,7 @@
 package org.mfsha.agent.runtime;
 
+import static java.util.Objects.requireNonNull;
+
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -96,7 +98,7 @@ final class JitWarmup {
     }
 
     private void handle(NodeId node, Event event) {
-        Coordinator coordinator = nodes.get(node);
+        Coordinator coordinator = requireNonNull(nodes.get(node));
         List<Action> actions = coordinator.handle(event, now);
         takeoverTimer.observe(coordinator.view(now));
         for (Action action : actions) {

@@ -12,6 +12,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.Errno;
 import org.mfsha.linux.LinuxException;
@@ -150,7 +151,7 @@ final class DiskReserve {
             allocationFailure = Optional.empty();
         } catch (LinuxException e) {
             switch (e.errno()) {
-                case Errno.ENOSPC, Errno.EDQUOT -> allocationFailure = Optional.of(String.valueOf(e.getMessage()));
+                case Errno.ENOSPC, Errno.EDQUOT -> allocationFailure = Optional.of(Failures.message(e));
                 case Errno.ENOENT,
                         Errno.EINTR -> {} // Renamed concurrently, or interrupted by a signal: retry at the next check.
                 default -> disablePreallocation(e);
@@ -182,7 +183,7 @@ final class DiskReserve {
                     "requested a switchover to another node: {0}",
                     problem().orElse(""));
         } catch (IOException e) {
-            switchoverBlocker = Optional.of(String.valueOf(e.getMessage()));
+            switchoverBlocker = Optional.of(Failures.message(e));
         }
     }
 

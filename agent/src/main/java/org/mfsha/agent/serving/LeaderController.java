@@ -1,5 +1,7 @@
 package org.mfsha.agent.serving;
 
+import static java.util.Objects.requireNonNull;
+
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -22,6 +24,7 @@ import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.proxy.Recovery;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
@@ -154,7 +157,7 @@ public final class LeaderController {
         try {
             detached = replica.detachStandby(request, () -> leaseUntilNanos(request.epoch()));
         } catch (IOException e) {
-            return Optional.of(String.valueOf(e.getMessage()));
+            return Optional.of(Failures.message(e));
         }
         Standby standby = detached.standby();
         try {
@@ -168,7 +171,7 @@ public final class LeaderController {
                 throw unexpected;
             }
             LOG.log(Level.ERROR, "takeover failed", e);
-            String reason = String.valueOf(e.getMessage());
+            String reason = Failures.message(e);
             replica.rollBack(standby, request.lineage(), reason);
             thread.runAfter(backoff.recordFailure(reason), events::selfChanged);
             return Optional.of(reason);
@@ -275,7 +278,7 @@ public final class LeaderController {
      * long that its epoch has ended, or that this node is already the leader of a later epoch.
      */
     private Optional<Lease> leaseOf(long epoch) {
-        return lease.get().filter(current -> current.epoch() == epoch);
+        return requireNonNull(lease.get()).filter(current -> current.epoch() == epoch);
     }
 
     private long leaseUntilNanos(long epoch) {
@@ -372,7 +375,7 @@ public final class LeaderController {
                 events.selfChanged();
                 events.post(new Event.Drained(epoch, end));
             } catch (IOException e) {
-                events.post(new Event.DrainFailed(epoch, String.valueOf(e.getMessage())));
+                events.post(new Event.DrainFailed(epoch, Failures.message(e)));
             }
         });
     }

@@ -6,6 +6,7 @@ import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.Optional;
 import org.mfsha.agent.master.standby.ChangelogSink;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.SegmentedChangelog;
@@ -45,7 +46,7 @@ final class LeaderLog implements ChangelogSink {
             failure = Optional.empty();
             return outcome;
         } catch (IOException e) {
-            failure = Optional.of(String.valueOf(e.getMessage()));
+            failure = Optional.of(Failures.message(e));
             throw e;
         }
     }
@@ -56,7 +57,7 @@ final class LeaderLog implements ChangelogSink {
             segments.appendNext(lines);
             failure = Optional.empty();
         } catch (IOException e) {
-            failure = Optional.of(String.valueOf(e.getMessage()));
+            failure = Optional.of(Failures.message(e));
             throw e;
         }
     }

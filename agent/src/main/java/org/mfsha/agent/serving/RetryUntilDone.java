@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 
 /**
@@ -46,7 +47,7 @@ final class RetryUntilDone {
                 failures.remove(problem);
                 return;
             } catch (IOException | RuntimeException e) {
-                String reason = String.valueOf(e.getMessage());
+                String reason = Failures.message(e);
                 if (!reason.equals(failures.put(problem, reason))) {
                     LOG.log(Level.ERROR, problem + "; retrying", e);
                 }

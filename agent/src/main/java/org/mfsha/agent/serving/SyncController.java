@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.replica.SynchronousStandbys;
@@ -107,7 +108,7 @@ final class SyncController {
                                     ? "clients are blocked because SYNCHRONOUS is strict"
                                     : "replies do not wait for a standby"),
                     e);
-            scheduleSyncRetry(String.valueOf(e.getMessage()));
+            scheduleSyncRetry(Failures.message(e));
         }
     }
 

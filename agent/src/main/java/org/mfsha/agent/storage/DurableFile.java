@@ -1,5 +1,7 @@
 package org.mfsha.agent.storage;
 
+import static java.util.Objects.requireNonNull;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -32,7 +34,7 @@ public final class DurableFile {
         Files.deleteIfExists(temporary); // left by a crash, or planted by another user
         writeAndSync(temporary, encode(lines), StandardOpenOption.CREATE_NEW);
         replace(temporary, file);
-        fsync(file.toAbsolutePath().getParent());
+        fsync(requireNonNull(file.toAbsolutePath().getParent()));
     }
 
     /**
@@ -59,7 +61,7 @@ public final class DurableFile {
             replace(spare, file);
             writeAndSync(spare, new byte[] {'\n'}, StandardOpenOption.CREATE); // preallocates a block
         }
-        fsync(file.toAbsolutePath().getParent());
+        fsync(requireNonNull(file.toAbsolutePath().getParent()));
     }
 
     private static Path sibling(Path file, String suffix) {

@@ -181,7 +181,6 @@ public final class ReplicaDirStore {
 
     private static OptionalLong leadingNumber(String name) {
         String digits = name.split("-", 2)[0];
-        boolean number = !digits.isEmpty() && digits.chars().allMatch(c -> c >= '0' && c <= '9');
-        return number ? OptionalLong.of(Long.parseLong(digits)) : OptionalLong.empty();
+        return digits.matches("[0-9]{1,18}") ? OptionalLong.of(Long.parseLong(digits)) : OptionalLong.empty();
     }
 }

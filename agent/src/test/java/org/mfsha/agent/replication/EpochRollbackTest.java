@@ -7,9 +7,9 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.storage.Ownership;
 import org.mfsha.agent.storage.QuarantineMarker;
 import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.agent.storage.TestOwnership;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
@@ -23,7 +23,7 @@ final class EpochRollbackTest {
 
     @Test
     void retriesRollbackUntilDiskWriteSucceeds(@TempDir Path root) throws Exception {
-        var store = new ReplicaDirStore(root, Ownership.of("daemon", "daemon"));
+        var store = new ReplicaDirStore(root, TestOwnership.of(root));
         Path replica = Files.createDirectories(store.nextReplicaDir());
         store.saveLineage(replica, FAILED);
         Path blockingDirectory =

@@ -29,8 +29,8 @@ import org.mfsha.agent.config.TimingConfig;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.MasterLauncher.Kernel;
-import org.mfsha.agent.storage.Ownership;
 import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.agent.storage.TestOwnership;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.NodeKind;
 import org.mfsha.core.history.EpochRecord;
@@ -104,7 +104,7 @@ final class ReplicaSourcesTest {
                 new HooksConfig(directory, 1),
                 List.of());
         var builder = new ReplicaBuilder(
-                new ReplicaDirStore(directory.resolve("data"), Ownership.of("daemon", "daemon")),
+                new ReplicaDirStore(directory.resolve("data"), TestOwnership.of(directory)),
                 new MasterLauncher(config, directory, () -> false, Kernel.ofThisHost()),
                 new LogFetchClient((_, _, _) -> {
                     throw new IOException("request to the leader");

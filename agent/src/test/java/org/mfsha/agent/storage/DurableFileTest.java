@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -92,6 +93,7 @@ final class DurableFileTest {
         }
     }
 
+    @Tag("root")
     @Test
     void rewriteSucceedsOnFullDisk() throws Exception {
         run("mount", "-t", "tmpfs", "-o", "size=64k", "full", directory.toString());

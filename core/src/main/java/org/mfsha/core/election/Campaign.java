@@ -1,5 +1,7 @@
 package org.mfsha.core.election;
 
+import static java.util.Objects.requireNonNull;
+
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -365,7 +367,8 @@ final class Campaign extends Role {
     private boolean needsFreshStatus(CampaignState campaign, NodeId peer) {
         boolean awaitsFinalReport = campaign.stage() instanceof CatchUp catchUp && catchUp.awaitsFinalReport(peer);
         return electorate(campaign).candidates().contains(peer)
-                && (awaitsFinalReport || campaign.promises().get(peer).hasNoData());
+                && (awaitsFinalReport
+                        || requireNonNull(campaign.promises().get(peer)).hasNoData());
     }
 
     void onVoteDenied(NodeId from, VoteDenied denial) {

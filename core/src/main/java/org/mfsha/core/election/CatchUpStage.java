@@ -1,5 +1,7 @@
 package org.mfsha.core.election;
 
+import static java.util.Objects.requireNonNull;
+
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -174,7 +176,8 @@ final class CatchUpStage extends Role {
                 || inSync.nodes().contains(context.members.self())
                 || catchUp.finalReportsFrom().stream()
                         .anyMatch(node -> inSync.nodes().contains(node)
-                                && !campaign.promises().get(node).hasNoData())
+                                && !requireNonNull(campaign.promises().get(node))
+                                        .hasNoData())
                 || isEndKnown(campaign)
                 || state.backoff.isLossAccepted(now);
     }

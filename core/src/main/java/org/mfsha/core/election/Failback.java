@@ -1,5 +1,7 @@
 package org.mfsha.core.election;
 
+import static java.util.Objects.requireNonNull;
+
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -50,7 +52,7 @@ final class Failback extends Role {
         var readySince = new HashMap<NodeId, Long>();
         ready.forEach(node -> readySince.put(node, timers.readySince().getOrDefault(node, now)));
         ready.stream()
-                .filter(node -> now - readySince.get(node) >= timers.delayNanos())
+                .filter(node -> now - requireNonNull(readySince.get(node)) >= timers.delayNanos())
                 .findFirst()
                 .ifPresent(node -> {
                     readySince.put(node, now);

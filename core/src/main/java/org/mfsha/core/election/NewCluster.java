@@ -1,5 +1,7 @@
 package org.mfsha.core.election;
 
+import static java.util.Objects.requireNonNull;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -123,8 +125,8 @@ final class NewCluster extends Role {
         Position local = known.normalise(state.localStatus.position());
         return members.followers().stream()
                 .filter(reachable::containsKey)
-                .filter(node ->
-                        local.isBehind(known.normalise(reachable.get(node).position())))
+                .filter(node -> local.isBehind(
+                        known.normalise(requireNonNull(reachable.get(node)).position())))
                 .findFirst()
                 .map(node -> node + " has more recent metadata: run the command on that node, or stop its agent to"
                         + " discard its additional changes");

@@ -1,5 +1,7 @@
 package org.mfsha.core.election;
 
+import static java.util.Objects.requireNonNull;
+
 import java.util.Comparator;
 import java.util.Optional;
 import org.mfsha.core.NodeId;
@@ -80,7 +82,8 @@ final class Switchover extends Role {
     private Optional<NodeId> preferredSuccessor(LeaderState leadership) {
         return context.members.candidates().stream()
                 .filter(node -> targetProblem(leadership, node).isEmpty())
-                .max(Comparator.comparing(node -> leadership.peers().get(node).position()));
+                .max(Comparator.comparing(
+                        node -> requireNonNull(leadership.peers().get(node)).position()));
     }
 
     private Optional<String> targetProblem(LeaderState leadership, NodeId node) {

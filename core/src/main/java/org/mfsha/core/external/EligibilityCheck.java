@@ -1,5 +1,7 @@
 package org.mfsha.core.external;
 
+import static java.util.Objects.requireNonNull;
+
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -60,7 +62,11 @@ final class EligibilityCheck {
      */
     private boolean sharesHistoryWith(NodeId other) {
         long localEpoch = localStatus.position().epoch();
-        return localEpoch == responses.get(other).status().position().epoch()
+        return localEpoch
+                        == requireNonNull(responses.get(other))
+                                .status()
+                                .position()
+                                .epoch()
                 || responses.values().stream()
                         .map(StatusResponse::accepted)
                         .max(Comparator.comparingLong(Lineage::epoch))

@@ -219,8 +219,9 @@ public final class ReplyQueue implements AutoCloseable {
             set(ERROR, 0);
             return error == 0
                     ? Optional.empty()
-                    : Optional.of(LinuxException.of("could not read the changelog or release held replies", error)
-                            .getMessage());
+                    : Optional.ofNullable(
+                            LinuxException.of("could not read the changelog or release held replies", error)
+                                    .getMessage());
         }
 
         /** Unlocks the queue and immediately releases all packets that meet the release condition. */

@@ -116,7 +116,8 @@ final class Guard implements AutoCloseable {
     }
 
     static Path binary() {
-        Path binary = Path.of(System.getProperty("mfsha.root"), "build", "guard", "mfsha-guard");
+        Path binary =
+                Path.of(System.getProperty("mfsha.root"), System.getProperty("mfsha.guard", "build/guard/mfsha-guard"));
         assertThat(Files.isExecutable(binary))
                 .as("%s is missing: run make build", binary)
                 .isTrue();

@@ -73,7 +73,7 @@ public record ChangelogEntry(long version, String text) {
         try {
             return new ChangelogEntry(version, unmasked(line.substring(colon + 2)));
         } catch (IllegalArgumentException e) {
-            throw new MetadataException(e.getMessage());
+            throw new MetadataException(String.valueOf(e.getMessage()));
         }
     }
 

@@ -1,5 +1,7 @@
 package org.mfsha.moosefs.recovery;
 
+import static java.util.Objects.requireNonNull;
+
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -74,7 +76,7 @@ final class BufferedWrites {
             if (last.followUps < MAX_FOLLOW_UPS && earlierNanos < WRITE_TIMEOUT) {
                 track(slot, new Write(session, slot.index(), last.followUps + (last.refused ? 0 : 1), earlierNanos));
             } else {
-                find(session, slot).ifPresent(byInode.get(slot.inode())::remove);
+                find(session, slot).ifPresent(requireNonNull(byInode.get(slot.inode()))::remove);
             }
         }
     }

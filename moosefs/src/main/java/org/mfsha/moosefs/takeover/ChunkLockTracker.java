@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.MetadataFile;
@@ -159,7 +160,7 @@ final class ChunkLockTracker implements Tracker {
         return Stream.concat(ended, open).toList();
     }
 
-    private void recordWriteEnd(ChunkLock lock, long seconds) {
+    private void recordWriteEnd(@Nullable ChunkLock lock, long seconds) {
         if (lock != null && lock.inode() != 0) {
             endedAtSeconds.putLast(recentWrite(lock), seconds);
             if (endedAtSeconds.size() > MAX_RECENT_WRITES) {

@@ -1,5 +1,7 @@
 package org.mfsha.moosefs.takeover;
 
+import static java.util.Objects.requireNonNull;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -215,7 +217,7 @@ final class FileLocks {
                 && (kind == Kind.FLOCK
                         ? owners(leaderLocks).equals(owners(present))
                         : Set.copyOf(leaderLocks).equals(Set.copyOf(present)))) {
-            size -= granted.remove(inode).size();
+            size -= requireNonNull(granted.remove(inode)).size();
         }
         if (kind == Kind.POSIXLOCK && present.size() > MAX_LOCKS_PER_FILE && !overflowed) {
             untracked.add(inode);

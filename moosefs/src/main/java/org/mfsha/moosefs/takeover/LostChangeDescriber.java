@@ -5,6 +5,7 @@ import java.util.Optional;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.ParsedEntry;
+import org.mfsha.moosefs.files.Printable;
 import org.mfsha.moosefs.takeover.PathResolver.ResolvedPath;
 
 /**
@@ -19,7 +20,7 @@ public final class LostChangeDescriber {
         this.paths = paths;
     }
 
-    /** Describes the next entry. Never fails: an entry that cannot be parsed is quoted verbatim. */
+    /** Describes the next entry. Never fails: an entry that cannot be parsed is quoted, without control characters. */
     public LostChange describe(ChangelogEntry entry) {
         try {
             ParsedEntry parsed = ParsedEntry.parse(entry);
@@ -29,7 +30,7 @@ public final class LostChangeDescriber {
                     parsed.operation(),
                     path(parsed),
                     target(parsed),
-                    description(parsed));
+                    Printable.of(description(parsed)));
             paths.apply(parsed);
             return change;
         } catch (MetadataException | IndexOutOfBoundsException _) {
@@ -39,7 +40,7 @@ public final class LostChangeDescriber {
                     entry.operation().orElse(""),
                     Optional.empty(),
                     Optional.empty(),
-                    entry.text());
+                    Printable.of(entry.text()));
         }
     }
 

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.moosefs.testing.RealMaster;
@@ -76,6 +77,7 @@ class SegmentedChangelogTest {
         }
     }
 
+    @Tag("root")
     @Test
     void startsNewSegmentAfterFsyncFailure() throws IOException {
         // With /dev/null mounted over the file, fsync fails with EINVAL.

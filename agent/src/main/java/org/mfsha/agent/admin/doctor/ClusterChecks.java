@@ -1,5 +1,7 @@
 package org.mfsha.agent.admin.doctor;
 
+import static java.util.Objects.requireNonNull;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -12,6 +14,7 @@ import org.mfsha.agent.cluster.rpc.ControlException;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Node;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.moosefs.wire.MooseVersion;
 
 /**
@@ -34,7 +37,7 @@ public final class ClusterChecks {
         try {
             return new ClusterChecks(agent, Optional.of(agent.request(Api.STATUS, Api.EMPTY)), "");
         } catch (ControlException e) {
-            return new ClusterChecks(agent, Optional.empty(), String.valueOf(e.getMessage()));
+            return new ClusterChecks(agent, Optional.empty(), Failures.message(e));
         }
     }
 
@@ -74,7 +77,7 @@ public final class ClusterChecks {
                 var request = new Api.ReadSettings(candidate.name());
                 filesByNode.put(candidate.name(), NodeFiles.of(agent.request(Api.SETTINGS, request)));
             } catch (ControlException e) {
-                checks.add(new CheckFailed("the MooseFS settings of " + candidate.name(), e.getMessage()));
+                checks.add(new CheckFailed("the MooseFS settings of " + candidate.name(), Failures.message(e)));
             }
         }
         String localNode = cluster.self().name();
@@ -84,7 +87,7 @@ public final class ClusterChecks {
                 .orElse("");
         filesByNode.forEach((name, files) -> {
             if (!name.equals(reference)) {
-                checks.add(new DriftCheck(localNode, filesByNode.get(reference), files));
+                checks.add(new DriftCheck(localNode, requireNonNull(filesByNode.get(reference)), files));
             }
         });
         Map<String, MooseVersion> installed = new HashMap<>();

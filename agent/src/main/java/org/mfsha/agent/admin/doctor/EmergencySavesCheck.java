@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.mfsha.agent.config.ByteSize;
 import org.mfsha.agent.master.EmergencySaves;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterUser;
 
@@ -28,7 +29,7 @@ public record EmergencySavesCheck(List<Path> files) implements Check {
             MasterUser user = MasterUser.of(root, MasterConfigFile.read(cfg));
             return new EmergencySavesCheck(new EmergencySaves(root, user).files());
         } catch (IOException e) {
-            return new CheckFailed(SUBJECT, String.valueOf(e.getMessage()));
+            return new CheckFailed(SUBJECT, Failures.message(e));
         }
     }
 

@@ -1,5 +1,7 @@
 package org.mfsha.agent.admin.doctor;
 
+import static java.util.Objects.requireNonNull;
+
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetSocketAddress;
@@ -22,6 +24,7 @@ import org.mfsha.agent.master.InstallationFiles;
 import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.master.MasterProgram;
 import org.mfsha.agent.master.MemoryRequirement;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.core.NodeKind;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.net.Listeners;
@@ -152,7 +155,7 @@ public final class HostChecks {
         try {
             ContainerExportsCheck.of(config, virtualIp).ifPresent(checks::add);
         } catch (IOException e) {
-            checks.add(new CheckFailed("mounts in containers", String.valueOf(e.getMessage())));
+            checks.add(new CheckFailed("mounts in containers", Failures.message(e)));
         }
     }
 
@@ -167,7 +170,7 @@ public final class HostChecks {
                 }
             }
         } catch (IOException e) {
-            checks.add(new CheckFailed("the metadata", String.valueOf(e.getMessage())));
+            checks.add(new CheckFailed("the metadata", Failures.message(e)));
         }
     }
 
@@ -175,7 +178,7 @@ public final class HostChecks {
         try {
             checks.add(supplier.check());
         } catch (IOException e) {
-            checks.add(new CheckFailed(subject, String.valueOf(e.getMessage())));
+            checks.add(new CheckFailed(subject, Failures.message(e)));
         }
     }
 
@@ -189,7 +192,7 @@ public final class HostChecks {
             return Optional.of(new ServingCheck(
                     master.info(), master.chunkservers(), master.chunkProgress().endangeredChunks(), master.clients()));
         } catch (ProtocolException e) {
-            return Optional.of(new CheckFailed("the status of the serving mfsmaster", e.getMessage()));
+            return Optional.of(new CheckFailed("the status of the serving mfsmaster", Failures.message(e)));
         } catch (IOException _) {
             return Optional.empty();
         }
@@ -252,7 +255,7 @@ public final class HostChecks {
                 checks.add(check);
             }
         } catch (IOException e) {
-            checks.add(new CheckFailed("connections to the unmanaged mfsmaster", String.valueOf(e.getMessage())));
+            checks.add(new CheckFailed("connections to the unmanaged mfsmaster", Failures.message(e)));
         }
     }
 
@@ -275,7 +278,7 @@ public final class HostChecks {
     static Path nearestExistingDirectory(Path directory) {
         Path existing = directory.toAbsolutePath();
         while (!Files.isDirectory(existing)) {
-            existing = existing.getParent();
+            existing = requireNonNull(existing.getParent());
         }
         return existing;
     }

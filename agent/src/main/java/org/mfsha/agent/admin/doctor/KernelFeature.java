@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.linux.Capability;
 import org.mfsha.linux.ProcessExit;
 import org.mfsha.linux.net.Firewall;
@@ -45,8 +46,7 @@ public enum KernelFeature {
                     probe.run(feature);
                 } catch (IOException e) {
                     // In nft's output, later lines are follow-up errors.
-                    Optional<String> error =
-                            String.valueOf(e.getMessage()).lines().findFirst();
+                    Optional<String> error = Failures.message(e).lines().findFirst();
                     missing.put(feature, error.orElse(""));
                 }
             }

@@ -5,6 +5,7 @@ import java.util.List;
 import org.mfsha.agent.cluster.crypto.ClusterKey;
 import org.mfsha.agent.cluster.crypto.KeyException;
 import org.mfsha.agent.cluster.crypto.KeyFile;
+import org.mfsha.agent.workers.Failures;
 
 /**
  * Checks that the cluster key file on this node is usable, and reports the key's fingerprint.
@@ -19,7 +20,7 @@ record KeyCheck(String fingerprint, boolean rotating, String error) implements C
             List<ClusterKey> keys = KeyFile.read(file);
             return new KeyCheck(keys.getFirst().fingerprint(), keys.size() > 1, "");
         } catch (KeyException e) {
-            return new KeyCheck("", false, e.getMessage());
+            return new KeyCheck("", false, Failures.message(e));
         }
     }
 

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.mfsha.agent.config.MasterConfig;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.config.MetaloggerListenHost;
@@ -30,8 +31,7 @@ public record MasterConfigCheck(
         try {
             return new MasterConfigCheck(cfg, master.ports(), nodeAddress, Optional.of(MasterConfigFile.read(cfg)), "");
         } catch (IOException e) {
-            return new MasterConfigCheck(
-                    cfg, master.ports(), nodeAddress, Optional.empty(), String.valueOf(e.getMessage()));
+            return new MasterConfigCheck(cfg, master.ports(), nodeAddress, Optional.empty(), Failures.message(e));
         }
     }
 
@@ -70,7 +70,7 @@ public record MasterConfigCheck(
         try {
             return MasterPorts.of(file).toString();
         } catch (IllegalArgumentException e) {
-            return e.getMessage();
+            return Failures.message(e);
         }
     }
 }

@@ -85,7 +85,7 @@ public record UnitsCheck(
      */
     static Optional<Path> instanceName(Path configuration) {
         Path directory = configuration.toAbsolutePath().normalize().getParent();
-        return Optional.of(directory)
+        return Optional.ofNullable(directory)
                 .filter(path -> CONFIG_DIRECTORY.equals(path.getParent()))
                 .map(Path::getFileName);
     }

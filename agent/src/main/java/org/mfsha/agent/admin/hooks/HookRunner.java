@@ -1,5 +1,7 @@
 package org.mfsha.agent.admin.hooks;
 
+import static java.util.Objects.requireNonNull;
+
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
@@ -161,6 +163,6 @@ final class HookRunner {
     }
 
     private static String nameOf(Path hook) {
-        return hook.getParent().getFileName() + "/" + hook.getFileName();
+        return requireNonNull(hook.getParent()).getFileName() + "/" + hook.getFileName();
     }
 }

@@ -12,7 +12,7 @@ import java.util.Set;
  */
 record AllowedOrigins(Set<String> origins) {
     /** Matches an origin whose host name has no dot, with an optional port. */
-    private static final String LOCAL_NAME_ORIGIN = "http://[^.:\\[\\]]+(:\\d+)?";
+    private static final String LOCAL_NAME_ORIGIN = "http://[\\w-]+(:\\d+)?";
 
     AllowedOrigins {
         origins = Set.copyOf(origins);

@@ -6,6 +6,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.agent.workers.Failures;
 
 /** Routes HTTP requests to the health checks, the status page, the JSON endpoints and the metrics. Thread-safe. */
 final class Routes {
@@ -40,7 +41,7 @@ final class Routes {
                     .map(origin -> response.withHeader("Access-Control-Allow-Origin", origin))
                     .orElse(response);
         } catch (IllegalArgumentException e) {
-            return Response.text(Response.BAD_REQUEST, e.getMessage());
+            return Response.text(Response.BAD_REQUEST, Failures.message(e));
         }
     }
 

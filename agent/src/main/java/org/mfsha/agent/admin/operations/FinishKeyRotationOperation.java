@@ -15,6 +15,7 @@ import org.mfsha.agent.cluster.rpc.Operation;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Node;
+import org.mfsha.agent.workers.Failures;
 
 /** Implements {@code mfsha rotate-key finish}: drops this node's old key, but only if no member still needs it. */
 public final class FinishKeyRotationOperation implements Operation<Api.Empty, String> {
@@ -46,7 +47,7 @@ public final class FinishKeyRotationOperation implements Operation<Api.Empty, St
             ring.replace(List.of(newest));
             return "this node accepts only the key " + newest.fingerprint();
         } catch (KeyException e) {
-            throw new OperationException(String.valueOf(e.getMessage()));
+            throw new OperationException(Failures.message(e));
         } catch (InterruptedException e) {
             throw CoreClient.interrupted();
         }

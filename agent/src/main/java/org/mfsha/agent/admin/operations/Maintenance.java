@@ -1,5 +1,7 @@
 package org.mfsha.agent.admin.operations;
 
+import static java.util.Objects.requireNonNull;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,7 +64,7 @@ public final class Maintenance {
     /** Disables maintenance mode. */
     public synchronized void disable() throws IOException {
         Files.deleteIfExists(file);
-        DurableFile.fsync(file.toAbsolutePath().getParent());
+        DurableFile.fsync(requireNonNull(file.toAbsolutePath().getParent()));
         description = Optional.empty();
     }
 

@@ -15,6 +15,7 @@ import org.mfsha.agent.cluster.rpc.OperationType;
 import org.mfsha.agent.cluster.rpc.Wire;
 import org.mfsha.agent.cluster.transport.RemoteException;
 import org.mfsha.agent.replication.LogFetchClient;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 
@@ -74,7 +75,7 @@ public final class OperationRouter {
         } catch (OperationException | RemoteException e) {
             throw new OperationException(node + " reported: " + e.getMessage());
         } catch (IOException e) {
-            return operation.onUnreachable(node, String.valueOf(e.getMessage()));
+            return operation.onUnreachable(node, Failures.message(e));
         }
     }
 

@@ -17,6 +17,7 @@ import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator;
@@ -131,7 +132,7 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
                     LOG.log(Level.INFO, "failback: switching over to {0}, which has a higher priority", target);
                     switchOver(Optional.of(target), false, _ -> {});
                 } catch (OperationException e) {
-                    LOG.log(Level.WARNING, "failback to {0} did not succeed: {1}", target, e.getMessage());
+                    LOG.log(Level.WARNING, "failback to {0} did not succeed: {1}", target, Failures.message(e));
                 } finally {
                     failingBack.set(false);
                 }
@@ -255,7 +256,7 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
         try {
             return request.target().filter(name -> !name.isEmpty()).map(NodeId::new);
         } catch (IllegalArgumentException e) {
-            throw new OperationException(e.getMessage());
+            throw new OperationException(Failures.message(e));
         }
     }
 

@@ -12,6 +12,7 @@ import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.status.Verification;
 import org.mfsha.agent.cluster.status.VerificationRun;
 import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.core.NodeId;
 
 /**
@@ -53,7 +54,7 @@ public final class VerifyOperation implements RoutedOperation<Api.Verify, Verifi
             Optional<String> progress = outcome.isPresent() ? Optional.empty() : service.progress();
             return new VerificationRun(cluster.get().self().name(), runId, progress, outcome);
         } catch (IOException e) {
-            throw new OperationException(e.getMessage());
+            throw new OperationException(Failures.message(e));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new OperationException("interrupted");

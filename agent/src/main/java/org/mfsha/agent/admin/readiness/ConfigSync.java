@@ -1,5 +1,7 @@
 package org.mfsha.agent.admin.readiness;
 
+import static java.util.Objects.requireNonNull;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -33,6 +35,7 @@ import org.mfsha.agent.config.SharedConfig;
 import org.mfsha.agent.master.ConfigStore;
 import org.mfsha.agent.master.ExportAccounts;
 import org.mfsha.agent.master.MasterLauncher;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.NodeKind;
@@ -185,7 +188,7 @@ public final class ConfigSync {
             request(node.name(), INSTALL, config.encode());
         } catch (IOException e) {
             // The node fetches the configuration on its own, and the final report shows whether it has.
-            LOG.log(Level.WARNING, "could not send {0} to {1}: {2}", config, node.name(), e.getMessage());
+            LOG.log(Level.WARNING, "could not send {0} to {1}: {2}", config, node.name(), Failures.message(e));
         }
     }
 
@@ -200,7 +203,9 @@ public final class ConfigSync {
                     Optional<String> leader = cluster.view().get().leader().map(NodeId::name);
                     return reports.keySet().stream()
                                             .filter(nodes::isVoter)
-                                            .filter(name -> reports.get(name).knownConfigVersion() >= version)
+                                            .filter(name -> requireNonNull(reports.get(name))
+                                                            .knownConfigVersion()
+                                                    >= version)
                                             .count()
                                     >= quorum
                             && nodes.candidates().stream()
@@ -274,7 +279,7 @@ public final class ConfigSync {
                 response.write('\n');
                 response.flush();
             } catch (ExecutionException e) {
-                throw new IOException(e.getCause().getMessage(), e);
+                throw new IOException(Failures.causeMessage(e), e);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new IOException("the agent is stopping", e);

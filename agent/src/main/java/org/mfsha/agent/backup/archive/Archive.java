@@ -1,9 +1,12 @@
 package org.mfsha.agent.backup.archive;
 
+import static java.util.Objects.requireNonNull;
+
 import java.io.Closeable;
 import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.math.BigInteger;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
@@ -35,7 +38,7 @@ import org.mfsha.linux.zstd.ZstdOutput;
 public record Archive(Path root, CompressionThrottle throttle) {
     private static final String UNFINISHED = "unfinished";
     private static final String LINEAGE = "lineage";
-    private static final Pattern EPOCH = Pattern.compile("epoch-([0-9]+)-([0-9]+)");
+    private static final Pattern EPOCH = Pattern.compile("epoch-([0-9]{1,18})-([0-9]{1,20})");
 
     /**
      * The maximum number of entries per file: about 15 to 25 MB of text, which is read in less than a second. When this
@@ -75,7 +78,7 @@ public record Archive(Path root, CompressionThrottle throttle) {
         List<String> problems = new ArrayList<>();
         for (Path directory : list(root)) {
             Matcher name = EPOCH.matcher(directory.getFileName().toString());
-            if (name.matches()) {
+            if (name.matches() && new BigInteger(name.group(2)).bitLength() <= Long.SIZE) {
                 long epoch = Long.parseLong(name.group(1));
                 long metadataId = Long.parseUnsignedLong(name.group(2));
                 list(directory).stream()
@@ -178,7 +181,7 @@ public record Archive(Path root, CompressionThrottle throttle) {
             }
             DurableFile.fsync(unfinished);
             Files.move(unfinished, target, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-            DurableFile.fsync(target.getParent());
+            DurableFile.fsync(requireNonNull(target.getParent()));
         } finally {
             Files.deleteIfExists(unfinished);
         }

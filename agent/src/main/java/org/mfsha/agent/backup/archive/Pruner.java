@@ -17,6 +17,7 @@ import java.util.function.LongSupplier;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ArchiveConfig;
+import org.mfsha.agent.workers.Failures;
 
 /**
  * Deletes the files that {@link Retention} selects, after checking that the newest checkpoint and the entries after it
@@ -125,7 +126,7 @@ final class Pruner {
                     segment.check();
                     knownIntact.add(segment);
                 } catch (Segment.CorruptSegmentException e) {
-                    quarantine.quarantine(segment.file(), CORRUPT_LABEL, String.valueOf(e.getMessage()));
+                    quarantine.quarantine(segment.file(), CORRUPT_LABEL, Failures.message(e));
                     return false;
                 }
             }

@@ -14,6 +14,7 @@ import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.storage.Ownership;
 import org.mfsha.agent.storage.QuarantineMarker;
 import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.moosefs.files.MetadataException;
 
 /**
@@ -140,7 +141,7 @@ final class Quarantine {
                     ? Optional.empty()
                     : Optional.of("the changelog has a gap between the checkpoint and the last entry");
         } catch (MetadataException | Segment.CorruptSegmentException e) {
-            return Optional.of(String.valueOf(e.getMessage()));
+            return Optional.of(Failures.message(e));
         }
     }
 

@@ -1,5 +1,7 @@
 package org.mfsha.agent.backup.archive;
 
+import static java.util.Objects.requireNonNull;
+
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -136,7 +138,7 @@ public final class Restorer {
         MasterConfigFile configuration =
                 Files.exists(master.cfg()) ? MasterConfigFile.read(master.cfg()) : MasterConfigFile.parse("");
         Ownership ownership = Ownership.of(MasterUser.of(configuration));
-        Path destination = workDir.getParent();
+        Path destination = requireNonNull(workDir.getParent());
         OfflineRestore.trackProgress(progress, "applying changelog entries", workDir);
         MetadataFile restored = MetadataFile.open(new OfflineRestore(
                         master.program(), configuration, ownership, destination, OfflineRestore.RestorePriority.URGENT)

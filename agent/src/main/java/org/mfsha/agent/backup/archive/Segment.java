@@ -13,6 +13,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.linux.zstd.ZstdInput;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogReader;
@@ -37,8 +38,8 @@ import org.mfsha.moosefs.files.MetadataException;
 public record Segment(
         long metadataId, long epoch, long first, long next, long earliest, long latest, String replicaName, Path file) {
     private static final String ARCHIVE_SUFFIX = ".zst";
-    private static final Pattern NAME = Pattern.compile(
-            "(?:checkpoint-([0-9]+)|changelog-([0-9]+)-([0-9]+)-([0-9]+))-([0-9]+)-(.+)\\" + ARCHIVE_SUFFIX);
+    private static final Pattern NAME =
+            Pattern.compile("(?:checkpoint-N|changelog-N-N-N)-N-(.+)\\".replace("N", "([0-9]{1,18})") + ARCHIVE_SUFFIX);
 
     private static final int HEADER_BYTES = 24;
 
@@ -119,7 +120,7 @@ public record Segment(
         } catch (NoSuchFileException _) {
             throw new CorruptSegmentException(this, "file no longer exists");
         } catch (MetadataException e) {
-            throw new CorruptSegmentException(this, String.valueOf(e.getMessage()));
+            throw new CorruptSegmentException(this, Failures.message(e));
         }
     }
 
@@ -190,7 +191,7 @@ public record Segment(
             try {
                 return super.read(bytes, offset, length);
             } catch (IOException e) {
-                throw new CorruptSegmentException(Segment.this, String.valueOf(e.getMessage()));
+                throw new CorruptSegmentException(Segment.this, Failures.message(e));
             }
         }
     }

@@ -24,6 +24,7 @@ import org.mfsha.agent.master.OfflineRestore;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.storage.progress.FileReadTracker;
 import org.mfsha.agent.storage.progress.Progress;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.moosefs.compare.ComparisonResult;
 import org.mfsha.moosefs.compare.Divergence;
 import org.mfsha.moosefs.compare.MetadataComparison;
@@ -97,14 +98,14 @@ public final class Verifier {
         try {
             return compare(target, currentTarget, startNanos);
         } catch (VerificationSkippedException e) {
-            return result(Verification.Result.NOT_COMPARED, 0, e.getMessage(), List.of(), startNanos);
+            return result(Verification.Result.NOT_COMPARED, 0, Failures.message(e), List.of(), startNanos);
         } catch (IOException | RuntimeException e) {
             if (currentTarget.get().isEmpty()) {
                 String text = "verification aborted because this node is no longer a hot standby";
                 return result(Verification.Result.NOT_COMPARED, 0, text, List.of(), startNanos);
             }
             LOG.log(Level.ERROR, "verification of replica " + target.replicaDir() + " failed", e);
-            return result(Verification.Result.FAILED, 0, String.valueOf(e.getMessage()), List.of(), startNanos);
+            return result(Verification.Result.FAILED, 0, Failures.message(e), List.of(), startNanos);
         }
     }
 

@@ -20,6 +20,7 @@ import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Verification;
 import org.mfsha.agent.storage.progress.Progress;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 
 /**
@@ -138,7 +139,7 @@ public final class VerifyService implements AutoCloseable {
         } catch (TimeoutException e) {
             return Optional.empty();
         } catch (ExecutionException e) {
-            throw new IOException(e.getCause().getMessage(), e);
+            throw new IOException(Failures.causeMessage(e), e);
         }
     }
 

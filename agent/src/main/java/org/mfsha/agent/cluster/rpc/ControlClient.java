@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.mfsha.agent.cluster.rpc.ControlException.Kind;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 
 /** Sends requests to the local agent through its control socket. Thread-safe. */
@@ -48,7 +49,7 @@ public final class ControlClient {
                 timeoutThread.interrupt();
             }
         } catch (OperationException e) {
-            throw new ControlException(Kind.REFUSED, e.getMessage(), e);
+            throw new ControlException(Kind.REFUSED, Failures.message(e), e);
         } catch (ClosedChannelException e) {
             throw new ControlException(
                     Kind.BAD_REPLY, "the agent did not respond within " + timeout.toSeconds() + " s", e);

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.agent.workers.Failures;
 
 /** Maps operation names to their implementations, and executes requests from any transport. Thread-safe. */
 public final class OperationTable {
@@ -69,7 +70,7 @@ public final class OperationTable {
         try {
             return Wire.success(task.run());
         } catch (OperationException e) {
-            return Wire.failure(String.valueOf(e.getMessage()));
+            return Wire.failure(Failures.message(e));
         } catch (RuntimeException e) {
             // Report the internal error to the user who ran the command.
             LOG.log(Level.ERROR, "operation " + name + " failed", e);

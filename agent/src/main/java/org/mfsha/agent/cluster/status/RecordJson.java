@@ -13,6 +13,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.mfsha.agent.workers.Failures;
 import tools.jackson.jr.ob.JSON;
 
 /**
@@ -77,7 +79,7 @@ public final class RecordJson {
      *
      * @throws IllegalArgumentException if a member is missing or has the wrong type
      */
-    public static <R extends Record> R read(Class<R> type, Object parsed) {
+    public static <R extends Record> R read(Class<R> type, @Nullable Object parsed) {
         Map<?, ?> members = expect(Map.class, type.getSimpleName(), parsed);
         RecordComponent[] components = type.getRecordComponents();
         Object[] values = Arrays.stream(components)
@@ -90,8 +92,7 @@ public final class RecordJson {
             constructor.setAccessible(true);
             return constructor.newInstance(values);
         } catch (InvocationTargetException e) {
-            throw new IllegalArgumentException(
-                    "invalid " + type.getSimpleName() + ": " + e.getCause().getMessage(), e);
+            throw new IllegalArgumentException("invalid " + type.getSimpleName() + ": " + Failures.causeMessage(e), e);
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("could not instantiate " + type, e);
         }
@@ -102,7 +103,7 @@ public final class RecordJson {
      *
      * @throws IllegalArgumentException if the value is not an array, or an element is invalid
      */
-    public static <R extends Record> List<R> readList(Class<R> type, Object parsed) {
+    public static <R extends Record> List<R> readList(Class<R> type, @Nullable Object parsed) {
         List<?> elements = expect(List.class, "the list of " + type.getSimpleName(), parsed);
         return elements.stream().map(element -> read(type, element)).toList();
     }
@@ -112,11 +113,11 @@ public final class RecordJson {
      *
      * @throws IllegalArgumentException if the value is not a string
      */
-    public static String readText(Object parsed) {
+    public static String readText(@Nullable Object parsed) {
         return expect(String.class, "the message", parsed);
     }
 
-    private static Object value(Type type, String name, Object value) {
+    private static Object value(Type type, String name, @Nullable Object value) {
         if (type instanceof ParameterizedType generic) {
             Type element = generic.getActualTypeArguments()[0];
             return generic.getRawType() == Optional.class
@@ -150,7 +151,7 @@ public final class RecordJson {
                 .orElseThrow(() -> new IllegalArgumentException("unknown value '" + label + "' for " + name));
     }
 
-    private static <T> T expect(Class<T> type, String name, Object value) {
+    private static <T> T expect(Class<T> type, String name, @Nullable Object value) {
         if (!type.isInstance(value)) {
             throw new IllegalArgumentException((value == null
                             ? "JSON member " + name + " is missing"

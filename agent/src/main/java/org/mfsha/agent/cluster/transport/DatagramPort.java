@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import org.mfsha.agent.cluster.crypto.DatagramSecurity;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 
 /**
@@ -104,7 +105,7 @@ final class DatagramPort implements AutoCloseable {
                             System.Logger.Level.WARNING,
                             "could not listen on UDP address " + local + ": " + e + "; retrying");
                 }
-                socketError = Optional.of(String.valueOf(e.getMessage()));
+                socketError = Optional.of(Failures.message(e));
             }
             channel = Optional.empty();
             backoff.await();

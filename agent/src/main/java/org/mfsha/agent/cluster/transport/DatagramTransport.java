@@ -1,5 +1,7 @@
 package org.mfsha.agent.cluster.transport;
 
+import static java.util.Objects.requireNonNull;
+
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Arrays;
@@ -86,7 +88,7 @@ public final class DatagramTransport implements AutoCloseable {
         byte[] datagram = security.encrypt(nodeName, payload);
         boolean sent = false;
         for (Link link : links) {
-            sent |= ports.get(link.local()).send(datagram, link.remote());
+            sent |= requireNonNull(ports.get(link.local())).send(datagram, link.remote());
         }
         (sent ? counters.sent : counters.sendFailures).incrementAndGet();
     }

@@ -19,6 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.mfsha.agent.cluster.crypto.DropReason;
 import org.mfsha.agent.cluster.crypto.KeyRing;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 
 /**
@@ -213,7 +214,7 @@ public final class StreamServer implements AutoCloseable {
                     repeated ? System.Logger.Level.DEBUG : System.Logger.Level.WARNING,
                     "could not handle request " + request.text() + " from another agent",
                     e);
-            channel.write(RecordType.ERROR, String.valueOf(e.getMessage()), EncryptedChannel.MAX_ERROR_CHARS);
+            channel.write(RecordType.ERROR, Failures.message(e), EncryptedChannel.MAX_ERROR_CHARS);
         }
         channel.flush();
     }

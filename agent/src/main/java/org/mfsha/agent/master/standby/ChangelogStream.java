@@ -17,6 +17,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.files.ChangelogEntry;
@@ -212,10 +213,7 @@ public final class ChangelogStream implements AutoCloseable {
         try {
             return barrier().get(deadlineNanos - BootClock.nanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {
-            throw new IOException(
-                    "could not drain the changelog entries of mfsmaster: "
-                            + e.getCause().getMessage(),
-                    e);
+            throw new IOException("could not drain the changelog entries of mfsmaster: " + Failures.causeMessage(e), e);
         } catch (TimeoutException e) {
             throw new IOException("mfsmaster did not reply in time during the drain", e);
         }
@@ -273,9 +271,9 @@ public final class ChangelogStream implements AutoCloseable {
                 lastFailure = "";
             } catch (ChangelogAppender.FatalStreamException e) {
                 running = false;
-                listener.onFailed(e.getMessage(), e.diverged);
+                listener.onFailed(Failures.message(e), e.diverged);
             } catch (IOException | IllegalArgumentException e) {
-                String failure = String.valueOf(e.getMessage());
+                String failure = Failures.message(e);
                 if (running && !failure.equals(lastFailure)) {
                     LOG.log(
                             Level.INFO,
@@ -343,7 +341,7 @@ public final class ChangelogStream implements AutoCloseable {
         try {
             return result.join();
         } catch (CompletionException e) {
-            throw new IOException(e.getCause().getMessage(), e);
+            throw new IOException(Failures.causeMessage(e), e);
         }
     }
 

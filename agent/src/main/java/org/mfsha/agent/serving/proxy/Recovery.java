@@ -21,6 +21,7 @@ import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.cluster.status.RecoveryStatus.Phase;
 import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.TcpConnections;
@@ -219,8 +220,7 @@ public final class Recovery implements AutoCloseable {
 
     private void proxyFailed(Exception e) {
         LOG.log(Level.ERROR, "the recovery proxy failed; clients now connect to mfsmaster directly", e);
-        proxyFailure =
-                Optional.of(String.valueOf(e.getMessage()).lines().findFirst().orElse(e.toString()));
+        proxyFailure = Optional.of(Failures.message(e).lines().findFirst().orElse(e.toString()));
     }
 
     private void removeRules() {

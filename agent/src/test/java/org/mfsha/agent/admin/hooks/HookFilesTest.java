@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -74,12 +75,10 @@ final class HookFilesTest {
                                 + " is not executable: run chmod 755 on it, or add a dot to its name to disable it");
     }
 
+    @Tag("root")
     @Test
     void rejectsHookOwnedByAnotherUser() throws Exception {
         Path foreign = script("leader/10-foreign");
-        org.junit.jupiter.api.Assumptions.assumeTrue(
-                Files.getAttribute(Path.of("/proc/self"), "unix:uid").equals(0),
-                "changing the owner of a file requires root");
         Files.setAttribute(foreign, "unix:uid", 12_345);
 
         assertThat(scan().hooks()).isEmpty();

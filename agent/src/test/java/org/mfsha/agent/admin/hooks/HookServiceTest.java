@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,9 +45,11 @@ final class HookServiceTest {
      * command.
      */
     private void awaitLines(String... lines) throws IOException {
-        while (!scripts.lines("output").equals(List.of(lines))) {
+        long deadline = System.nanoTime() + Duration.ofSeconds(20).toNanos();
+        while (!scripts.lines("output").equals(List.of(lines)) && System.nanoTime() - deadline < 0) {
             Thread.onSpinWait();
         }
+        assertThat(scripts.lines("output")).containsExactly(lines);
     }
 
     @Test
@@ -179,6 +182,7 @@ final class HookServiceTest {
         service.observe(Views.leading(LeaderStage.SERVING)); // Must not throw in the core thread after close.
     }
 
+    @Tag("root")
     @Test
     void hooksRunAtNormalPriorityRegardlessOfAgentPriority() throws Exception {
         scripts.add("leader/10-log", "nice >>$here/output");

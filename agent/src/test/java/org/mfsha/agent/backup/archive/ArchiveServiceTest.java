@@ -13,12 +13,13 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.config.ArchiveConfig;
-import org.mfsha.agent.storage.Ownership;
 import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.agent.storage.TestOwnership;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
@@ -45,7 +46,7 @@ class ArchiveServiceTest {
 
     @BeforeEach
     void setUp() throws IOException {
-        store = new ReplicaDirStore(root, Ownership.of("daemon", "daemon"));
+        store = new ReplicaDirStore(root, TestOwnership.of(root));
         archive = new Archive(store.archiveDirectory());
         switchToNewReplica(10, 20);
         var source = new ArchiveService.ArchiveSource() {
@@ -141,6 +142,7 @@ class ArchiveServiceTest {
         return new Quarantine(store, archive);
     }
 
+    @Tag("root")
     @Test
     void archivingAndPruningContinueAfterClockJumpsYearAheadAndBack() throws IOException {
         Quarantine quarantine = quarantineMismatchedReplica();
@@ -259,6 +261,7 @@ class ArchiveServiceTest {
     }
 
     /** Simulates a full disk, where every step that needs disk space fails. */
+    @Tag("root")
     @Test
     void prunesExpiredFilesEvenIfArchivingFails() throws IOException {
         Quarantine quarantine = quarantineMismatchedReplica();
@@ -316,6 +319,7 @@ class ArchiveServiceTest {
         assertThat(archived()).containsExactly("checkpoint 10", "entries 10-20", "checkpoint 35", "entries 35-40");
     }
 
+    @Tag("root")
     @Test
     void archivesAndRemovesQuarantinedReplica() throws IOException {
         Path quarantined =

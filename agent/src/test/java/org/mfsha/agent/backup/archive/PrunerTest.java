@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.config.ArchiveConfig;
-import org.mfsha.agent.storage.Ownership;
 import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.agent.storage.TestOwnership;
 import org.mfsha.core.history.Lineage;
 
 class PrunerTest {
@@ -34,7 +34,7 @@ class PrunerTest {
 
     @BeforeEach
     void populateArchive() throws IOException {
-        var store = new ReplicaDirStore(directory, Ownership.of("daemon", "daemon"));
+        var store = new ReplicaDirStore(directory, TestOwnership.of(directory));
         archive = new Archive(store.archiveDirectory());
         quarantine = new Quarantine(store, archive);
         archive.importReplica(createReplica("000001", 10, 100));

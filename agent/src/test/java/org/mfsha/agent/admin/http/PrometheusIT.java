@@ -1,0 +1,130 @@
+package org.mfsha.agent.admin.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.status.StatusExamples;
+import tools.jackson.jr.ob.JSON;
+
+/**
+ * Validates the agent's metrics and the packaged alert rules and Grafana dashboard with promtool, and checks that they
+ * are consistent.
+ */
+final class PrometheusIT {
+    private static final Path PACKAGING = Path.of(System.getProperty("mfsha.root"), "packaging");
+    private static final Path ALERTS = PACKAGING.resolve("prometheus/alerts.yml");
+    private static final Path DASHBOARD = PACKAGING.resolve("grafana/mfsha.json");
+    private static final Path PROMTOOL = Path.of("/usr/bin/promtool");
+    private static final Pattern METRIC = Pattern.compile("\\b(?:mfsha|process)_[a-z_]+\\b");
+
+    @TempDir
+    private Path directory;
+
+    private static void promtool(Path input, String... arguments) throws IOException, InterruptedException {
+        assumeTrue(Files.isExecutable(PROMTOOL), "bin/setup --tests installs " + PROMTOOL);
+        List<String> command = new ArrayList<>(List.of(PROMTOOL.toString()));
+        command.addAll(List.of(arguments));
+        Process process = new ProcessBuilder(command)
+                .redirectInput(input.toFile())
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).as(output).isZero();
+    }
+
+    private static Set<String> unknownMetrics(String text) {
+        Set<String> known = Metrics.ALL.stream().map(Metric::name).collect(Collectors.toSet());
+        Set<String> unknown = new TreeSet<>();
+        for (Matcher names = METRIC.matcher(text); names.find(); ) {
+            if (!known.contains(names.group())) {
+                unknown.add(names.group());
+            }
+        }
+        return unknown;
+    }
+
+    @Test
+    void metricsFollowPrometheusConventions() throws Exception {
+        for (String node : List.of("m1", "w1")) {
+            Path text = Files.writeString(directory.resolve(node), Metrics.format(Snapshots.seenBy(node)));
+            promtool(text, "check", "metrics");
+        }
+    }
+
+    @Test
+    void recoveryMetricsFollowTheConventions() throws Exception {
+        String text = Metrics.format(Snapshots.recovering(StatusExamples.registering(9_000)));
+
+        promtool(Files.writeString(directory.resolve("metrics"), text), "check", "metrics");
+    }
+
+    @Test
+    void alertRulesAreValidAndUseExistingMetrics() throws Exception {
+        assertThat(unknownMetrics(Files.readString(ALERTS))).isEmpty();
+        promtool(ALERTS, "check", "rules", ALERTS.toString());
+    }
+
+    @Test
+    void everyAlertHasDurationSeveritySummaryAndCommand() throws IOException {
+        String[] alerts = Files.readString(ALERTS).split("- alert: ", -1);
+        assertThat(alerts).hasSizeGreaterThan(5);
+        for (String alert : List.of(alerts).subList(1, alerts.length)) {
+            assertThat(alert).contains("for: ", "severity: ", "summary: ", "command: ");
+        }
+    }
+
+    @Test
+    void alertRulesPassTheirUnitTests() throws Exception {
+        Path testCases = PACKAGING.resolve("prometheus/alerts-test.yml");
+
+        promtool(testCases, "test", "rules", testCases.toString());
+    }
+
+    /** Wraps each panel expression in a recording rule, so that promtool can validate it. */
+    @Test
+    void dashboardExpressionsAreValidAndUseExistingMetrics() throws Exception {
+        List<String> expressions = new ArrayList<>();
+        collect(JSON.std.anyFrom(Files.readString(DASHBOARD)), expressions);
+        assertThat(expressions).hasSizeGreaterThan(5);
+        assertThat(unknownMetrics(String.join("\n", expressions))).isEmpty();
+
+        StringBuilder rules = new StringBuilder("groups:\n- name: panels\n  rules:\n");
+        for (String expression : expressions) {
+            rules.append("  - record: panel_")
+                    .append(rules.length()) // Any unique suffix will do.
+                    .append("\n    expr: ")
+                    .append(JSON.std.asString(expression.replace("$__rate_interval", "5m")))
+                    .append('\n');
+        }
+        Path file = Files.writeString(directory.resolve("rules.yml"), rules);
+        promtool(file, "check", "rules", file.toString());
+    }
+
+    private static void collect(Object json, List<String> expressions) {
+        if (json instanceof Map<?, ?> map) {
+            map.forEach((name, value) -> {
+                if (name.equals("expr")) {
+                    expressions.add(value.toString());
+                } else {
+                    collect(value, expressions);
+                }
+            });
+        } else if (json instanceof List<?> list) {
+            list.forEach(each -> collect(each, expressions));
+        }
+    }
+}

@@ -1,0 +1,30 @@
+package org.mfsha.agent.master;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import org.junit.jupiter.api.Test;
+import org.mfsha.agent.master.standby.PrivateHost;
+import org.mfsha.moosefs.config.MasterConfigFile;
+
+final class MasterLauncherIT {
+    @Test
+    void bindsMetaloggerPortToNodeAddressIfOperatorRestrictedIt() throws Exception {
+        try (PrivateHost host = new PrivateHost()) {
+            Path replicaDir = host.store().nextReplicaDir();
+            Path data = replicaDir.getParent().getParent();
+            Files.writeString(
+                    data.resolveSibling("mfsmaster.cfg"),
+                    "MATOML_LISTEN_HOST = 127.0.0.1\n",
+                    StandardOpenOption.APPEND);
+
+            host.launcher().allowReplication(replicaDir);
+
+            MasterConfigFile derived =
+                    MasterConfigFile.read(new RunFiles(data.resolve("run")).configuration(replicaDir));
+            assertThat(derived.value(MasterConfigFile.METALOGGERS_HOST)).contains("10.0.0.1");
+        }
+    }
+}

@@ -1,0 +1,160 @@
+package org.mfsha.agent.master;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.config.SettingsFile;
+import org.mfsha.agent.config.SharedConfig;
+
+/** Tests storing and validating the MooseFS configuration, and resolving the accounts that it names. */
+final class SharedConfigurationIT {
+    private static final Path MFSMASTER =
+            Path.of(System.getenv().getOrDefault("MFSHA_MOOSEFS", "/"), "usr/sbin/mfsmaster");
+
+    @TempDir
+    private Path root;
+
+    private ConfigStore store;
+
+    @BeforeEach
+    void createHost() throws IOException {
+        store = host("m1", "* / rw,maproot=0:0\n", "");
+    }
+
+    private ConfigStore host(String name, String exports, String settings) throws IOException {
+        Path etc = Files.createDirectories(root.resolve(name));
+        Files.writeString(etc.resolve("exports"), exports);
+        Path cfg = Files.writeString(
+                etc.resolve("mfsmaster.cfg"),
+                "WORKING_USER = root\nWORKING_GROUP = root\nEXPORTS_FILENAME = " + etc
+                        + "/exports\nTOPOLOGY_FILENAME = " + etc + "/topology\nMULTILAN_IPMAP_FILENAME = " + etc
+                        + "/ipmap\n" + settings);
+        return new ConfigStore(cfg, etc.resolve("applied"));
+    }
+
+    private List<String> warnings(String exports, String settings) throws Exception {
+        assumeTrue(
+                Files.isExecutable(MFSMASTER) && System.getProperty("user.name").equals("root"));
+        return new ConfigValidator(MFSMASTER, store, root.resolve("validation"))
+                .warnings(host("m2", exports, settings).readOperatorFiles());
+    }
+
+    @Test
+    void installKeepsHostSpecificSettingsAndThePreviousFiles() throws IOException {
+        SharedConfig applied = host("m2", "10.0.0.1 / ro\n", "NICE_LEVEL = 3\nBACK_LOGS = 7\n")
+                .readOperatorFiles()
+                .asSuccessorOf(0);
+
+        assertThat(store.install(applied)).isTrue();
+        store.updateOperatorFiles();
+
+        assertThat(root.resolve("m1/exports")).hasContent("10.0.0.1 / ro");
+        assertThat(root.resolve("m1/exports.old")).hasContent("* / rw,maproot=0:0");
+        assertThat(root.resolve("m1/mfsmaster.cfg"))
+                .content()
+                .contains("BACK_LOGS = 7", "m1/exports")
+                .doesNotContain("NICE_LEVEL", "m2/");
+        assertThat(store.readOperatorFiles().digest()).isEqualTo(applied.digest());
+    }
+
+    @Test
+    void appliedConfigurationSurvivesARestartAndIgnoresEditsAndOlderVersions() throws IOException {
+        SharedConfig first = store.readOperatorFiles().asSuccessorOf(0);
+        SharedConfig second = first.asSuccessorOf(first.version());
+        store.install(second);
+
+        ConfigStore restarted = host("m1", "edited", "");
+
+        assertThat(restarted.install(first)).isFalse();
+        assertThat(restarted.current()).isEqualTo(second);
+        assertThat(SharedConfig.generation(second.version())).isEqualTo(2);
+    }
+
+    @Test
+    void rereadsEditedFilesOnlyUntilAConfigurationIsApplied() throws IOException {
+        SharedConfig atStart = store.current();
+        Files.writeString(root.resolve("m1/exports"), "10.0.0.1 / ro\n");
+        assertThat(store.current()).isEqualTo(atStart);
+
+        assertThat(store.rereadUnlessApplied()).isTrue();
+        assertThat(store.current().text(SettingsFile.EXPORTS)).contains("10.0.0.1");
+
+        store.install(atStart.asSuccessorOf(0));
+        assertThat(store.rereadUnlessApplied()).isFalse();
+    }
+
+    @Test
+    void recognizesAChangeThatAffectsTheReplay() throws IOException {
+        SharedConfig current = store.current();
+
+        assertThat(host("m2", "", "KEEP_EMPTY_FILES_IN_TRASH = 0\n")
+                        .readOperatorFiles()
+                        .replaysDifferentlyFrom(current))
+                .isFalse();
+        assertThat(host("m2", "", "KEEP_EMPTY_FILES_IN_TRASH = 1\n")
+                        .readOperatorFiles()
+                        .replaysDifferentlyFrom(current))
+                .isTrue();
+    }
+
+    @Test
+    void installDoesNotWriteThroughASymbolicLinkAtTheTemporaryName() throws IOException {
+        Path victim = Files.writeString(root.resolve("victim"), "unchanged");
+        Files.createSymbolicLink(root.resolve("m1/exports.new"), victim);
+        Files.createSymbolicLink(root.resolve("m1/exports.old"), victim);
+
+        store.install(host("m2", "10.0.0.1 / ro\n", "").readOperatorFiles().asSuccessorOf(0));
+        store.updateOperatorFiles();
+
+        assertThat(victim).hasContent("unchanged");
+        assertThat(root.resolve("m1/exports")).hasContent("10.0.0.1 / ro");
+    }
+
+    @Tag("moosefs")
+    @Test
+    void validFilesHaveNoWarnings() throws Exception {
+        assertThat(warnings("* / rw,alldirs,maproot=root,mingoal=2\n* . rw\n", "SYSLOG_MIN_LEVEL = ERROR\n"))
+                .isEmpty();
+    }
+
+    @Tag("moosefs")
+    @Test
+    void reportsEachInvalidLineWithoutSecrets() throws Exception {
+        List<String> warnings = warnings(
+                "* / rw,mapall=no-such-user\n* / rw,pasword=hunter2\n* / md5pass=hunter2\nhost / rw\n",
+                "AUTH_CODE hunter2\n");
+
+        assertThat(warnings).hasSize(5).noneMatch(warning -> warning.contains("hunter2"));
+        assertThat(warnings).anyMatch(warning -> warning.contains("no-such-user"));
+    }
+
+    @Tag("moosefs")
+    @Test
+    void validationWarnsWhenNoExportsAreDefined() throws Exception {
+        assertThat(warnings("# none\n", "")).containsExactly("no exports defined !!!");
+    }
+
+    @Test
+    void resolvesTheAccountsThatDependOnTheHost() throws Exception {
+        SharedConfig config = host("m2", "* / rw,maproot=5:5\n* /a maproot=0,mapall=root:no-such-group\n", "")
+                .readOperatorFiles();
+
+        assertThat(ExportAccounts.resolve(config).toString())
+                .isEqualTo("{group no-such-group=unknown, user 0=0:0, user root=0:0}");
+    }
+
+    @Test
+    void redactsPasswordsAndAuthenticationCodes() {
+        assertThat(SettingsFile.redacted("* / rw,password=hunter2,md5pass=0123,alldirs"))
+                .isEqualTo("* / rw,password=(not shown),md5pass=(not shown),alldirs");
+        assertThat(SettingsFile.redacted("AUTH_CODE = hunter2")).isEqualTo("AUTH_CODE = (not shown)");
+    }
+}

@@ -1,0 +1,79 @@
+package org.mfsha.agent.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.mfsha.agent.master.standby.PrivateHost;
+import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.history.EpochRecord;
+import org.mfsha.core.history.Lineage;
+
+@Tag("moosefs")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+final class StandbySwapIT {
+    private static final String CREATE = "1700000000|CREATE(1,name,2,511,18,0,0,0):2";
+    private static final String ACCESS = "1700000001|ACCESS(2)";
+    private static final Lineage LINEAGE =
+            new Lineage(List.of(new EpochRecord(7, new NodeId("b"), 1, EpochRecord.Reason.FIRST_START)));
+
+    private PrivateHost host;
+
+    @BeforeAll
+    void createHost() throws IOException {
+        host = new PrivateHost();
+    }
+
+    @AfterAll
+    void removeHost() throws IOException {
+        host.close();
+    }
+
+    @Test
+    void replacementCatchesUpOnlyIfEntriesOfOldStandbyAreAvailable() throws Exception {
+        host.run(() -> {
+            try (Standby old = loadStandby(CREATE, ACCESS);
+                    Standby replacement = loadStandby(CREATE)) {
+                AvailableLog log = new ReplicaState.Hot(old).availableLog();
+
+                assertThat(StandbySwap.catchUp(AvailableLog.NONE, old.nextVersion(), replacement))
+                        .isFalse();
+                assertThat(StandbySwap.catchUp(log, old.nextVersion(), replacement))
+                        .isTrue();
+                assertThat(replacement.nextVersion()).isEqualTo(old.nextVersion());
+            }
+        });
+    }
+
+    @Test
+    void fsyncsReplacementIfStandbyIsReplacedConcurrently() throws Exception {
+        host.run(() -> {
+            try (Standby replacement = loadStandby(CREATE, ACCESS)) {
+                Standby old = loadStandby(CREATE);
+                old.close();
+                Iterator<Standby> current =
+                        List.of(old, replacement, replacement).iterator();
+
+                StandbySwap.fsync(() -> Optional.of(current.next()));
+
+                assertThat(current).isExhausted();
+                assertThatThrownBy(() -> StandbySwap.fsync(() -> Optional.of(old)))
+                        .isInstanceOf(ClosedChannelException.class);
+            }
+        });
+    }
+
+    private Standby loadStandby(String... entries) throws IOException, InterruptedException {
+        return Standby.load(host.createReplica(entries), LINEAGE, host.store(), host.launcher(), _ -> {});
+    }
+}

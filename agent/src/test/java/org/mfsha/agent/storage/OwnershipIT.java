@@ -1,0 +1,71 @@
+package org.mfsha.agent.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.mfsha.moosefs.config.MasterConfigFile;
+import org.mfsha.moosefs.config.MasterUser;
+
+final class OwnershipIT {
+    @TempDir
+    private Path directory;
+
+    @Test
+    void errorNamesUnknownUser() {
+        assertThatThrownBy(() -> Ownership.of("no-such-user", "root"))
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining("no-such-user")
+                .hasMessageContaining("WORKING_USER");
+    }
+
+    @Test
+    void errorNamesUnknownGroup() {
+        assertThatThrownBy(() -> Ownership.of("root", "no-such-group"))
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining("no-such-group");
+    }
+
+    @Test
+    void setsOwnerAndGroupOfFile() throws IOException {
+        Path file = Files.createFile(directory.resolve("file"));
+        var daemon = Ownership.of("daemon", "daemon");
+
+        daemon.apply(file);
+
+        assertThat(Files.getOwner(file)).isEqualTo(daemon.user());
+        assertThat(Files.getAttribute(file, "posix:group")).isEqualTo(daemon.group());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"daemon, daemon", "'#1', '#1'", "daemon, ''", "'#1', ''"})
+    void resolvesSameAccountFromEveryFormThatMfsmasterAccepts(String user, String group) throws IOException {
+        var master = MasterUser.of(MasterConfigFile.parse("WORKING_USER = " + user + "\nWORKING_GROUP = " + group));
+
+        assertThat(Ownership.of(master)).isEqualTo(Ownership.of("daemon", "daemon"));
+        assertThat(master.home()).contains("/usr/sbin");
+    }
+
+    @Test
+    void doesNotChangeOwnerOfSymlinkTarget() throws IOException {
+        Path file = Files.createFile(directory.resolve("file"));
+        Path link = Files.createSymbolicLink(directory.resolve("link"), file);
+        var before = Files.getOwner(file);
+
+        Ownership.of("daemon", "daemon").apply(link);
+
+        assertThat(Files.getOwner(file)).isEqualTo(before);
+    }
+
+    @Test
+    void failsForMissingFile() {
+        assertThatThrownBy(() -> Ownership.of("daemon", "daemon").apply(directory.resolve("gone")))
+                .isInstanceOf(IOException.class);
+    }
+}

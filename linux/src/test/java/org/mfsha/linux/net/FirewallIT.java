@@ -1,0 +1,150 @@
+package org.mfsha.linux.net;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.mfsha.linux.Network;
+
+/** Tests the rules of the {@link Firewall} and the checks for the required kernel features. */
+class FirewallIT extends ConnectionFixture {
+    @Test
+    void kernelCapabilityChecksHaveNoSideEffects() throws Exception {
+        String tables = ruleset();
+
+        onServer(() -> {
+            Firewall.checkProgram();
+            Firewall.checkTables();
+            Firewall.checkReject();
+            Firewall.checkRules();
+            TransparentProxy.check();
+            return true;
+        });
+
+        assertThat(ruleset()).isEqualTo(tables);
+        assertThat(onServer(() -> TcpConnections.listening(Set.of(PORT)))).containsExactly(PORT);
+    }
+
+    @Test
+    void suppressCloseRuleHidesServerCloseFromClient() throws Exception {
+        firewall = onServer(() -> Firewall.open(List.of(virtualIp), PORTS));
+        onServer(() -> {
+            firewall.apply(EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE));
+            return true;
+        });
+        accepted.close();
+        assertThat(clientReads()).isEqualTo("nothing");
+        network.ip(network.server(), "addr", "del", Network.VIRTUAL_IP + "/24", "dev", "e0");
+        assertThat(clientReads()).isEqualTo("nothing");
+    }
+
+    @Test
+    void clientSeesServerCloseImmediatelyWithoutSuppressCloseRule() throws Exception {
+        accepted.close();
+        assertThat(clientReads()).isEqualTo("end");
+    }
+
+    @Test
+    void detectsFlushedRulesetAndReinstallsRules() throws Exception {
+        firewall = onServer(() -> Firewall.open(List.of(virtualIp), PORTS));
+        assertThat(onServer(firewall::isInstalled)).isTrue();
+
+        Network.run(
+                Network.in(network.server(), List.of("nft", "flush", "ruleset")).toArray(String[]::new));
+
+        assertThat(onServer(firewall::isInstalled)).isFalse();
+        onServer(() -> {
+            firewall.suppressResetsTo(Set.of(peer()));
+            firewall.apply(EnumSet.of(Firewall.Rule.BLOCK_INCOMING, Firewall.Rule.SUPPRESS_CLOSE));
+            return true;
+        });
+        clientSends(468);
+        assertThat(serverReads()).isEqualTo("nothing");
+    }
+
+    @Test
+    void blockedClientDataArrivesAfterRuleIsRemoved() throws Exception {
+        firewall = onServer(() -> Firewall.open(List.of(virtualIp), PORTS));
+        onServer(() -> {
+            firewall.apply(EnumSet.of(Firewall.Rule.BLOCK_INCOMING));
+            return true;
+        });
+        clientSends(430);
+        assertThat(serverReads()).isEqualTo("nothing");
+        onServer(() -> {
+            firewall.apply(Set.of());
+            return true;
+        });
+        accepted.setSoTimeout(10_000);
+        assertThat(serverReads()).isEqualTo("0");
+    }
+
+    @Test
+    void blockIncomingRuleExpiresIfAgentNeverRemovesIt() throws Exception {
+        firewall = onServer(() -> Firewall.open(List.of(virtualIp), PORTS));
+        onServer(() -> {
+            firewall.apply(EnumSet.of(Firewall.Rule.BLOCK_INCOMING));
+            return true;
+        });
+        clientSends(430);
+        assertThat(serverReads()).isEqualTo("nothing");
+        accepted.setSoTimeout((int) Firewall.BLOCK_TIMEOUT.multipliedBy(4).toMillis());
+        assertThat(serverReads()).isEqualTo("0");
+    }
+
+    @Test
+    void orphanedConnectionIsResetByTickleOnlyAfterClientsAreUnblocked() throws Exception {
+        firewall = onServer(() -> Firewall.open(List.of(virtualIp), PORTS));
+        onServer(() -> {
+            firewall.resetOrphaned(Set.of(peer()));
+            firewall.suppressResetsTo(Set.of(peer()));
+            firewall.apply(EnumSet.allOf(Firewall.Rule.class));
+            return true;
+        });
+        accepted.close();
+        assertThat(clientReads()).isEqualTo("nothing");
+
+        onServer(() -> {
+            firewall.apply(EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE));
+            TcpTickle.send(new InetSocketAddress(virtualIp, PORT), peer());
+            return true;
+        });
+
+        assertThat(clientReads()).isEqualTo("reset");
+        client.close();
+        openConnection();
+        clientSends(430);
+        assertThat(serverReads()).isEqualTo("0");
+    }
+
+    @Test
+    void firewallForAnotherVirtualIpDoesNotAffectExistingRules() throws Exception {
+        firewall = onServer(() -> Firewall.open(List.of(virtualIp), PORTS));
+        onServer(() -> {
+            firewall.apply(EnumSet.of(Firewall.Rule.BLOCK_INCOMING));
+            Inet4Address another = (Inet4Address) InetAddress.getByName("10.0.0.101");
+            try (Firewall otherFirewall = Firewall.open(List.of(another), PORTS)) {
+                otherFirewall.apply(EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE));
+            }
+            return true;
+        });
+
+        clientSends(432);
+        assertThat(serverReads()).isEqualTo("nothing");
+    }
+
+    @Test
+    void closingFirewallDeletesTable() throws Exception {
+        onServer(() -> {
+            Firewall.open(List.of(virtualIp), PORTS).close();
+            return true;
+        });
+        assertThat(Network.run("ip", "netns", "exec", network.server(), "nft", "list", "tables"))
+                .isBlank();
+    }
+}

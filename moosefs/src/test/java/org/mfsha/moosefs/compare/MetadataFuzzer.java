@@ -1,0 +1,36 @@
+package org.mfsha.moosefs.compare;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.takeover.PathResolver;
+import org.mfsha.moosefs.takeover.ReplayFilter;
+import org.mfsha.moosefs.takeover.TakeoverEntries;
+
+/** Fuzzes the readers of metadata files. They may throw only IOException, and a file must be equal to itself. */
+public final class MetadataFuzzer {
+    private static final Path FILE = Path.of(System.getProperty("java.io.tmpdir"), "metadata.mfs");
+    private static final long NOW_SECONDS = 1_790_000_000;
+
+    private MetadataFuzzer() {}
+
+    public static void fuzzerTestOneInput(byte[] input) throws IOException {
+        Files.write(FILE, input);
+        try {
+            MetadataFile file = MetadataFile.open(FILE);
+            TakeoverEntries.from(file, NOW_SECONDS).plan(file.version(), NOW_SECONDS, true, true);
+            ReplayFilter.from(file, _ -> false);
+            PathResolver.before(
+                    List.of(new ChangelogEntry(file.version(), "1|LENGTH(3,0,0)")), Optional.of(file), List.of());
+            assertThat(MetadataComparison.of(file, file).divergences()).isEmpty();
+        } catch (IOException _) {
+            // Invalid input.
+        }
+    }
+}
