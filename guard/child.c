@@ -15,6 +15,8 @@
 #define CHILD_OOM_SCORE_ADJ "-900"
 /* The default of NICE_LEVEL in mfsmaster.cfg(5). */
 #define SESSION_NICE "-19"
+#define AUTOGROUP_ATTEMPTS 5
+#define AUTOGROUP_RETRY_MICROS 110000
 #define START_TIMEOUT_MILLIS 10000
 
 /* Resets the guard's ignored and blocked signals, which the command would otherwise inherit across exec. */
@@ -51,8 +53,13 @@ static void raise_session_priority(void) {
         }
         return;
     }
-    if (write(fd, SESSION_NICE, sizeof SESSION_NICE - 1) < 0) {
-        warn_errno("could not set the autogroup priority of the child process", errno);
+    /* Without CAP_SYS_ADMIN, the kernel accepts one write per 100 ms on the whole host (kernel/sched/autogroup.c). */
+    for (int attempt = 1; write(fd, SESSION_NICE, sizeof SESSION_NICE - 1) < 0; attempt++) {
+        if (errno != EAGAIN || attempt == AUTOGROUP_ATTEMPTS) {
+            warn_errno("could not set the autogroup priority of the child process", errno);
+            break;
+        }
+        usleep(AUTOGROUP_RETRY_MICROS);
     }
     close(fd);
 }
@@ -68,8 +75,8 @@ static void raise_session_priority(void) {
  */
 static int die_with_guard(int lifeline_fd, uid_t user) {
     uid_t real = getuid();
-    bool armed = setresuid(user, (uid_t)-1, (uid_t)-1) == 0 && fcntl(lifeline_fd, F_SETOWN, -getpid()) == 0
-        && setresuid(real, (uid_t)-1, (uid_t)-1) == 0 && fcntl(lifeline_fd, F_SETSIG, SIGKILL) == 0
+    bool armed = setresuid(user, (uid_t) -1, (uid_t) -1) == 0 && fcntl(lifeline_fd, F_SETOWN, -getpid()) == 0
+        && setresuid(real, (uid_t) -1, (uid_t) -1) == 0 && fcntl(lifeline_fd, F_SETSIG, SIGKILL) == 0
         && fcntl(lifeline_fd, F_SETFL, O_ASYNC) == 0 && fcntl(lifeline_fd, F_SETFD, 0) == 0;
     return armed ? 0 : errno;
 }
@@ -86,7 +93,8 @@ static int set_up_descriptors(int gate_directory_fd) {
  * Executes the command in a new session, so that Ctrl-C on a terminal does not reach it. If the guard has died in the
  * meantime, the exec closes the last writer of the lifeline, and the command is killed before it starts.
  */
-static _Noreturn void run_command(const struct options *options, int lifeline_fd, int gate_directory_fd, int result_fd) {
+static _Noreturn void run_command(
+    const struct options *options, int lifeline_fd, int gate_directory_fd, int result_fd) {
     int error = setsid() < 0 ? errno : die_with_guard(lifeline_fd, options->user);
     if (error == 0) {
         error = set_up_descriptors(gate_directory_fd);
@@ -136,7 +144,7 @@ int child_start(struct child *child, const struct options *options) {
         close(gate_directory_fd);
     }
     child->lifeline_fd = lifeline[1];
-    child->pidfd = (int)syscall(SYS_pidfd_open, child->pid, 0u);
+    child->pidfd = (int) syscall(SYS_pidfd_open, child->pid, 0u);
     int error = child->pidfd < 0 ? errno : 0;
     struct pollfd ready = {.fd = result[0], .events = POLLIN};
     if (error == 0 && (poll(&ready, 1, START_TIMEOUT_MILLIS) != 1 || read(result[0], &error, sizeof error) <= 0)) {

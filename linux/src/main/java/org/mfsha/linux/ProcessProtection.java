@@ -6,11 +6,16 @@ import static org.mfsha.linux.NativeFunction.POINTER;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
+import java.nio.channels.SeekableByteChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Protects this process against swapping, CPU starvation and the OOM killer, and protects its files from other users.
@@ -27,6 +32,8 @@ public final class ProcessProtection {
 
     private static final int MCL_CURRENT_FUTURE_ONFAULT = 1 | 2 | 4;
     private static final int PRIO_PROCESS = 0;
+    private static final int AUTOGROUP_ATTEMPTS = 10;
+    private static final long AUTOGROUP_RETRY_NANOS = 110_000_000;
     private static final Path AUTOGROUP = Path.of("/proc/self/autogroup");
     private static final int NICE = -19;
     private static final int LOWEST_PRIORITY = 19;
@@ -67,9 +74,25 @@ public final class ProcessProtection {
                 }
             }
             if (Files.exists(AUTOGROUP) && isSessionLeader()) {
-                Files.writeString(AUTOGROUP, Integer.toString(NICE));
+                setAutogroupPriority();
             }
         });
+    }
+
+    /**
+     * Without {@code CAP_SYS_ADMIN}, the kernel accepts only one such write per 100 ms on the whole host, and fails the
+     * others with {@code EAGAIN} (kernel/sched/autogroup.c, proc_sched_autogroup_set_nice).
+     */
+    private static void setAutogroupPriority() throws IOException {
+        try (SeekableByteChannel file = Files.newByteChannel(AUTOGROUP, StandardOpenOption.WRITE)) {
+            ByteBuffer value = StandardCharsets.US_ASCII.encode(Integer.toString(NICE));
+            for (int attempt = 1; file.write(value) == 0; attempt++) {
+                if (attempt == AUTOGROUP_ATTEMPTS) {
+                    throw new IOException(AUTOGROUP + ": other processes keep changing their priority");
+                }
+                LockSupport.parkNanos(AUTOGROUP_RETRY_NANOS);
+            }
+        }
     }
 
     /** A process is a session leader if the session ID equals its PID (setsid(2)). */
