@@ -11,9 +11,11 @@ import org.mfsha.agent.config.SettingsFile;
 final class Redaction {
     private static final String MASK = "(not shown)";
 
-    /** The rest of a line after the start of a message that quotes a lost change, a difference or a hook's output. */
+    /** The rest of a line after the start of a message that quotes a lost change, a difference or a hook's output, and
+     * every message that mfsmaster sends to syslog, which may quote file names and export options in any form. */
     private static final Pattern QUOTED_DATA =
-            Pattern.compile("(lost changelog entry: |replica differs from the leader: |INFO hook \\S+: ).*");
+            Pattern.compile("(lost changelog entry: |replica differs from the leader: |INFO hook \\S+: "
+                    + "|hook \\S+ \\S+ failed: |rejected by hook \\S+: |\\bmfs(?!ha)[a-z]+(?:\\[[0-9]+])?: ).*");
     /** The arguments of a changelog entry, which may contain any character up to the end of the line. */
     private static final Pattern ENTRY = Pattern.compile("([0-9]+\\|[A-Z0-9_]+\\().*");
 

@@ -128,6 +128,7 @@ final class SupportBundleCommand implements Callable<Integer> {
         MasterFiles files = new ConfigReader().readMasterFiles(agent.configFile());
         configuredPaths.add(files.dataPath().toString());
         return settings.significantLines(settings.read(files.cfg()).orElse("")).stream()
+                .map(line -> line.replaceFirst("\\s*#.*", ""))
                 // An export is ADDRESS DIRECTORY OPTIONS, and the directory need not start with a slash.
                 .map(line -> settings == SettingsFile.EXPORTS
                         ? line.replaceFirst("^(\\S+) (?![/.]( |$))\\S+", "$1 DIRECTORY")

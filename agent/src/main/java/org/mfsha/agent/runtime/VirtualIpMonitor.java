@@ -113,6 +113,11 @@ final class VirtualIpMonitor {
      */
     void check(CountDownLatch stopped) throws InterruptedException {
         try {
+            virtualIp.restoreRules();
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not check the firewall rules: {0}", e.getMessage());
+        }
+        try {
             checkLink();
             hardwareAddresses =
                     InterfaceAddresses.macs().stream().map(Object::toString).toList();
@@ -133,7 +138,6 @@ final class VirtualIpMonitor {
             conflictingHost = confirmed;
             // On the leader, the ports are used by its own mfsmaster.
             portsInUse = isAssigned() || unmanagedMaster.isRunning() ? Optional.empty() : virtualIp.portsInUse();
-            virtualIp.restoreRules();
         } catch (IOException e) {
             initialCheckDone = true; // A failed check does not prevent this node from becoming the leader.
             LOG.log(Level.WARNING, "could not check which host uses the virtual IP: {0}", e.getMessage());

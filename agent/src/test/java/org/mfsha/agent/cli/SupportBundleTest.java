@@ -20,7 +20,7 @@ final class SupportBundleTest {
     void omitsSecretsAndFileNamesAndWorksWithoutAgent() throws IOException {
         Path exports = Files.writeString(directory.resolve("exports"), """
                 10.0.0.0/24 /SECRET/team rw,password=SECRET,maproot=0
-                10.0.1.0/24 SECRET ro
+                10.0.1.0/24 SECRET ro # for SECRET
                 * / ro,md5pass=SECRET
                 """);
         Path master = Files.writeString(
@@ -34,6 +34,9 @@ final class SupportBundleTest {
                 ERROR lost changelog entry: removed "SECRET", inode 5
                 ERROR replica differs from the leader: name SECRET
                 INFO hook leader/10-address: token SECRET
+                ERROR hook leader/10-address start failed: token SECRET
+                INFO switchover rejected by hook before-switchover/10-hours: SECRET
+                2026-12-01T10:00:00+0000 m1 mfsmaster[512]: currently unavailable file 17: SECRET/name
                 ERROR invalid entry 7: 1700000000|CREATE(1,SECRET),f,420):9
                 WARNING no such directory /home/two SECRET
                 INFO loaded %s/replicas/000001

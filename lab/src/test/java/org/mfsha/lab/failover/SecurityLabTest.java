@@ -69,7 +69,7 @@ class SecurityLabTest extends SharedClusterTests {
     }
 
     private boolean connects(String host, String address) throws IOException, InterruptedException {
-        return cluster.on(host, "timeout", "2", "bash", "-c", "</dev/tcp/" + address + "/9419")
+        return cluster.on(host, "sh", "-c", "timeout 2 bash -c '</dev/tcp/" + address + "/9419' || exit 1")
                         .exit()
                 == 0;
     }

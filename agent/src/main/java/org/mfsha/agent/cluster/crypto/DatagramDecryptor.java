@@ -58,9 +58,9 @@ final class DatagramDecryptor {
             if (payload.isPresent()) {
                 DecryptResult result = admit(header, session, payload.get());
                 // A peer that has dropped the old key can no longer be reached with it, not even to start a session.
-                if (accepted.size() > 1
-                        && key.equals(accepted.getFirst())
-                        && !(result instanceof DecryptResult.Rejected)) {
+                // Conversely, a peer that has restarted may have lost the new key.
+                boolean showsKey = established.isEmpty() || key.equals(accepted.getFirst());
+                if (accepted.size() > 1 && showsKey && !(result instanceof DecryptResult.Rejected)) {
                     keys.setNewestOf(header.sender(), key.fingerprint());
                 }
                 return result;

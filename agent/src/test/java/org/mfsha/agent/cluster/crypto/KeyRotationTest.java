@@ -84,6 +84,17 @@ final class KeyRotationTest {
     }
 
     @Test
+    void usesOldKeyAgainForPeerThatRestartedWithoutNewKey() {
+        var a = new Node("a", 1, List.of(newKey, oldKey));
+        assertThat(new Node("b", 1, List.of(newKey, oldKey)).reaches(a)).isTrue();
+        var restored = new Node("b", 2, List.of(oldKey));
+
+        a.receive(restored.security.encrypt("a", new byte[2]));
+
+        assertThat(a.reaches(restored)).isTrue();
+    }
+
+    @Test
     void rejectsReplayOfDatagramFromBeforeRotation() {
         var a = new Node("a", 1, List.of(oldKey));
         var b = new Node("b", 1, List.of(oldKey));
