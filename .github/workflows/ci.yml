@@ -1,0 +1,67 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+    tags: ["v*"]
+  pull_request:
+  schedule:
+    - cron: "17 2 * * 6"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  unit:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-java@v4
+        with: {distribution: temurin, java-version: 25, cache: maven}
+      - run: make unit
+
+  # The tests create network namespaces and FUSE mounts, so they need a privileged container.
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    strategy:
+      fail-fast: false
+      matrix:
+        debian: [12, 13]
+    container:
+      image: debian:${{ matrix.debian }}
+      options: --privileged --init
+    steps:
+      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git make
+      - uses: actions/checkout@v4
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: make demo
+      - run: make ${{ (github.event_name == 'schedule' || github.ref_type == 'tag') && 'test-all' || 'test' }}
+      - run: make docs
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs-debian-${{ matrix.debian }}
+          path: |
+            build/*.log
+            build/fuzzers/*.log
+            */target/surefire-reports
+
+  release:
+    if: github.ref_type == 'tag'
+    needs: [unit, test]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    container: debian:12
+    steps:
+      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git make
+      - uses: actions/checkout@v4
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      # Unlike Debian's JDK, Temurin runs with the C library of every supported system.
+      - uses: actions/setup-java@v4
+        with: {distribution: temurin, java-version: 25}
+      - run: make release
+      - uses: actions/upload-artifact@v4
+        with: {name: release, path: build/release}

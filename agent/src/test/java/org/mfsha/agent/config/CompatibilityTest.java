@@ -1,0 +1,150 @@
+package org.mfsha.agent.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.security.SecureRandom;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.agent.admin.http.Metrics;
+import org.mfsha.agent.backup.archive.Catalogue;
+import org.mfsha.agent.backup.archive.Segment;
+import org.mfsha.agent.backup.verify.VerificationLog;
+import org.mfsha.agent.cluster.TakeoverHistory;
+import org.mfsha.agent.cluster.codec.PeerCodec;
+import org.mfsha.agent.cluster.crypto.ClusterKey;
+import org.mfsha.agent.cluster.crypto.DatagramSecurity;
+import org.mfsha.agent.cluster.crypto.DecryptResult;
+import org.mfsha.agent.cluster.crypto.KeyRing;
+import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.agent.cluster.status.Status;
+import org.mfsha.agent.cluster.status.TakeoverRecord;
+import org.mfsha.agent.storage.ElectionSettingsFile;
+import org.mfsha.agent.storage.InSyncFile;
+import org.mfsha.agent.storage.SessionNumber;
+import org.mfsha.agent.storage.VoterStateFile;
+import org.mfsha.core.NodeId;
+import tools.jackson.jr.ob.JSON;
+
+/**
+ * Checks the promises of docs/reference/compatibility.md against the data in {@code src/test/resources/releases}. Never
+ * change that data. To add a release, start a lab, write a file, switch over twice, run {@code mfsha verify} on m2, and
+ * save the same files from m2 as for the preceding release.
+ */
+@ParameterizedClass
+@ValueSource(strings = "0.1.0")
+final class CompatibilityTest {
+    private final Path release;
+
+    CompatibilityTest(String version) {
+        release = Path.of(System.getProperty("mfsha.root"), "agent/src/test/resources/releases", version);
+    }
+
+    @Test
+    void acceptsConfigurationWithEveryKeyOfInternalElection() throws Exception {
+        Config config = new ConfigReader(new FakeHost()).read(release.resolve("mfsha.cfg"));
+
+        assertThat(config.cluster().self().name()).isEqualTo("m1");
+    }
+
+    @Test
+    void readsDataDirectory(@TempDir Path data) throws Exception {
+        Path stored = release.resolve("data");
+        try (Stream<Path> files = Files.walk(stored)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, data.resolve(stored.relativize(file).toString()), StandardCopyOption.REPLACE_EXISTING);
+            }
+        }
+
+        assertThat(new VoterStateFile(data.resolve("voter-state"))
+                        .loadAtStartup(data)
+                        .promised())
+                .isEqualTo(3);
+        assertThat(new InSyncFile(data.resolve("in-sync")).load().nodes())
+                .extracting(NodeId::name)
+                .contains("m2");
+        assertThat(new ElectionSettingsFile(data.resolve("election-settings")).load())
+                .isPresent();
+        assertThat(SessionNumber.next(data)).isGreaterThan(1);
+        assertThat(TakeoverHistory.open(data).all()).hasSize(3);
+        assertThat(VerificationLog.open(data.resolve("verifications.jsonl")).all())
+                .isNotEmpty();
+
+        Catalogue catalogue = Catalogue.ofNode(data);
+        assertThat(catalogue.problems()).isEmpty();
+        assertThat(catalogue.unarchivedReplicas()).isPositive();
+        assertThat(catalogue.archived()).isNotEmpty();
+        assertThat(catalogue.timelineEndingAt(Optional.empty()).restorableRanges())
+                .isNotEmpty();
+        for (Segment segment : catalogue.segments()) {
+            segment.check();
+        }
+    }
+
+    @Test
+    void readsAndWritesAllMembersOfJsonOutput() throws IOException {
+        Object status = JSON.std.anyFrom(Files.readString(release.resolve("status.json")));
+        Object history = JSON.std.anyFrom(Files.readString(release.resolve("history.json")));
+
+        assertContains(RecordJson.toJsonValue(RecordJson.read(Status.class, status)), status);
+        assertContains(RecordJson.toJsonValue(RecordJson.readList(TakeoverRecord.class, history)), history);
+    }
+
+    /** Asserts that two JSON values are equal, except that the current one may have additional members. */
+    private static void assertContains(Object current, Object stored) {
+        switch (stored) {
+            case Map<?, ?> members ->
+                members.forEach((name, value) -> {
+                    Object member = ((Map<?, ?>) current).get(name);
+                    assertThat(member).as("the member %s", name).isNotNull();
+                    assertContains(member, value);
+                });
+            case List<?> items -> {
+                for (int i = 0; i < items.size(); i++) {
+                    assertContains(((List<?>) current).get(i), items.get(i));
+                }
+            }
+            default -> assertThat(JSON.std.asString(current)).isEqualTo(JSON.std.asString(stored));
+        }
+    }
+
+    @Test
+    void keepsNamesAndTypesOfMetrics() throws IOException {
+        assertThat(Metrics.ALL)
+                .map(metric -> "# TYPE " + metric.name() + " " + metric.kind())
+                .containsAll(Files.readAllLines(release.resolve("metrics.txt")));
+    }
+
+    /** The file has one message of each type per line, from {@code RandomPeerMessages}, in base64. */
+    @Test
+    void decodesPeerMessagesAndOnlyAppendsFields() throws IOException {
+        for (String line : Files.readAllLines(release.resolve("messages.txt"))) {
+            byte[] stored = Base64.getDecoder().decode(line);
+
+            assertThat(PeerCodec.encode(PeerCodec.decode(stored))).startsWith(stored);
+        }
+    }
+
+    /** The datagram is the first from m2 to m1, with a key of 32 times the digit 1. */
+    @Test
+    void authenticatesDatagram() throws IOException {
+        byte[] datagram = Base64.getMimeDecoder().decode(Files.readAllBytes(release.resolve("datagram.txt")));
+        KeyRing keys = KeyRing.of(new ClusterKey("1".repeat(32).getBytes(StandardCharsets.US_ASCII)));
+
+        assertThat(new DatagramSecurity(keys, "m1", 1, new SecureRandom())
+                        .decrypt(datagram, datagram.length, Optional.of(InetAddress.getLoopbackAddress()), 0))
+                .isEqualTo(new DecryptResult.UnknownSession("m2"));
+    }
+}
