@@ -6,6 +6,7 @@ results      aggregates the trials under full load and the overhead measurements
 targets      evaluates the performance targets
 tables       tables for results.json
 recovery     tables for the recovery benchmark (recovery*.json)
-experiments  tables for `make losses`, `make demo-runs`, `make apps` and the comparison of two builds
+experiments  tables for `make losses`, `make demo-runs`, `make apps`, `make sizes` and the comparisons
+figures      single values that the documents quote
 charts       SVG charts, drawn with gnuplot
 """

@@ -1,10 +1,12 @@
 """Draws the SVG charts of docs/benchmarks.md with gnuplot."""
+import hashlib
 import subprocess
 import sys
 from statistics import median
 
-from .formatting import compact, seconds
+from .formatting import compact, confidence_interval, inodes, seconds
 from .labels import PHASE_COLORS, TOOL_COLORS
+from .recovery import SMALL_CLUSTER
 from .results import WORKLOADS
 
 # Makes text and lines light if the viewer uses a dark color scheme.
@@ -13,10 +15,10 @@ DARK_MODE_STYLE = """<style>@media (prefers-color-scheme: dark) {
 """
 
 
-def draw(file, title, height, commands, data):
-    """Runs gnuplot and writes the chart to a file. `data` maps the name of each gnuplot data block to its lines."""
+def script(title, height, commands, data):
+    """Returns a gnuplot script. `data` maps the name of each gnuplot data block to its lines."""
     blocks = "".join(f"${name} << EOD\n" + "\n".join(rows) + "\nEOD\n" for name, rows in data.items())
-    script = f"""{blocks}
+    return f"""{blocks}
 set terminal svg size 860,{height} font "system-ui,12" noenhanced
 set title "{title}" offset 0,1
 set border 0
@@ -25,15 +27,56 @@ set grid xtics lc rgb "#b0b8c0"
 set style fill solid noborder
 {commands}
 """
+
+
+def fingerprint(text):
+    """Identifies a script within its chart. The rest of the file depends on the version of gnuplot."""
+    return f"<!-- script {hashlib.sha256(text.encode()).hexdigest()} -->\n"
+
+
+def is_current(file, text):
+    return file.exists() and fingerprint(text) in file.read_text()
+
+
+def draw(file, text):
+    """Runs a gnuplot script and writes the chart to a file."""
     try:
-        svg = subprocess.run(["gnuplot"], input=script, stdout=subprocess.PIPE, text=True, check=True).stdout
+        svg = subprocess.run(["gnuplot"], input=text, stdout=subprocess.PIPE, text=True, check=True).stdout
     except FileNotFoundError:
         sys.exit("bench-report: gnuplot is not installed; run `apt-get install gnuplot-nox` or use --no-charts")
-    file.write_text(svg.replace('<g id="gnuplot_canvas">', DARK_MODE_STYLE + '<g id="gnuplot_canvas">', 1))
+    canvas = '<g id="gnuplot_canvas">'
+    file.write_text(svg.replace(canvas, fingerprint(text) + DARK_MODE_STYLE + canvas, 1))
 
 
-def stall_chart(file, all_series):
-    """Draws the metadata and data stalls of each tool, grouped by case and size. Writes no file without data."""
+def scaling_chart(all_series):
+    """Returns the script for the slowest operation after a host loss by number of files, or None without data."""
+    points, sizes = {}, set()
+    for series in all_series:
+        if (series.data_set, series.case, series.size[1:]) == ("current", "host-loss", SMALL_CLUSTER[1:]):
+            times = (median(series.slowest), *confidence_interval(series.slowest))
+            points.setdefault(series.tool, []).append(f"{series.size[0]} " + " ".join(str(ms / 1000) for ms in times))
+            sizes.add(series.size[0])
+    if not points:
+        return None
+    styles = [f'lw 2 pt 7 lc rgb "{TOOL_COLORS[tool]}" title "{tool}"' for tool in points]
+    data = {f"tool{i}": rows for i, rows in enumerate(points.values())}
+    # The tools are drawn slightly apart, so that equal values do not hide each other.
+    plots = [f"$tool{i} using ($1 * {1 + 0.06 * i}):2:3:4 with yerrorlines {style}" for i, style in enumerate(styles)]
+    commands = f"""set logscale xy
+set grid xtics ytics
+set key top left Left reverse
+set xlabel "files, each with one chunk in two copies"
+set xrange [{min(sizes) / 1.5}:{max(sizes) * 1.5}]
+set yrange [0.5:*]
+set xtics ({", ".join(f'"{inodes(size)}" {size}' for size in sorted(sizes))}) font ",11"
+set ytics ({", ".join(f'"{time} s" {time}' for time in (1, 3, 10, 30, 100, 300))})
+plot {", ".join(plots)}"""
+    title = "Longest application stall after the loss of the master's host\\nmedian and confidence interval"
+    return script(title, 440, commands, data)
+
+
+def stall_chart(all_series):
+    """Returns the script for the stalls of each tool, grouped by case and size, or None without data."""
     tics, labels, group, y = [], [], None, 0
     # A bar is "x y xlow xhigh ylow yhigh [color]"; the marker for the worst value is the vector "x y dx dy".
     data = {"bars": [], "worst": [], "undetected": []}
@@ -57,7 +100,7 @@ def stall_chart(file, all_series):
         labels.append(f'set label "{text}" at graph 1.01, first {y + 0.5}')
         y += 1
     if not y:
-        return
+        return None
     plots = [
         "$bars using 1:2:3:4:5:6:7 with boxxyerror lc rgb variable notitle",
         "$worst with vectors nohead lt -1 lw 1.5 notitle",
@@ -73,11 +116,11 @@ set xtics ("0.1 s" 0.1, "1 s" 1, "10 s" 10, "100 s" 100)
 set ytics ({", ".join(tics)})
 {chr(10).join(labels)}
 plot {", ".join(plot for plot, rows in zip(plots, data.values()) if rows)}"""
-    draw(file, title, 90 + 22 * y, commands, data)
+    return script(title, 90 + 22 * y, commands, data)
 
 
-def takeover_chart(file, all_series):
-    """Draws the phases of mfsha's takeovers. Writes no file without data.
+def takeover_chart(all_series):
+    """Returns the script for the phases of mfsha's takeovers, or None without data.
 
     The bars begin at the start of the takeover. The time before it (the phase "notice") appears only in the label,
     because its order of magnitude differs between cases.
@@ -94,7 +137,7 @@ def takeover_chart(file, all_series):
         tics.append(f'"{series.labels[0]}, {series.labels[1]} (starts after {start})" {y}')
         labels.append(f'set label "{compact(x)}" at {x}, {y} offset 0.5,0')
     if not shown:
-        return
+        return None
     data = {f"phase{i}": rows for i, rows in enumerate(bars.values())}
     styles = [f'lc rgb "{PHASE_COLORS.get(name, "#6e7781")}" title "{name}"' for name in bars]
     commands = f"""set lmargin 44
@@ -107,4 +150,4 @@ set ytics ({", ".join(tics)})
 {chr(10).join(labels)}
 plot {", ".join(f"${name} with boxxyerror {style}" for name, style in zip(data, styles))}"""
     title = "Phases of an mfsha takeover: milliseconds since its start (medians)"
-    draw(file, title, 90 + 26 * len(shown), commands, data)
+    return script(title, 90 + 26 * len(shown), commands, data)

@@ -1,10 +1,12 @@
-"""Generates the tables for `make losses`, `demo-runs`, `apps`, `containers-bench`, and `bench` with --compare-with."""
+"""Generates the tables for `make losses`, `demo-runs`, `apps`, `sizes`, `containers-bench` and `bench --compare-with`."""
 import json
-from statistics import median
+from statistics import linear_regression, median
 
-from .formatting import compact, median_and_worst, rounded, table
+from .formatting import compact, duration, estimate, inodes, rounded, table
 from .labels import NOT_MEASURED
 from .results import error_count
+
+EXTRAPOLATED_FILES = 100_000_000
 
 # Maps the keys of a step in summary.json to column headers.
 STEP_COLUMNS = {
@@ -23,12 +25,13 @@ STEP_COLUMNS = {
 }
 
 
-def steps_table(summary):
-    """Returns a table with one row per step of a summary.json. Columns without any value are omitted."""
-    if not summary:
+def steps_table(summaries):
+    """Returns a table with one row per step of each summary.json. Columns without any value are omitted."""
+    steps = [step for summary in summaries for step in summary["steps"].items()]
+    if not steps:
         return NOT_MEASURED
 
-    for values in summary["steps"].values():
+    for _, values in steps:
         if "io_errors" in values:
             values["errors"] = error_count(values)
 
@@ -37,12 +40,12 @@ def steps_table(summary):
             return f"{value:,}"
         return " / ".join(compact(value[name]) for name in ("median", "p95", "worst") if name in value)
 
-    keys = [key for key in STEP_COLUMNS if any(key in values for values in summary["steps"].values())]
+    keys = [key for key in STEP_COLUMNS if any(key in values for _, values in steps)]
     rows = [
         [step, *(format_value(values[key]) if key in values else "-" for key in keys)]
-        for step, values in summary["steps"].items()
+        for step, values in steps
     ]
-    violations = "".join(f"- {violation}\n" for violation in summary.get("broken", []))
+    violations = "".join(f"- {violation}\n" for summary in summaries for violation in summary.get("broken", []))
     return table(["step", *(STEP_COLUMNS[key] for key in keys)], rows) + (violations and "\n" + violations)
 
 
@@ -67,7 +70,7 @@ def appends_table(files):
                 total("lines_torn", "lines_duplicated", "lines_corrupt"),
                 total("holes"),
                 sum(sum(record.get("errors_by_errno", {}).values()) for record in group),
-                median_and_worst([record["worst_operation_ms"] for record in group if "worst_operation_ms" in record]),
+                duration([record["worst_operation_ms"] for record in group if "worst_operation_ms" in record]),
             ])
     headers = ["MooseFS", "SYNCHRONOUS", "event", "count", "lines acknowledged", "lost", "damaged", "holes", "errors"]
     return table(headers + ["slowest append"], rows) or NOT_MEASURED
@@ -93,10 +96,10 @@ def comparison_table(raw):
                 pairs = [[[agent_cpu(load)] for load in pair] for pair in loads]
             ratios = [median(new / max(old, 1) for old, new in zip(*pair)) for pair in pairs]
             builds = [rounded(median(median(pair[build]) for pair in pairs)) for build in (0, 1)]
-            ratio = f"{rounded(median(ratios), 2)} ({rounded(min(ratios), 2)} to {rounded(max(ratios), 2)})"
+            ratio = estimate(ratios, lambda value: rounded(value, 2))
             rows.append(["on" if synchronous else "off", metric, len(runs), *builds, ratio])
     builds = [f"commit {raw['about']['baseline commit']}", f"build {raw['about']['mfsha build']}"]
-    return table(["SYNCHRONOUS", "metric", "runs", *builds, "ratio: median (range)"], rows)
+    return table(["SYNCHRONOUS", "metric", "runs", *builds, "ratio"], rows)
 
 
 def containers_table(raw):
@@ -114,10 +117,24 @@ def containers_table(raw):
             for figure in figures:
                 times = [trial[figure] for trial in trials]
                 ratio = median(times) / median(trial[figure] for trial in platforms["hosts"])
-                row += [f"{rounded(median(times))} ({rounded(min(times))} to {rounded(max(times))})", rounded(ratio, 2)]
+                row += [estimate(times, rounded), rounded(ratio, 2)]
             rows.append(row)
     headers = [header for name in figures.values() for header in (f"{name}, ms", "ratio")]
     return table(["fault", "platform", "runs", *headers], rows)
+
+
+def sizes_table(raw):
+    """Returns a table of each measurement by number of files, with a least-squares line through all runs extrapolated."""
+    sizes = sorted({run["files"] for run in raw["runs"]})
+    groups = [[run["measured"] for run in raw["runs"] if run["files"] == size] for size in sizes]
+    rows = [["runs", *map(len, groups), "-"]]
+    for name in groups[0][0]:
+        extrapolated = "-"
+        if len(sizes) > 1:
+            slope, intercept = linear_regression(*zip(*((run["files"], run["measured"][name]) for run in raw["runs"])))
+            extrapolated = compact(max(0, intercept + slope * EXTRAPOLATED_FILES))
+        rows.append([name, *(estimate([run[name] for run in group], compact) for group in groups), extrapolated])
+    return table(["files", *map(inodes, sizes), f"{inodes(EXTRAPOLATED_FILES)} (extrapolated)"], rows)
 
 
 def agent_cpu(load):

@@ -1,4 +1,5 @@
 """Formats numbers and Markdown tables."""
+from math import comb
 from statistics import median
 
 
@@ -17,18 +18,38 @@ def compact(number):
     return rounded(number, 1 if number < 10 else 0).replace(",", "")
 
 
-def median_and_worst(ms, ended=True):
-    """Formats a list of milliseconds as seconds. If `ended` is false, the worst value is marked as a lower bound."""
-    if not ms:
-        return "-"
-    worst = ("" if ended else "> ") + seconds(max(ms))
-    return worst if len(ms) == 1 else f"{seconds(median(ms))} / {worst}"
+def confidence_interval(values):
+    """Returns the narrowest pair of order statistics that contains the true median with a probability of at least 90 %.
+
+    The number of values below the true median is binomially distributed, whatever their distribution (the sign test).
+    Five values are necessary; for fewer, the result is their range, which has a lower probability.
+    """
+    ordered, omitted = sorted(values), 0
+    while 2 * sum(comb(len(ordered), below) for below in range(omitted + 2)) <= 0.1 * 2 ** len(ordered):
+        omitted += 1
+    return ordered[omitted], ordered[-1 - omitted]
+
+
+def estimate(values, show, unit=""):
+    """Formats one value per run as the median and its confidence interval. `show` formats a number."""
+    if len(values) < 2:
+        return show(values[0]) + unit if values else "-"
+    low, high = map(show, confidence_interval(values))
+    return f"{show(median(values))}{unit} ({'range ' if len(values) < 5 else ''}{low} to {high})"
+
+
+def duration(ms, ended=True):
+    """Formats one time per run as an estimate in seconds. Adds the worst time if the interval does not show it.
+
+    If `ended` is false, the worst time is only a lower bound.
+    """
+    is_shown = not ms or ended and max(ms) == confidence_interval(ms)[1]
+    return estimate(ms, seconds) + ("" if is_shown else f", worst {'' if ended else '> '}{seconds(max(ms))}")
 
 
 def percentage(values):
-    """Formats one percentage per run as the median, the range and the number of runs."""
-    runs = "1 run" if len(values) == 1 else f"{min(values):.1f} to {max(values):.1f}, {len(values)} runs"
-    return f"{median(values):.1f} % ({runs})"
+    """Formats one percentage per run as an estimate, with the number of runs."""
+    return estimate(values, lambda value: rounded(value, 1), " %") + f", {len(values)} run{'s' * (len(values) > 1)}"
 
 
 def inodes(count):

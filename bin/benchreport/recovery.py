@@ -2,7 +2,7 @@
 from collections import Counter
 from statistics import median
 
-from .formatting import compact, inodes, median_and_worst, rounded, seconds, table
+from .formatting import compact, duration, inodes, rounded, seconds, table
 from .labels import CASES, NOT_MEASURED, TOOL_COLORS, setting_label, target_label
 from .results import medians
 
@@ -37,6 +37,9 @@ class RecoverySeries:
     def registration_ms(self):
         """Returns, for each trial, the time from when the master listened until the last copy was registered."""
         return [trial["registered_ms"] - trial["listening_ms"] for trial in self.trials if "listening_ms" in trial]
+
+    def million_copies_per_second(self):
+        return CHUNK_COPIES * self.size[0] / median(self.registration_ms()) / 1000
 
 
 def group_trials(data_sets):
@@ -77,7 +80,7 @@ def latency_table(all_series):
         ratio = median(series.slowest) / baseline if baseline else None
         rows.append([
             *series.labels,
-            median_and_worst(series.slowest, series.recovered),
+            duration(series.slowest, series.recovered),
             *(seconds(ms) for ms in medians(series.values("slowest_ms")).values()),
             rounded(ratio, 2) if ratio else "-",
             evaluate_target(series, ratio),
@@ -99,7 +102,7 @@ def details_table(all_series):
     rows = [
         [
             *series.labels,
-            *(median_and_worst(series.values(name)) for name in times),
+            *(duration(series.values(name)) for name in times),
             f"{sum(series.values('operations')):,}",
             ", ".join(f"{count} {name}" for name, count in series.errors.items()) or 0,
             sum(series.values("unfinished")),
@@ -117,10 +120,10 @@ def registration_table(all_series):
         durations = series.registration_ms() if series.case == "host-loss" else []
         if durations and series.size[0] >= MIN_FILES_FOR_RATE:
             replies = series.values("median_master_reply_us")
-            rate = CHUNK_COPIES * series.size[0] / median(durations) / 1000
+            rate = series.million_copies_per_second()
             rows.append([
                 *series.labels,
-                median_and_worst(durations),
+                duration(durations),
                 compact(median(replies) / 1000) if replies else "-",
                 rounded(rate, 2),
                 rounded(EXTRAPOLATED_MILLION_COPIES / rate),

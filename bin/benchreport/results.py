@@ -1,7 +1,7 @@
 """Aggregates results.json, which holds the trials under full load and the overhead measurements."""
 from statistics import median
 
-from .formatting import inodes, median_and_worst
+from .formatting import duration, inodes
 from .labels import CASES, NO_REPLICA, NOT_DETECTED, TOOL_COLORS
 
 # The two applications of a trial under full load.
@@ -40,9 +40,15 @@ class Series:
         """Returns the stall of a workload in each run, in milliseconds."""
         return [run[workload + "_stall"]["millis"] for run in self.runs]
 
+    def stall_ratios(self, workload, other):
+        """Returns the ratio of this tool's stall to the other's for each run that has measured both."""
+        others = dict(zip((run["run"] for run in other.runs), other.stalls(workload)))
+        stalls = zip((run["run"] for run in self.runs), self.stalls(workload))
+        return [ms / max(1, others[run]) for run, ms in stalls if run in others]
+
     def format_stall(self, workload):
         ended = all(run[workload + "_stall"]["ended"] for run in self.runs)
-        return self.undetected_label if self.undetected else median_and_worst(self.stalls(workload), ended)
+        return self.undetected_label if self.undetected else duration(self.stalls(workload), ended)
 
     def sum(self, name):
         return sum(run[name] for run in self.runs)

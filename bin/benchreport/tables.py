@@ -1,7 +1,7 @@
 """Generates the tables for results.json. Each is yielded as (name of its marker in docs/benchmarks.md, Markdown)."""
 from statistics import median
 
-from .formatting import compact, inodes, median_and_worst, percentage, rounded, table
+from .formatting import compact, duration, estimate, inodes, percentage, rounded, table
 from .labels import CASES, NO_REPLICA, NOT_DETECTED, outcome_label, replica_label, setting_label, target_label
 from .results import WORKLOADS, error_count, medians
 from .targets import shortcomings, targets
@@ -36,15 +36,15 @@ def fault_tables(results):
     for series in all_series:
         mfsha = results.series.get((series.size, series.case, "mfsha"))
         if mfsha and series is not mfsha and not mfsha.undetected:
-            ratios = [median(series.stalls(load)) / max(1, median(mfsha.stalls(load))) for load in WORKLOADS]
-            rows.append(series.labels + [NOT_DETECTED if series.undetected else compact(ratio) for ratio in ratios])
+            ratios = [estimate(series.stall_ratios(load, mfsha), compact) for load in WORKLOADS]
+            rows.append(series.labels + [NOT_DETECTED if series.undetected else ratio for ratio in ratios])
     yield "ratios", table(["case", "inodes", "tool", "metadata stall ratio", "data stall ratio"], rows)
 
     rows = []
     for series in all_series:
         slowest = [] if series.undetected else [run["worst_operation_ms"] for run in series.runs]
         stalls = [series.format_stall(workload) for workload in WORKLOADS]
-        times = [median_and_worst(slowest), median_and_worst(series.listening)]
+        times = [duration(slowest), duration(series.listening)]
         rows.append([*series.labels, len(series.runs), *stalls, *times])
     headers = ["case", "inodes", "tool", "runs", "metadata stall", "data stall", "slowest operation", "takeover"]
     yield "stalls", table(headers, rows)
@@ -75,10 +75,10 @@ def throughput_tables(results):
             if relative:
                 # m1 is the leader throughout, because no takeover happens during this measurement.
                 micros = [load["cpu_milli"].get("m1 mfsmaster", 0) * 1000 / rates[run] for run, load in loads.items()]
-                values = [rounded(median(rates.values())), percentage(relative), rounded(median(micros))]
+                values = [rounded(median(rates.values())), percentage(relative), estimate(micros, rounded)]
                 throughput.append([threads, replica_label(replica), *values])
         if results.lags(threads, "writes"):
-            typical = [compact(median(results.lags(threads, name))) for name in ("median_ms", "p99_ms")]
+            typical = [estimate(results.lags(threads, name), compact) for name in ("median_ms", "p99_ms")]
             writes = f"{sum(results.lags(threads, 'writes')):,}"
             lags.append([threads, *typical, compact(max(results.lags(threads, "worst_ms"))), writes])
     headers = ["threads", "replica", "operations/s", "relative to no replica", "mfsmaster CPU µs per operation"]
@@ -100,12 +100,13 @@ def throughput_tables(results):
 def resource_tables(results):
     """Yields the CPU and memory use of each process."""
     loads = {threads: results.loads("mfsha", threads).values() for threads in (0, 1, 4)}
-    cpu = [medians(load["cpu_milli"] for load in runs) for runs in loads.values()]
+    cpu = [[load["cpu_milli"] for load in runs] for runs in loads.values()]
     memory = medians(load["resident_kib"] for load in loads[1])
     rows = []
-    for process in dict.fromkeys(process for usage in cpu for process in usage):
+    for process in dict.fromkeys(process for runs in cpu for usage in runs for process in usage):
         row = [process, rounded(memory[process] / 1024) if process in memory else "-"]
-        rows.append(row + [rounded(usage[process] / 10, 1) if process in usage else "-" for usage in cpu])
+        percents = [[usage[process] / 10 for usage in runs if process in usage] for runs in cpu]
+        rows.append(row + [estimate(values, compact) for values in percents])
     headers = ["host and process", "memory, MiB", "CPU %, idle", "CPU %, 1 thread", "CPU %, 4 threads"]
     yield "use", table(headers, rows)
 

@@ -1,7 +1,7 @@
 """Evaluates mfsha's performance targets against results.json."""
 from statistics import median
 
-from .formatting import compact, inodes, percentage, seconds
+from .formatting import compact, estimate, inodes, percentage, seconds
 from .results import WORKLOADS, medians
 
 
@@ -15,9 +15,9 @@ def targets(results):
         pair = [results.series.get((size, "host-loss", tool)) for tool in ("how-to", "mfsha")]
 
         def stall_ratio():
-            how_to, mfsha = (median(series.stalls("metadata")) for series in pair)
-            measured = f"{compact(how_to / mfsha)} times ({seconds(mfsha)} s instead of {seconds(how_to)} s)"
-            return measured, how_to / mfsha >= factor
+            ratios = pair[0].stall_ratios("metadata", pair[1])
+            how_to, mfsha = (seconds(median(series.stalls("metadata"))) for series in pair)
+            return f"{estimate(ratios, compact, ' times')}: {mfsha} s instead of {how_to} s", median(ratios) >= factor
 
         description = (
             f"metadata stall after a host loss with {inodes(size)} inodes:"
@@ -51,7 +51,7 @@ def targets(results):
         description = f"metadata throughput with mfsha, {label}: at least 97 % of that without mfsha"
         yield target(description, [relative], lambda: (percentage(relative), median(relative) >= 97))
 
-    for threads, label, minimum in ((1, "one thread", 70), (16, "sixteen threads", 80)):
+    for threads, label, minimum in ((1, "one thread", 70), (16, "sixteen threads", 90)):
         relative = results.relative_throughput("mfsha-synchronous", threads, "mfsha-asynchronous")
         description = (
             f"metadata throughput with synchronous replication, {label}:"

@@ -3,7 +3,6 @@ package org.mfsha.lab.bench;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -81,7 +80,7 @@ public final class Bench extends Experiment {
             split = ",",
             paramLabel = "FILES[/CHUNKSERVERS[/MOUNTS]]",
             description =
-                    "clusters of the recovery benchmark (default: 20000, 10000000, 10000000/50, 10000000/4/100 and the"
+                    "clusters of the recovery benchmark (default: 20000, 1000000, 10000000, 10000000/16, 10000000/4/50 and the"
                             + " largest that fits into memory)")
     private List<Size> sizes = List.of();
 
@@ -428,11 +427,7 @@ public final class Bench extends Experiment {
         LabSpec stock = clusterSpec(trial).asBare().withHosts(1, 0, 2, 2);
         LabSpec withMetalogger =
                 clusterSpec(trial).asBare().withHosts(1, 0, 2, 2).withMetaloggers(1);
-        // mfsha sets this mode for its own mfsmaster. With the default, 0, the baselines would not be comparable.
-        Lab.Preparation setSaveMode = lab -> {
-            Path configuration = lab.host(SystemUnderTest.FIRST_LEADER).etc("mfsmaster.cfg");
-            Files.writeString(configuration, "CHANGELOG_SAVE_MODE = 1\n", StandardOpenOption.APPEND);
-        };
+        Lab.Preparation setSaveMode = lab -> ScriptedSystem.setSaveMode(lab.host(SystemUnderTest.FIRST_LEADER));
         try (LabCleanup standalone = guard(Lab.up(stock, setSaveMode), trial + "-" + OverheadTrial.NO_REPLICA);
                 LabCleanup metalogger =
                         guard(Lab.up(withMetalogger, setSaveMode), trial + "-" + OverheadTrial.METALOGGER);

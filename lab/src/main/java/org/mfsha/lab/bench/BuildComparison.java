@@ -21,7 +21,7 @@ import org.mfsha.lab.experiment.Footprint;
 record BuildComparison(Lab baseline, Lab current, boolean synchronous) {
     private static final List<Integer> THREADS = List.of(1, 16);
     private static final long SETTLE_SECONDS = 5;
-    private static final long IDLE_SECONDS = 10;
+    private static final long IDLE_SECONDS = 60;
 
     /** Returns an entry for {@code comparison.json}: for each build, its loads followed by an idle period (0 threads). */
     Map<String, Object> run() throws IOException, InterruptedException, TimeoutException {

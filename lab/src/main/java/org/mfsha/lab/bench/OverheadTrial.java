@@ -19,7 +19,6 @@ import org.mfsha.lab.LabException;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.experiment.Footprint;
-import org.mfsha.lab.experiment.Percentiles;
 import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.HostProcess;
 
@@ -53,7 +52,7 @@ record OverheadTrial(Map<String, Lab> clusters, List<Integer> threads) {
     private static final int TURNS = 15;
     private static final long WARM_UP_MILLIS = 200;
     private static final long MEASURED_MILLIS = 600;
-    private static final long IDLE_MILLIS = 8000;
+    private static final long IDLE_MILLIS = 60_000;
     private static final long LAG_MILLIS = 5000;
     private static final long SETTLE_MILLIS = 1000;
 
@@ -200,7 +199,7 @@ record OverheadTrial(Map<String, Lab> clusters, List<Integer> threads) {
         private final int threads;
         private final Path mount;
         private final List<Double> rates = new ArrayList<>();
-        private final Map<String, List<Long>> millicores = new LinkedHashMap<>();
+        private final Map<String, Long> millicores = new LinkedHashMap<>();
         private Map<String, Long> residentKib = Map.of();
 
         ClusterMeasurement(Lab lab, int threads) throws IOException, InterruptedException {
@@ -220,18 +219,15 @@ record OverheadTrial(Map<String, Lab> clusters, List<Integer> threads) {
                 long completed = load.completed() - completedBefore;
                 rates.add((double) Math.round(completed * 1e9 / (System.nanoTime() - startNanos)));
                 Footprint after = Footprint.of(lab);
-                after.millicoresSince(before)
-                        .forEach((name, usage) -> millicores
-                                .computeIfAbsent(name, _ -> new ArrayList<>())
-                                .add(usage));
+                after.millicoresSince(before).forEach((name, usage) -> millicores.merge(name, usage, Long::sum));
                 residentKib = after.residentKib();
             }
         }
 
         Map<String, Object> result() {
+            // The kernel reports CPU time in ticks of 10 ms, so only the sum of all turns resolves the use of an agent.
             Map<String, Long> usage = new LinkedHashMap<>();
-            millicores.forEach((name, values) ->
-                    usage.put(name, Math.round(Percentiles.of(values).median())));
+            millicores.forEach((name, sum) -> usage.put(name, Math.round((double) sum / TURNS)));
             return loadResult(threads, rates, usage, residentKib);
         }
     }

@@ -36,19 +36,7 @@ record Plan(
         /** mfsha with ucarp as its external failover manager. */
         MFSHA_UCARP,
         /** mfsha with its built-in election. */
-        MFSHA;
-
-        /**
-         * Returns whether the tool is designed to detect the fault. ucarp alone monitors only hosts, and keepalived's
-         * usual check only tests that a process exists. Undetected faults are measured too, but only once.
-         */
-        boolean detects(Case fault) {
-            return switch (this) {
-                case HOW_TO -> fault == Case.HOST_LOSS || fault == Case.HANDOVER;
-                case KEEPALIVED -> fault != Case.MASTER_HUNG;
-                case MFSHA_UCARP, MFSHA -> true;
-            };
-        }
+        MFSHA
     }
 
     /** The fault that a trial injects on the leader. */
@@ -103,8 +91,7 @@ record Plan(
     }
 
     /**
-     * Returns all trials in execution order. The tools alternate, and each run starts with a different tool. A fault
-     * that a tool cannot detect is injected only in the first run.
+     * Returns all trials in execution order. The tools alternate, and each run starts with a different tool.
      */
     List<Trial> trials() {
         List<Trial> trials = new ArrayList<>();
@@ -114,9 +101,7 @@ record Plan(
             for (long size : sizes) {
                 for (Case fault : cases) {
                     for (Tool tool : order) {
-                        if (run == 1 || tool.detects(fault)) {
-                            trials.add(new Trial(run, tool, fault, size));
-                        }
+                        trials.add(new Trial(run, tool, fault, size));
                     }
                 }
             }

@@ -12,17 +12,18 @@ import org.mfsha.lab.bench.Plan.Trial;
  * Selects the trials of the recovery benchmark. An empty list selects the default.
  *
  * @param runs the number of trials for each combination of size, tool and fault
- * @param tools default: mfsha at every size, and the scripted ucarp and keepalived setups at {@link #PRODUCTION}
- * @param cases default: host loss, switchover and process kill. Faults that a tool cannot detect are skipped
- * @param sizes default: see {@link #defaultSizes}. If both sizes and tools are given, every tool runs at every size
+ * @param tools default: mfsha, and the scripted ucarp and keepalived setups
+ * @param cases default: host loss; for mfsha also switchover and process kill
+ * @param sizes default: see {@link #defaultSizes}. Unless both sizes and tools are given, only mfsha runs with more chunkservers or mounts than {@link #SMALL} has
  * @param memoryMebibytes the machine's total memory, which limits the default sizes
  */
 record RecoveryPlan(int runs, List<Tool> tools, List<Case> cases, List<Size> sizes, long memoryMebibytes) {
     static final Size SMALL = Size.parse("20000");
+    static final Size MEDIUM = Size.parse("1000000");
     static final Size PRODUCTION = Size.parse("10000000");
 
-    private static final int MANY_CHUNKSERVERS = 50;
-    private static final int MANY_MOUNTS = 100;
+    private static final int MANY_CHUNKSERVERS = 16;
+    private static final int MANY_MOUNTS = 50;
     private static final long FILES_STEP = 5_000_000;
 
     /**
@@ -54,7 +55,7 @@ record RecoveryPlan(int runs, List<Tool> tools, List<Case> cases, List<Size> siz
     }
 
     /**
-     * Returns 20,000 files, 10 million, 10 million with 50 chunkservers, 10 million with 100 mounts, and the largest multiple of
+     * Returns 20,000 files, 1 million, 10 million, 10 million with 16 chunkservers, 10 million with 50 mounts, and the largest multiple of
      * five million. Sizes that do not fit into memory are omitted.
      */
     List<Size> defaultSizes() {
@@ -64,6 +65,7 @@ record RecoveryPlan(int runs, List<Tool> tools, List<Case> cases, List<Size> siz
         }
         return List.of(
                         SMALL,
+                        MEDIUM,
                         PRODUCTION,
                         new Size(PRODUCTION.files(), MANY_CHUNKSERVERS, PRODUCTION.mounts()),
                         new Size(PRODUCTION.files(), PRODUCTION.chunkservers(), MANY_MOUNTS),
@@ -85,16 +87,17 @@ record RecoveryPlan(int runs, List<Tool> tools, List<Case> cases, List<Size> siz
     /** Returns the trials in execution order. Trials that can share a cluster are adjacent, and their faults alternate. */
     List<Trial> trials() {
         boolean everyCombination = !tools.isEmpty() && !sizes.isEmpty();
-        List<Case> faults = cases.isEmpty() ? List.of(Case.HOST_LOSS, Case.HANDOVER, Case.MASTER_KILLED) : cases;
+
         List<Trial> trials = new ArrayList<>();
         for (Tool tool : tools.isEmpty() ? List.of(Tool.MFSHA, Tool.HOW_TO, Tool.KEEPALIVED) : tools) {
             for (Size size : sizes.isEmpty() ? defaultSizes() : sizes) {
-                if (tool != Tool.MFSHA && !size.equals(PRODUCTION) && !everyCombination) {
+                boolean isLarger = size.chunkservers() > SMALL.chunkservers() || size.mounts() > SMALL.mounts();
+                if (tool != Tool.MFSHA && isLarger && !everyCombination) {
                     continue;
                 }
                 for (int run = 1; run <= runs; run++) {
-                    for (Case fault : faults) {
-                        if (fault != Case.COSTS && tool.detects(fault)) {
+                    for (Case fault : faultsFor(tool)) {
+                        if (fault != Case.COSTS) {
                             trials.add(new Trial(run, tool, fault, size.files(), size.chunkservers(), size.mounts()));
                         }
                     }
@@ -102,5 +105,14 @@ record RecoveryPlan(int runs, List<Tool> tools, List<Case> cases, List<Size> siz
             }
         }
         return trials;
+    }
+
+    private List<Case> faultsFor(Tool tool) {
+        if (!cases.isEmpty()) {
+            return cases;
+        }
+        return tool == Tool.MFSHA
+                ? List.of(Case.HOST_LOSS, Case.HANDOVER, Case.MASTER_KILLED)
+                : List.of(Case.HOST_LOSS);
     }
 }

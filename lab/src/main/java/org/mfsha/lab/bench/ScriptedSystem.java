@@ -5,6 +5,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -270,6 +271,7 @@ final class ScriptedSystem implements SystemUnderTest {
             Path file = Files.writeString(scriptDirectory(host).resolve(script), resource(script));
             Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
         }
+        setSaveMode(host);
         List<String> metalogger =
                 new ArrayList<>(List.of("DATA_PATH = " + host.var("mfs"), "MASTER_HOST = " + Lab.VIRTUAL_IP));
         Files.readAllLines(host.etc("mfsmaster.cfg")).stream()
@@ -301,5 +303,10 @@ final class ScriptedSystem implements SystemUnderTest {
             }
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }
+    }
+
+    /** Makes a stock mfsmaster write its changelog as mfsha's does. With the default mode, 0, it would not be comparable. */
+    static void setSaveMode(Host host) throws IOException {
+        Files.writeString(host.etc("mfsmaster.cfg"), "CHANGELOG_SAVE_MODE = 1\n", StandardOpenOption.APPEND);
     }
 }

@@ -7,11 +7,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.Lab;
@@ -29,8 +26,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Implements {@code make sizes}: measures memory, disk space and durations for several metadata sizes, and extrapolates
- * them to 100 million files.
+ * Implements {@code make sizes}: measures memory, disk space and durations for several metadata sizes. {@code make bench-publish} turns the results into the table of docs/reference/sizing.md.
  */
 @Command(
         name = "sizes",
@@ -39,8 +35,6 @@ import picocli.CommandLine.Option;
                 "Measures the memory, disk space and time needed for several metadata sizes. Needs root, and enough memory for three mfsmasters and four chunkservers at the largest size.")
 public final class Sizes extends Experiment {
     private static final Duration TIMEOUT = Duration.ofMinutes(15);
-    private static final double MILLION = 1e6;
-    private static final double EXTRAPOLATED_MILLIONS = 100;
     private static final double KIB = 1024;
 
     @Option(
@@ -51,8 +45,14 @@ public final class Sizes extends Experiment {
                     "numbers of files; each file has one chunk with two registered copies (default: ${DEFAULT-VALUE})")
     private List<Long> sizes;
 
-    /** The measured values by name, one value per size. */
-    private final Map<String, List<Double>> measured = new LinkedHashMap<>();
+    @Option(
+            names = "--runs",
+            defaultValue = "5",
+            description = "number of clusters of each size (default: ${DEFAULT-VALUE})")
+    private int runs;
+
+    /** The values of the current cluster, by the name of their row in the table. */
+    private final Map<String, Double> measured = new LinkedHashMap<>();
 
     /** Runs the measurement and exits. */
     public static void main(String[] arguments) {
@@ -61,43 +61,49 @@ public final class Sizes extends Experiment {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        for (long size : sizes) {
-            print("Measuring a cluster with %,d files.", size);
-            Optional<String> failure = withCluster(
-                    nextCluster().withHosts(2, 1, 4, 2).withFiles(size),
-                    _ -> {},
-                    output().resolve("logs").resolve(Long.toString(size)),
-                    this::measure);
-            if (failure.isPresent()) {
-                return 1;
+        Map<String, String> machineInfo = MachineInfo.describe(Path.of(System.getProperty("mfsha.root", "")));
+        List<Map<String, Object>> results = new ArrayList<>();
+        for (int run = 1; run <= runs; run++) {
+            for (long size : sizes) {
+                print("Run %d of %d with %,d files.", run, runs, size);
+                Path logs = output().resolve("logs").resolve(size + "-" + run);
+                if (withCluster(nextCluster().withHosts(2, 1, 4, 2).withFiles(size), _ -> {}, logs, this::measure)
+                        .isPresent()) {
+                    return 1;
+                }
+                results.add(Map.of("files", size, "measured", new LinkedHashMap<>(measured)));
+                writeJson(output().resolve("results.json"), Map.of("about", machineInfo, "runs", results));
             }
-            writeJson(output().resolve("results.json"), Map.of("files", sizes, "measured", measured));
         }
-        printTable();
         return 0;
     }
 
     private void addMeasurement(String name, double value) {
-        measured.computeIfAbsent(name, _ -> new ArrayList<>()).add(value);
+        measured.put(name, value);
+        print("  %s: %,.1f", name, value);
     }
 
     private void measure(Lab lab) throws IOException, InterruptedException, TimeoutException {
         String leader = lab.awaitLeader(0, TIMEOUT).node();
         String standby = lab.otherCandidate(leader);
         lab.awaitHot(standby, TIMEOUT);
-        addMeasurement("metadata.mfs, MiB", Files.size(lab.generatedMetadata()) / KIB / KIB);
+        addMeasurement("size of `metadata.mfs`, MiB", Files.size(lab.generatedMetadata()) / KIB / KIB);
         measureStandbyRestart(lab, standby);
         Footprint footprint = Footprint.of(lab);
-        addMeasurement("mfsmaster of the leader, MiB", footprint.residentKib().get(leader + " mfsmaster") / KIB);
-        addMeasurement("mfsmaster of a standby, MiB", footprint.residentKib().get(standby + " mfsmaster") / KIB);
-        addMeasurement("agent of the leader, MiB", footprint.residentKib().get(leader + " agent") / KIB);
-        addMeasurement("agent of a standby, MiB", footprint.residentKib().get(standby + " agent") / KIB);
+        addMeasurement(
+                "memory of the leader's mfsmaster, MiB", footprint.residentKib().get(leader + " mfsmaster") / KIB);
+        addMeasurement(
+                "memory of a standby's mfsmaster, MiB", footprint.residentKib().get(standby + " mfsmaster") / KIB);
+        addMeasurement(
+                "memory of the leader's agent, MiB", footprint.residentKib().get(leader + " agent") / KIB);
+        addMeasurement(
+                "memory of a standby's agent, MiB", footprint.residentKib().get(standby + " agent") / KIB);
         long startNanos = System.nanoTime();
         try (Workload workload = new Workload(lab.mount("client1"), lab.mount("client2"), "sizes", 1)) {
             workload.awaitProgress(startNanos, 500, TIMEOUT);
             measureVerification(lab, standby, workload);
-            addMeasurement("disk of the leader, MiB", diskUsageMebibytes(lab.host(leader)));
-            addMeasurement("disk of a standby, MiB", diskUsageMebibytes(lab.host(standby)));
+            addMeasurement("disk usage on the leader, MiB", diskUsageMebibytes(lab.host(leader)));
+            addMeasurement("disk usage on a standby, MiB", diskUsageMebibytes(lab.host(standby)));
             measureTakeover(lab, leader, standby, workload);
         }
     }
@@ -116,7 +122,7 @@ public final class Sizes extends Experiment {
         long startNanos = System.nanoTime();
         lab.start(standby);
         lab.awaitHot(standby, TIMEOUT);
-        addMeasurement("until a restarted standby is hot, s", secondsSince(startNanos));
+        addMeasurement("time until a restarted standby is hot, s", secondsSince(startNanos));
     }
 
     /**
@@ -140,12 +146,13 @@ public final class Sizes extends Experiment {
                 outputFile);
         Await.until("the verification", TIMEOUT, () -> HostProcess.read(pid).isEmpty());
         print("  %s", Files.readString(outputFile).strip());
-        addMeasurement("a verification, s", secondsSince(startNanos));
+        addMeasurement("duration of a verification, s", secondsSince(startNanos));
         addMeasurement(
-                "slowest operation meanwhile, ms",
+                "slowest operation during the verification, ms",
                 workload.metadataStats(startNanos, System.nanoTime()).slowestMillis());
         addMeasurement(
-                "saving the metadata, s", secondsUntilSaved(lab.host(lab.otherCandidate(standby)), requestedAtMillis));
+                "duration of the leader's background save, s",
+                secondsUntilSaved(lab.host(lab.otherCandidate(standby)), requestedAtMillis));
     }
 
     /** Returns the seconds from the given time until mfsmaster finished saving its latest checkpoint on the host. */
@@ -168,15 +175,16 @@ public final class Sizes extends Experiment {
         lab.powerOff(leader);
         lab.awaitLeader(epoch, TIMEOUT);
         long registered = RecoveryWait.awaitRegistration(lab, TIMEOUT).getLast().nanos();
-        addMeasurement("until all chunks are registered when the host is lost, s", (registered - fault) / 1e9);
+        addMeasurement("time from a host loss until all chunks are registered, s", (registered - fault) / 1e9);
         workload.awaitProgress(System.nanoTime(), 50, TIMEOUT);
         addMeasurement(
-                "clients without metadata when the host is lost, ms",
+                "metadata stall after a host loss, ms",
                 workload.metadataStats(fault, System.nanoTime()).stallMillis());
         TakeoverInfo takeover = Await.value(
                 "the takeover record", TIMEOUT, () -> lab.agent(standby).takeoverSince(epoch));
         addMeasurement(
-                "from the open gate to listening, ms", takeover.phaseMicros().get("open-gate-to-listening") / 1e3);
+                "time from opening the gate until mfsmaster listens, ms",
+                takeover.phaseMicros().get("open-gate-to-listening") / 1e3);
     }
 
     private static double secondsSince(long sinceNanos) {
@@ -186,37 +194,5 @@ public final class Sizes extends Experiment {
     private static double diskUsageMebibytes(Host host) throws IOException, InterruptedException {
         String used = Commands.run("du", "-sk", host.var("mfsha").toString());
         return Long.parseLong(used.replaceAll("\\s.*", "").strip()) / KIB;
-    }
-
-    /** Prints a table of the measurements and their linear extrapolation (least squares) to 100 million files. */
-    private void printTable() {
-        String headers =
-                sizes.stream().map(size -> formatMillions(size / MILLION)).collect(Collectors.joining(" | "));
-        print("%n| files (one chunk each) | %s | extrapolated: %s |", headers, formatMillions(EXTRAPOLATED_MILLIONS));
-        print("|---|%s", "---|".repeat(sizes.size() + 1));
-        measured.forEach((name, values) -> print(
-                "| %s | %s |",
-                name,
-                Stream.concat(values.stream(), Stream.of(extrapolate(values)))
-                        .map(value -> String.format(Locale.ROOT, value < 10 ? "%,.1f" : "%,.0f", value))
-                        .collect(Collectors.joining(" | "))));
-    }
-
-    private static String formatMillions(double count) {
-        return String.format(Locale.ROOT, "%.0f million", count);
-    }
-
-    private double extrapolate(List<Double> values) {
-        double meanSize =
-                sizes.stream().mapToDouble(size -> size / MILLION).average().orElseThrow();
-        double mean = values.stream().mapToDouble(Double::doubleValue).average().orElseThrow();
-        double numerator = 0;
-        double denominator = 0;
-        for (int i = 0; i < values.size(); i++) {
-            double distance = sizes.get(i) / MILLION - meanSize;
-            numerator += distance * (values.get(i) - mean);
-            denominator += distance * distance;
-        }
-        return mean + (denominator == 0 ? 0 : numerator / denominator * (EXTRAPOLATED_MILLIONS - meanSize));
     }
 }

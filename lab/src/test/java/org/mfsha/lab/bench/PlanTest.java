@@ -48,25 +48,11 @@ class PlanTest {
     }
 
     @Test
-    void measuresFaultOnlyOnceIfToolCannotDetectIt() {
-        assertThat(runsOf(Tool.HOW_TO, Case.MASTER_HUNG)).containsExactly(1);
-        assertThat(runsOf(Tool.HOW_TO, Case.HOST_LOSS)).containsExactly(1, 2, 3);
-        assertThat(runsOf(Tool.MFSHA, Case.MASTER_HUNG)).containsExactly(1, 2, 3);
-    }
-
-    @Test
     void estimatesRemainingTimeFromEarlierRunsOfSameTrial() {
         Plan plan = new Plan(3, List.of(Tool.HOW_TO), List.of(Case.HOST_LOSS), List.of(Plan.SMALL), false, false);
         Results first = SampleResults.fault(SampleResults.NONE, Tool.HOW_TO, Case.HOST_LOSS, 9500, 9500);
         assertThat(first.remainingSeconds(plan.trials())).isEqualTo(51.0);
         assertThat(SampleResults.NONE.remainingSeconds(plan.trials())).isPositive();
-    }
-
-    private static List<Integer> runsOf(Tool tool, Case fault) {
-        return PLAN.trials().stream()
-                .filter(trial -> trial.tool() == tool && trial.fault() == fault && trial.inodes() == Plan.SMALL)
-                .map(Trial::run)
-                .toList();
     }
 
     private static List<Tool> firstThreeTools(int run) {

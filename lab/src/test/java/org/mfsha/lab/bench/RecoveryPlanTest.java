@@ -19,21 +19,21 @@ class RecoveryPlanTest {
 
     @Test
     void omitsDefaultSizesThatExceedMemory() {
-        assertThat(defaults(4).defaultSizes()).containsExactly(RecoveryPlan.SMALL);
-        assertThat(defaults(64).defaultSizes()).hasSize(5).allMatch(size -> size.mebibytes() <= 64 << 10);
+        assertThat(defaults(4).defaultSizes()).containsExactly(RecoveryPlan.SMALL, RecoveryPlan.MEDIUM);
+        assertThat(defaults(64).defaultSizes()).hasSize(6).allMatch(size -> size.mebibytes() <= 64 << 10);
     }
 
     @Test
-    void measuresOtherToolsAtProductionSizeWithFaultsTheyDetect() {
+    void measuresHostLossWithOtherToolsForEveryNumberOfFiles() {
         assertThat(defaults(64).trials().stream().filter(trial -> trial.tool() == Tool.HOW_TO))
-                .hasSize(4)
-                .allMatch(trial -> trial.inodes() == 10_000_000 && trial.fault() != Case.MASTER_KILLED);
+                .hasSize(2 * 4)
+                .allMatch(trial -> trial.mounts() == 2 && trial.fault() == Case.HOST_LOSS);
     }
 
     @Test
     void resumesSizesThatDifferOnlyInMountsSeparately() {
         List<Size> sizes = List.of(Size.parse("20000"), Size.parse("20000/4/100"));
-        List<Trial> trials = new RecoveryPlan(1, List.of(), List.of(Case.HOST_LOSS), sizes, 0).trials();
+        List<Trial> trials = new RecoveryPlan(1, List.of(Tool.MFSHA), List.of(Case.HOST_LOSS), sizes, 0).trials();
         Results results =
                 SampleResults.NONE.with(trials.getFirst(), List.of(Map.of("outcome", RecoveryTrial.RECOVERED)));
         assertThat(results.remaining(trials)).containsExactly(new Trial(1, Tool.MFSHA, Case.HOST_LOSS, 20_000, 4, 100));

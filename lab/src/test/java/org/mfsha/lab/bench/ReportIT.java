@@ -10,17 +10,22 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.lab.bench.Plan.Case;
 import org.mfsha.lab.bench.Plan.Tool;
 import org.mfsha.lab.bench.Plan.Trial;
 import org.mfsha.lab.experiment.Experiment;
 
 /** Tests the report and the charts that {@code bin/bench-report} generates from benchmark results. */
-class ReportTest {
+class ReportIT {
+    private static final Path ROOT = Path.of(System.getProperty("mfsha.root", ""));
+
     private static final String LOSSES = """
             {"good": false, "broken": ["after fault 7: <no> leader"], "rounds": [{"number": 1}], "steps":
              {"master-killed": {"runs": 200, "acknowledged": 123456, "missing": 0, "missing_without_excuse": 0, "io_errors": 0,
@@ -44,7 +49,7 @@ class ReportTest {
     }
 
     private String report(String... options) throws IOException, InterruptedException {
-        Path program = Path.of(System.getProperty("mfsha.root", "")).resolve("bin/bench-report");
+        Path program = ROOT.resolve("bin/bench-report");
         List<String> command = new ArrayList<>(List.of(program.toString(), "--build", build.toString()));
         command.addAll(List.of(options));
         command.add(docs.toString());
@@ -103,12 +108,53 @@ class ReportTest {
         assertThat(text)
                 .contains("| master-killed | 200 | 116 / 140 / 166 | 123,456 |", "after fault 7: <no> leader")
                 .contains("| host-loss | 10 |", "572 / 650");
-        assertThat(docs.resolve("benchmarks/losses.json"))
-                .content()
-                .contains("master-killed")
-                .doesNotContain("number");
+        assertThat(docs.resolve("benchmarks/losses.json")).content().isEqualTo(LOSSES);
         build = directory.resolve("elsewhere");
         assertThat(report("--no-charts")).isEqualTo(text);
+    }
+
+    @Test
+    void documentsAgreeWithCommittedRawData() throws Exception {
+        docs = ROOT.resolve("docs");
+
+        assertThat(report("--check")).startsWith("# Benchmarks");
+    }
+
+    @Test
+    void checkNamesTablesFiguresAndChartsThatDisagreeWithRawData() throws Exception {
+        Path assets = Files.createDirectories(docs.resolve("benchmarks"));
+        try (Stream<Path> files = Files.list(ROOT.resolve("docs/benchmarks"))) {
+            for (Path file : files.toList()) {
+                Files.copy(file, assets.resolve(file.getFileName()));
+            }
+        }
+        Path recovery = assets.resolve("recovery.json");
+        Files.writeString(recovery, Files.readString(recovery).replaceAll("\"read\" ?: ?[0-9.]+", "\"read\": 77000"));
+
+        assertThat(report("--check"))
+                .contains(
+                        "scaling.svg was drawn from other data",
+                        "| 77.0 (77.0 to 77.0) |",
+                        "README.md",
+                        ">77.0 s</span>");
+    }
+
+    /** The expected ranks are those of the sign test at the 10 % level. */
+    @ParameterizedTest
+    @CsvSource({
+        "5, 3.0 (1.0 to 5.0) |",
+        "7, 4.0 (1.0 to 7.0) |",
+        "8, '4.5 (2.0 to 7.0), worst 8.0'",
+        "20, '10.5 (6.0 to 15.0), worst 20.0'"
+    })
+    void showsConfidenceIntervalOfMedian(int runs, String expected) throws Exception {
+        Results results = SampleResults.NONE;
+        for (int run = 1; run <= runs; run++) {
+            results = recovery(results, run, 20_000, run * 1000L, Map.of());
+        }
+        Experiment.writeJson(build.resolve("bench/recovery.json"), results.toJson());
+
+        assertThat(report("--no-charts")).contains("| mfsha | " + runs + " | " + expected);
     }
 
     @Test
@@ -156,11 +202,11 @@ class ReportTest {
     }
 
     @Test
-    void evaluatesHostLossTargetByRatioOfMedians() throws Exception {
+    void evaluatesHostLossTargetByMedianRatio() throws Exception {
         assertThat(targetRow(hostLoss(8000, 1000), "10 thousand inodes: at least 8"))
                 .endsWith("| met |");
         assertThat(targetRow(hostLoss(7900, 1000), "10 thousand inodes: at least 8"))
-                .endsWith("| 7.9 times (1.0 s instead of 7.9 s) | MISSED |");
+                .endsWith("| 7.9 times: 1.0 s instead of 7.9 s | MISSED |");
     }
 
     @Test
@@ -187,7 +233,7 @@ class ReportTest {
         // The machine was twice as fast in the second run.
         Results twice =
                 SampleResults.overhead(SampleResults.overhead(SampleResults.NONE, 1, 1000, 980, 1), 2, 2000, 1960, 1);
-        assertThat(targetRow(twice, "four threads")).contains("| 98.0 % (98.0 to 98.0, 2 runs) |");
+        assertThat(targetRow(twice, "four threads")).contains("| 98.0 % (range 98.0 to 98.0), 2 runs |");
         Results good = SampleResults.overhead(SampleResults.NONE, 1, 1000, 970, 5);
         assertThat(targetRow(good, "four threads")).endsWith("| met |");
         assertThat(targetRow(good, "replication lag")).endsWith("| met |");
@@ -208,8 +254,8 @@ class ReportTest {
                 "postgresql-synchronous",
                 400.0));
         assertThat(report(results))
-                .contains("| 1 | mfsha | 1,000 | 600 | 60.0 % (1 run) |")
-                .contains("| 4 | postgresql | 500 | 400 | 80.0 % (1 run) |");
+                .contains("| 1 | mfsha | 1,000 | 600 | 60.0 %, 1 run |")
+                .contains("| 4 | postgresql | 500 | 400 | 80.0 %, 1 run |");
         assertThat(targetRow(results, "synchronous replication, one thread")).endsWith("| MISSED |");
     }
 
@@ -259,10 +305,11 @@ class ReportTest {
                 docs.resolve("benchmarks/recovery-before.json"),
                 recovery(small, 1, 10_000_000, 1000, Map.of("1", 3, "2", 37)).toJson());
         assertThat(report("--no-charts"))
-                .contains("| current | 10 million | 4 | 2 | host lost | mfsha | 2 | 1.3 / 1.4 | 1.3 | 1.30 | met |")
+                .contains(
+                        "| current | 10 million | 4 | 2 | host lost | mfsha | 2 | 1.3 (range 1.2 to 1.4) | 1.3 | 1.30 | met |")
                 .contains("| before | 10 million | 4 | 2 | host lost | mfsha | 1 | 1.0 | 1.0 | 1.00 | MISSED |")
                 .contains("| 2 EEXIST | 0 | 0 of 40 |", "| 1 EEXIST | 0 | 3 of 40 |")
-                .contains("| 20.0 / 20.0 | 3.2 | 1.00 | 340 |");
+                .contains("| 20.0 (range 20.0 to 20.0) | 3.2 | 1.00 | 340 |");
         assertThat(docs.resolve("benchmarks/recovery.json")).exists();
     }
 
