@@ -78,10 +78,8 @@ public final class StreamClient implements AutoCloseable {
         }
         IOException wrapped = timeout.expired()
                 ? new SocketTimeoutException(context + ": timed out")
-                : new IOException(context + ": " + e.getMessage(), e);
-        if (timeout.expired()) {
-            wrapped.initCause(e);
-        }
+                : new IOException(context + ": " + e.getMessage());
+        wrapped.initCause(e);
         return wrapped;
     }
 
