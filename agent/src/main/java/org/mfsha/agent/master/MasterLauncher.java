@@ -32,6 +32,7 @@ import org.mfsha.moosefs.config.MasterUser;
 import org.mfsha.moosefs.config.MetaloggerListenHost;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.ReplicaDir;
+import org.mfsha.moosefs.wire.MooseVersion;
 
 /**
  * Starts an mfsmaster with the configuration from the {@link ConfigStore} and the following overrides:
@@ -45,6 +46,9 @@ import org.mfsha.moosefs.files.ReplicaDir;
  *       through the node address, which remains when the virtual IP is removed.
  *   <li>{@code REPLICATIONS_DELAY_INIT} disables chunk replication until the chunkservers have registered after a
  *       takeover. MooseFS would count the delay from the start of the process.
+ *   <li>{@code CHUNKS_WRITE_REP_LIMIT} is 0 for the same period with MooseFS 3. The end of a write starts a replication
+ *       regardless of the delay, even to a chunkserver that has yet to register its copy. That replication fails, and
+ *       mfsmaster forgets the copy (chunks.c, chunk_unlock and chunk_got_replicate_status, 3.0.117).
  *   <li>{@code CHANGELOG_SAVE_MODE} is 1 unless the operator has set it. mfsmaster then writes each entry before it
  *       continues, so the changelog of a crashed master contains every acknowledged operation.
  * </ul>
@@ -193,8 +197,8 @@ public final class MasterLauncher {
         files.deleteStaleFiles(requireNonNull(replicaDir.toAbsolutePath().getParent()));
         Path cfg = files.configuration(replicaDir);
         revisionsRead.keySet().removeIf(Files::notExists);
-        writeConfiguration(replicaDir);
         version = program.version();
+        writeConfiguration(replicaDir);
         List<String> command = new ArrayList<>();
         command.add(config.local().guardProgram().toString());
         if (config.cluster().isExternal()) {
@@ -330,9 +334,14 @@ public final class MasterLauncher {
         String address = virtualIpConfig.address().getHostAddress();
         MasterConfigFile configured = configStore.export(configStore.current(), runDirectory);
         Map<String, String> overrides = new HashMap<>();
-        overrides.put(
-                MasterConfigFile.REPLICATIONS_DELAY_INIT,
-                replicationEnabledDir.equals(Optional.of(replicaDir)) ? "0" : NEVER_SECONDS);
+        boolean replicating = replicationEnabledDir.equals(Optional.of(replicaDir));
+        overrides.put(MasterConfigFile.REPLICATIONS_DELAY_INIT, replicating ? "0" : NEVER_SECONDS);
+        if (!replicating
+                && MooseVersion.parse(version)
+                        .filter(known -> known.major() < 4)
+                        .isPresent()) {
+            overrides.put(MasterConfigFile.CHUNKS_WRITE_REP_LIMIT, "0,0,0,0");
+        }
         overrides.putAll(config.master().ports().settings());
         overrides.put(MasterConfigFile.DATA_PATH, replicaDir.toString());
         MetaloggerListenHost metaloggers =

@@ -28,7 +28,13 @@ public record AgentStatus(
         List<String> synchronous,
         Recovery recovery) {
     /** The fields of the agent's {@code RecoveryStatus} that the lab uses; all 0 or false if it reports none. */
-    public record Recovery(boolean active, long proxiedClients, long delayedRequests, long delayedRequestsTotal) {}
+    public record Recovery(
+            boolean active,
+            long proxiedClients,
+            long delayedRequests,
+            long delayedRequestsTotal,
+            long chunkserversConnected,
+            long copiesRegistered) {}
 
     /** Returns whether the agent reports an active recovery. */
     public boolean recovering() {
@@ -87,7 +93,9 @@ public record AgentStatus(
                         recovery.flag("active"),
                         recovery.number("proxiedClients"),
                         recovery.number("delayedRequests"),
-                        recovery.number("delayedRequestsTotal")));
+                        recovery.number("delayedRequestsTotal"),
+                        recovery.number("chunkserversConnected"),
+                        recovery.number("copiesRegistered")));
     }
 
     private static Node nodeFrom(JsonFields fields) {

@@ -70,7 +70,8 @@ class RecoveryLabTest extends TwoMountsTests {
             Mounts.detach(mount);
         }
         extraMounts.clear();
-        cluster.on("client1", "nft", "delete", "table", "ip", "fault");
+        revertFault("client1");
+        revertFault("cs2");
     }
 
     @Test
@@ -163,6 +164,45 @@ class RecoveryLabTest extends TwoMountsTests {
         });
     }
 
+    /**
+     * MooseFS 3 replicates a chunk when a write ends, even to a chunkserver that has a copy but has not registered it
+     * yet, and then forgets that copy (chunks.c, chunk_unlock and chunk_got_replicate_status).
+     */
+    @Tag("long")
+    @Test
+    void keepsBothCopiesWhenAWriteEndsBeforeTheSecondIsRegistered() throws Exception {
+        awaitRecovery();
+        try (FileChannel file = FileChannel.open(first.resolve("unregistered"), CREATE, APPEND)) {
+            append(file, "0").force(true);
+            dropOutput("client1", "tcp dport 9421 @ih,0,32 436"); // WRITE_CHUNK_END
+            dropOutput("cs2", "tcp dport 9420 @ih,0,32 109"); // LABELS, which precedes the list of chunks
+            Future<Boolean> write = start(() -> {
+                append(file, "1").force(true);
+                return true;
+            });
+            Await.until(
+                    "the end of the write to be dropped",
+                    Cluster.TIMEOUT,
+                    () -> !cluster.on("client1", "nft", "list", "table", "ip", "fault")
+                            .output()
+                            .contains("packets 0 "));
+            cluster.lab().switchover(Optional.empty());
+            cluster.awaitLeaderAbove(epoch);
+            Await.until(
+                    "cs1 to register and cs2 to connect",
+                    Cluster.TIMEOUT,
+                    () -> cluster.recovery().chunkserversConnected() == 2
+                            && cluster.recovery().copiesRegistered() > 0);
+
+            revertFault("client1");
+            result(write);
+            revertFault("cs2");
+            awaitRecovery();
+            append(file, "2").force(true);
+        }
+        assertThat(new ChunkCopies(cluster.lab()).countOrVersionMismatches(2)).isEmpty();
+    }
+
     /** A write stalls only if the frozen chunkserver is the second in its chain, which mfsmaster chooses. */
     @Tag("long")
     @Test
@@ -249,7 +289,7 @@ class RecoveryLabTest extends TwoMountsTests {
 
         cluster.lab().powerOff(leader);
         assertThat(creator).isNotDone();
-        cluster.on("client1", "nft", "delete", "table", "ip", "fault");
+        revertFault("client1");
         cluster.awaitLeaderAbove(epoch);
 
         assertThat(result(shell("client2", second, "set -C; echo theirs >exclusive"))
@@ -265,15 +305,12 @@ class RecoveryLabTest extends TwoMountsTests {
         Files.writeString(second.resolve("cached"), "old");
         try (FileChannel reader = FileChannel.open(first.resolve("cached"))) {
             assertThat(firstByte(reader)).isEqualTo('o');
-            String blockConnections =
-                    "add table ip fault; add chain ip fault out { type filter hook output priority 0; };"
-                            + " add rule ip fault out tcp dport 9421 tcp flags syn drop";
-            assertThat(cluster.on("client1", "nft", blockConnections).exit()).isZero();
+            dropOutput("client1", "tcp dport 9421 tcp flags syn");
             cluster.lab().switchover(Optional.empty());
             cluster.awaitLeaderAbove(epoch);
 
             Files.writeString(second.resolve("cached"), "new", WRITE, StandardOpenOption.SYNC);
-            cluster.on("client1", "nft", "delete", "table", "ip", "fault");
+            revertFault("client1");
 
             Await.until("the new content", Cluster.TIMEOUT, () -> firstByte(reader) == 'n');
         }
@@ -344,6 +381,16 @@ class RecoveryLabTest extends TwoMountsTests {
             }
         }
         return files;
+    }
+
+    private void dropOutput(String host, String match) throws Exception {
+        String rules = "add table ip fault; add chain ip fault out { type filter hook output priority 0; };"
+                + " add rule ip fault out " + match + " counter drop";
+        assertThat(cluster.on(host, "nft", rules).exit()).isZero();
+    }
+
+    private void revertFault(String host) throws Exception {
+        cluster.on(host, "nft", "delete", "table", "ip", "fault");
     }
 
     private void freezeChunkservers() throws Exception {

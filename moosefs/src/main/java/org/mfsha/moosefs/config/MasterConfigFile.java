@@ -24,6 +24,9 @@ public final class MasterConfigFile {
     /** Delays chunk replication after mfsmaster starts. Reloaded on SIGHUP (chunks.c, chunk_load_cfg_common). */
     public static final String REPLICATIONS_DELAY_INIT = "REPLICATIONS_DELAY_INIT";
 
+    /** Limits the concurrent replications to one chunkserver. Reloaded on SIGHUP (chunks.c, chunk_reload). */
+    public static final String CHUNKS_WRITE_REP_LIMIT = "CHUNKS_WRITE_REP_LIMIT";
+
     /** With the value 1, every changelog entry is written to the file immediately. Reloaded on SIGHUP (changelog.c). */
     public static final String CHANGELOG_SAVE_MODE = "CHANGELOG_SAVE_MODE";
 
