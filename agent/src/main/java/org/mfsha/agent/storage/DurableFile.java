@@ -34,7 +34,7 @@ public final class DurableFile {
         Files.deleteIfExists(temporary); // left by a crash, or planted by another user
         writeAndSync(temporary, encode(lines), StandardOpenOption.CREATE_NEW);
         replace(temporary, file);
-        fsync(requireNonNull(file.toAbsolutePath().getParent()));
+        fsyncParent(file);
     }
 
     /**
@@ -61,7 +61,7 @@ public final class DurableFile {
             replace(spare, file);
             writeAndSync(spare, new byte[] {'\n'}, StandardOpenOption.CREATE); // preallocates a block
         }
-        fsync(requireNonNull(file.toAbsolutePath().getParent()));
+        fsyncParent(file);
     }
 
     private static Path sibling(Path file, String suffix) {
@@ -114,9 +114,14 @@ public final class DurableFile {
         return Optional.of(List.copyOf(body));
     }
 
-    /** Fsyncs a directory, so that the creation, renaming and deletion of its files are durable. */
-    public static void fsync(Path directory) throws IOException {
-        try (FileChannel handle = FileChannel.open(directory, StandardOpenOption.READ)) {
+    /** Fsyncs the directory of a file, so that the file's creation, renaming or deletion is durable. */
+    public static void fsyncParent(Path file) throws IOException {
+        fsync(requireNonNull(file.toAbsolutePath().getParent()));
+    }
+
+    /** Fsyncs a file or a directory. */
+    public static void fsync(Path path) throws IOException {
+        try (FileChannel handle = FileChannel.open(path, StandardOpenOption.READ)) {
             handle.force(true);
         }
     }

@@ -58,8 +58,8 @@ import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.replication.ReplicaController;
 import org.mfsha.agent.replication.UnmanagedMaster;
 import org.mfsha.agent.storage.ElectionSettings;
-import org.mfsha.agent.storage.Ownership;
 import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.agent.storage.TestOwnership;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.NodeKind;
@@ -152,8 +152,7 @@ final class CandidateFixture implements AutoCloseable {
         }
         Files.writeString(root.resolve("mfsmaster.cfg"), cfg);
         Config config = config(settings);
-        this.store =
-                new ReplicaDirStore(root.resolve("data"), new Ownership(owner.owner(), owner.group(), owner.owner()));
+        this.store = new ReplicaDirStore(root.resolve("data"), TestOwnership.of(root));
         append(ArchiveFixtures.writeReplica(store.nextReplicaDir(), BEFORE, 1, END - 1), END - 1, SESSION);
         this.virtualIp = new FakeVirtualIp(calls, config.master().ports());
         this.launcher = new MasterLauncher(config, store.runDirectory(), () -> false, new FakeKernel());

@@ -1,7 +1,5 @@
 package org.mfsha.agent.admin.operations;
 
-import static java.util.Objects.requireNonNull;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,7 +62,7 @@ public final class Maintenance {
     /** Disables maintenance mode. */
     public synchronized void disable() throws IOException {
         Files.deleteIfExists(file);
-        DurableFile.fsync(requireNonNull(file.toAbsolutePath().getParent()));
+        DurableFile.fsyncParent(file);
         description = Optional.empty();
     }
 

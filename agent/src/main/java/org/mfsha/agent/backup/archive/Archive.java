@@ -1,7 +1,5 @@
 package org.mfsha.agent.backup.archive;
 
-import static java.util.Objects.requireNonNull;
-
 import java.io.Closeable;
 import java.io.FilterOutputStream;
 import java.io.IOException;
@@ -181,7 +179,7 @@ public record Archive(Path root, CompressionThrottle throttle) {
             }
             DurableFile.fsync(unfinished);
             Files.move(unfinished, target, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-            DurableFile.fsync(requireNonNull(target.getParent()));
+            DurableFile.fsyncParent(target);
         } finally {
             Files.deleteIfExists(unfinished);
         }
