@@ -25,6 +25,7 @@ import org.mfsha.lab.system.Await;
  * replication is enabled, about one file in sixty is therefore replicated per second.
  */
 @Tag("long")
+@Tag("moosefs")
 class NeedlessReplicationLabTest extends SharedClusterTests {
     private static final int FILES = 240;
     private static final int GOAL = 2;
@@ -50,7 +51,7 @@ class NeedlessReplicationLabTest extends SharedClusterTests {
         // Disable chunk replication on the first leader, so that any new copy must have been created by its successor.
         Files.writeString(
                 cluster.lab().host(cluster.candidates().getFirst()).etc("mfsmaster.cfg"),
-                "CHUNKS_WRITE_REP_LIMIT = 0,0,0,0,0\n",
+                "CHUNKS_WRITE_REP_LIMIT = 0\n",
                 StandardOpenOption.APPEND);
     }
 
