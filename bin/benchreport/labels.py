@@ -24,19 +24,12 @@ PHASE_COLORS = {
 }
 
 # The value of "replica" in results.json for a single mfsmaster whose changelog is not replicated.
-NO_REPLICA = "nobody"
+NO_REPLICA = "none"
 
 NOT_DETECTED = "not detected"
 NOT_MEASURED = "Not measured yet.\n"
 
-_SETTINGS = {
-    "processors": "CPUs",
-    "mfsha build for the price of being there": "mfsha build for the overhead measurements",
-}
-
-
-def replica_label(replica):
-    return "none" if replica == NO_REPLICA else replica
+_SETTINGS = {"processors": "CPUs"}
 
 
 def outcome_label(outcome):

@@ -1,8 +1,8 @@
 """Generates the tables for results.json. Each is yielded as (name of its marker in docs/benchmarks.md, Markdown)."""
-from statistics import median
+from statistics import mean, median
 
 from .formatting import compact, duration, estimate, inodes, percentage, rounded, table
-from .labels import CASES, NO_REPLICA, NOT_DETECTED, outcome_label, replica_label, setting_label, target_label
+from .labels import CASES, NO_REPLICA, NOT_DETECTED, NOT_MEASURED, outcome_label, setting_label, target_label
 from .results import WORKLOADS, error_count, medians
 from .targets import shortcomings, targets
 
@@ -14,6 +14,7 @@ def result_tables(results):
     yield "about", table(["setting", "value"], [(setting_label(key), value) for key, value in results.about.items()])
     yield from fault_tables(results)
     yield from throughput_tables(results)
+    yield "synchronous cpu", synchronous_cpu_table(results)
     yield from resource_tables(results)
     yield from individual_run_tables(results)
 
@@ -76,7 +77,7 @@ def throughput_tables(results):
                 # m1 is the leader throughout, because no takeover happens during this measurement.
                 micros = [load["cpu_milli"].get("m1 mfsmaster", 0) * 1000 / rates[run] for run, load in loads.items()]
                 values = [rounded(median(rates.values())), percentage(relative), estimate(micros, rounded)]
-                throughput.append([threads, replica_label(replica), *values])
+                throughput.append([threads, replica, *values])
         if results.lags(threads, "writes"):
             typical = [estimate(results.lags(threads, name), compact) for name in ("median_ms", "p99_ms")]
             writes = f"{sum(results.lags(threads, 'writes')):,}"
@@ -95,6 +96,26 @@ def throughput_tables(results):
                 rates = [rounded(median(median(load["operations_per_second"]) for load in runs)) for runs in loads]
                 rows.append([threads, synchronous.removesuffix("-synchronous"), *rates, percentage(relative)])
     yield "synchronous", table(["threads", "system", "asynchronous", "synchronous", "relative to asynchronous"], rows)
+
+
+def synchronous_cpu_table(results, threads=16):
+    """Returns how the time per operation on the leader's CPU is divided, in each mode of replication."""
+
+    def micros(load):
+        total = 1e6 / mean(load["operations_per_second"])  # cpu_milli is a mean over the same turns
+        master, agent, standby = (total * load["cpu_milli"].get(process, 0) / 1000 for process in processes)
+        return [master, agent, total - master - agent, total, standby]
+
+    processes = ("m1 mfsmaster", "m1 agent", "m2 agent")
+    names = ("mfsmaster", "leader's agent", "clients, chunkservers and idle time", "total", "standby's agent (other CPU)")
+    off, on = (results.loads(replica, threads) for replica in ("mfsha-asynchronous", "mfsha-synchronous"))
+    runs = [(micros(off[run]), micros(on[run])) for run in on if run in off]
+    rows = []
+    for index, name in enumerate(names):
+        columns = zip(*((before[index], after[index], after[index] - before[index]) for before, after in runs))
+        rows.append([name, len(runs), *(estimate(values, rounded) for values in columns)])
+    headers = ["µs per operation", "runs", "asynchronous", "synchronous", "difference"]
+    return table(headers, rows) if runs else NOT_MEASURED
 
 
 def resource_tables(results):
@@ -139,5 +160,5 @@ def individual_run_tables(results):
                 statistics = ("median_ms", "p99_ms", "worst_ms")
                 lag = [compact(load["lag"][name]) if "lag" in load else "" for name in statistics]
                 rate = rounded(median(load["operations_per_second"]))
-                rows.append([cost["run"], replica_label(cost["replica"]), load["threads"], rate, *lag])
+                rows.append([cost["run"], cost["replica"], load["threads"], rate, *lag])
     yield "every load", table(["run", "replica", "threads", "operations/s", "median lag", "p99 lag", "worst lag"], rows)

@@ -297,7 +297,7 @@ public final class Bench extends Experiment {
         }
         if (onlyOverhead) {
             Map<String, String> kept = new LinkedHashMap<>(before.get().settings());
-            kept.put("mfsha build for the price of being there", machineInfo.get("mfsha build"));
+            kept.put("mfsha build for the overhead measurements", machineInfo.get("mfsha build"));
             return new Results(kept, before.get().faults(), List.of());
         }
         boolean comparable = before.get().settings().entrySet().containsAll(machineInfo.entrySet());

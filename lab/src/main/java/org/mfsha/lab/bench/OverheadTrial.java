@@ -33,7 +33,7 @@ import org.mfsha.lab.system.HostProcess;
  */
 record OverheadTrial(Map<String, Lab> clusters, List<Integer> threads) {
     /** A single stock mfsmaster without a replica. */
-    static final String NO_REPLICA = "nobody";
+    static final String NO_REPLICA = "none";
 
     /** One stock mfsmetalogger, the minimum that MooseFS recommends. */
     static final String METALOGGER = "mfsmetalogger";

@@ -59,7 +59,7 @@ final class SampleResults {
         return before.with(
                 new Trial(run, Tool.MFSHA, Case.COSTS, Plan.SMALL),
                 List.of(
-                        Map.of("replica", "nobody", "loads", loads(standalone, Map.of()), "seconds", 40),
+                        Map.of("replica", "none", "loads", loads(standalone, Map.of()), "seconds", 40),
                         Map.of("replica", "mfsha", "loads", loads(mfsha, Map.of("lag", lag)), "seconds", 40)));
     }
 
