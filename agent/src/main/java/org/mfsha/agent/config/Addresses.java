@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 /**
  * The IP addresses of one node, one per network, written as {@code 10.77.0.11+192.168.7.11+fd00::11}. Immutable.
  *
- * @param all one to three distinct addresses, in the configured order
+ * @param all one to three distinct unicast addresses, in the configured order
  */
 public record Addresses(List<InetAddress> all) {
     private static final int MAX_ADDRESSES = 3;
@@ -27,6 +27,7 @@ public record Addresses(List<InetAddress> all) {
         if (all.isEmpty() || all.size() > MAX_ADDRESSES || Set.copyOf(all).size() < all.size()) {
             throw new IllegalArgumentException("a node must have 1 to " + MAX_ADDRESSES + " distinct addresses");
         }
+        all.forEach(Addresses::requireUnicast);
     }
 
     /**
@@ -37,21 +38,19 @@ public record Addresses(List<InetAddress> all) {
     public static Addresses parse(String text) {
         return new Addresses(Stream.of(text.split("\\+", -1))
                 .map(String::strip)
-                .map(Addresses::parseNodeAddress)
+                .map(part -> parseLiteral(part)
+                        .orElseThrow(() -> new IllegalArgumentException("'" + part + "' is not a valid IP address")))
                 .toList());
     }
 
-    private static InetAddress parseNodeAddress(String text) {
-        InetAddress address = parseLiteral(text)
-                .orElseThrow(() -> new IllegalArgumentException("'" + text + "' is not a valid IP address"));
+    private static void requireUnicast(InetAddress address) {
         // A link-local IPv6 address needs an interface name, which differs from host to host.
         if (address.isAnyLocalAddress()
                 || address.isMulticastAddress()
                 || (address instanceof Inet6Address && address.isLinkLocalAddress())) {
             throw new IllegalArgumentException(
-                    text + " is a wildcard, multicast or link-local address and cannot identify a node");
+                    format(address) + " is a wildcard, multicast or link-local address and cannot identify a node");
         }
-        return address;
     }
 
     /** Parses a dotted IPv4 address, or an IPv6 address without brackets or zone. Performs no DNS lookup. */
