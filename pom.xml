@@ -184,7 +184,7 @@
           <configuration>
             <targetClasses>org.mfsha.*</targetClasses>
             <excludedTestClasses>*IT,*.ArchitectureTest,*.simulation.*,*.search.*</excludedTestClasses>
-            <jvmArgs>--enable-native-access=ALL-UNNAMED,-Xmx512m,-XX:+UseSerialGC,-Dmfsha.root=${mfsha.root}</jvmArgs>
+            <jvmArgs>--enable-native-access=ALL-UNNAMED,-Xmx512m,-XX:+UseSerialGC,-XX:TieredStopAtLevel=1,-Dmfsha.root=${mfsha.root}</jvmArgs>
             <parseSurefireArgLine>false</parseSurefireArgLine>
             <outputFormats>HTML,CSV</outputFormats>
           </configuration>

@@ -66,7 +66,10 @@ final class ScriptedNode {
     ScriptedNode runFor(long millis) {
         long end = now + millis * MILLI;
         var collected = new ArrayList<Action>();
-        while (node.nextDeadline(now).orElse(Long.MAX_VALUE) <= end) {
+        for (int ticks = 0; node.nextDeadline(now).orElse(Long.MAX_VALUE) <= end; ticks++) {
+            if (ticks > millis + 10) {
+                throw new AssertionError("the node requests ticks in a busy loop: " + view());
+            }
             now = Math.max(now + 1, node.nextDeadline(now).getAsLong());
             collected.addAll(node.handle(new Event.Tick(), now));
         }

@@ -99,7 +99,11 @@ final class ThreeNodeCluster {
     }
 
     private void deliver() {
-        for (QueuedEvent queued = pendingEvents.poll(); queued != null; queued = pendingEvents.poll()) {
+        for (int delivered = 0; !pendingEvents.isEmpty(); delivered++) {
+            if (delivered > 1_000) {
+                throw new AssertionError("the nodes exchange messages endlessly: " + pendingEvents.peek());
+            }
+            QueuedEvent queued = pendingEvents.remove();
             NodeId node = queued.to();
             for (Action action : nodes.get(node).handle(queued.event(), now)) {
                 execute(node, action);

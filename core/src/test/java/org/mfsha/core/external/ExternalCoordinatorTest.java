@@ -241,7 +241,8 @@ final class ExternalCoordinatorTest extends ExternalClusterFixture {
         promoteLaggingNode();
         for (int wait = 0; wait < 50; wait += 10) {
             actions.get(C).clear();
-            while (first(C, Action.FetchTail.class).isEmpty()) {
+            for (int step = 0; first(C, Action.FetchTail.class).isEmpty(); step++) {
+                assertThat(step).as("steps until the next fetch").isLessThan(100);
                 run(10);
             }
             handle(C, new Event.TailFailed(B, "test"));
