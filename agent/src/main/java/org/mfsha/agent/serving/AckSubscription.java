@@ -15,11 +15,11 @@ import org.mfsha.linux.net.AckKey;
 /**
  * The leader's subscription to the acknowledgements of one standby.
  *
- * @param localAddress the local address at which this agent receives messages from other nodes
+ * @param link the network link that carries the acknowledgements
  * @param standbyAddress the address from which the standby sends its acknowledgements
  * @param keepalives delivers one keepalive byte per second while the subscription is active
  */
-public record AckSubscription(InetSocketAddress localAddress, InetSocketAddress standbyAddress, InputStream keepalives)
+public record AckSubscription(Link link, InetSocketAddress standbyAddress, InputStream keepalives)
         implements AutoCloseable {
     /** The name of the subscription request on the wire. The reply stream stays open until either side closes it. */
     public static final String REQUEST = "confirmations";
@@ -36,7 +36,7 @@ public record AckSubscription(InetSocketAddress localAddress, InetSocketAddress 
         InputStream reply = network.request(standby, link, REQUEST, encodeRequest(leader, epoch, key, link));
         try {
             var from = new InetSocketAddress(link.remote().getAddress(), new DataInputStream(reply).readInt());
-            return new AckSubscription(link.local(), from, reply);
+            return new AckSubscription(link, from, reply);
         } catch (IOException | RuntimeException e) {
             reply.close();
             throw e;

@@ -307,8 +307,8 @@ final class SyncReplication implements AutoCloseable {
     }
 
     /**
-     * Subscribes to a standby and reads its keepalives until the reply stream ends. A reply stream is limited, so the
-     * caller subscribes again immediately. Returns false if no keepalive arrived.
+     * Subscribes to a standby and reads its keepalives until the reply stream, whose length is limited, ends or another
+     * link becomes the best one. The caller then subscribes again immediately. Returns false if no keepalive arrived.
      */
     private boolean runSubscription(NodeId standby) {
         boolean receivedKeepalive = false;
@@ -318,6 +318,9 @@ final class SyncReplication implements AutoCloseable {
             registerStandby(standby, subscription, key);
             while (closed.getCount() > 0 && subscription.keepalives().read() >= 0) {
                 receivedKeepalive = true;
+                if (!subscription.link().equals(cluster.network().linkTo(standby))) {
+                    break;
+                }
             }
         } catch (IOException e) {
             LOG.log(Level.DEBUG, () -> standby + " is not acknowledging changelog entries: " + e.getMessage());
@@ -335,7 +338,7 @@ final class SyncReplication implements AutoCloseable {
             slots.add(standby);
         }
         try (ReplyQueue.Lock lock = replyQueue.lock()) {
-            lock.listen(slots.indexOf(standby), subscription.localAddress(), subscription.standbyAddress(), key);
+            lock.listen(slots.indexOf(standby), subscription.link().local(), subscription.standbyAddress(), key);
         }
     }
 
