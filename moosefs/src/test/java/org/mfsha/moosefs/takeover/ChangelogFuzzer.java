@@ -53,8 +53,9 @@ public final class ChangelogFuzzer {
         for (ChangelogEntry correction : filter.corrections(takeover.nextVersion(), NOW_SECONDS)) {
             takeover.accept(correction);
         }
-        for (ChangelogEntry planned :
-                takeover.plan(takeover.nextVersion(), NOW_SECONDS, true, true).entries()) {
+        boolean tailMayBeLost = input.length % 64 == 0; // Rarely, because it adds a thousand entries.
+        for (ChangelogEntry planned : takeover.plan(takeover.nextVersion(), NOW_SECONDS, tailMayBeLost, true)
+                .entries()) {
             takeover.accept(planned);
         }
     }
