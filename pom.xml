@@ -176,14 +176,14 @@
             </execution>
           </executions>
         </plugin>
-        <!-- Mutation testing; see CONTRIBUTING.md. The simulation and the search are too slow to run for each mutant. -->
+        <!-- Mutation testing; see CONTRIBUTING.md. Simulations and the search are too slow to run for each mutant. -->
         <plugin>
           <groupId>org.pitest</groupId>
           <artifactId>pitest-maven</artifactId>
           <version>1.30.2</version>
           <configuration>
             <targetClasses>org.mfsha.*</targetClasses>
-            <excludedTestClasses>*IT,*.ArchitectureTest,*.simulation.*,*.search.*</excludedTestClasses>
+            <excludedTestClasses>*IT,*.ArchitectureTest,*.RandomTrafficTest,*.simulation.*,*.search.*</excludedTestClasses>
             <jvmArgs>--enable-native-access=ALL-UNNAMED,-Xmx512m,-XX:+UseSerialGC,-XX:TieredStopAtLevel=1,-Dmfsha.root=${mfsha.root}</jvmArgs>
             <parseSurefireArgLine>false</parseSurefireArgLine>
             <outputFormats>HTML,CSV</outputFormats>

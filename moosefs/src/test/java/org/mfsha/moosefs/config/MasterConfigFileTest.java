@@ -62,4 +62,21 @@ class MasterConfigFileTest {
                         .value("SYSLOG_MIN_LEVEL"))
                 .contains("NOTICE");
     }
+
+    @Test
+    void replacesSelectedSettingsWithThoseOfAnotherFile() {
+        var local = MasterConfigFile.parse("# A = comment\nA = 1\nB = 1\n");
+        var other = MasterConfigFile.parse("A = 2\nB = 2\n");
+
+        assertThat(local.without("A"::equals).plus(other, "A"::equals).text())
+                .isEqualTo("# A = comment\nB = 1\nA = 2\n");
+    }
+
+    @Test
+    void keepsALogLevelThatIncludesWarnings() {
+        assertThat(MasterConfigFile.parse("SYSLOG_MIN_LEVEL = DEBUG")
+                        .withWarningsLogged()
+                        .value("SYSLOG_MIN_LEVEL"))
+                .contains("DEBUG");
+    }
 }

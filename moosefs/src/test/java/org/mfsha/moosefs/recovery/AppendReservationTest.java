@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
 import org.mfsha.moosefs.wire.Packet;
@@ -219,5 +220,48 @@ final class AppendReservationTest {
         }
 
         assertThat(writes).isBetween(7 + BufferedWrites.MAX_FOLLOW_UPS, 30);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"11, false", "14, false", "34, true"}) // LOCKED, CHUNKBUSY, QUOTA
+    void waitsForARefusedWriteOnlyIfTheClientWillRetryIt(int error, boolean forwarded) {
+        var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
+        Mount writer = scenario.reconnect(1);
+        Mount appender = scenario.reconnect(2);
+        writer.assertForwarded(write(1, FILE));
+        writer.assertDelivered(status(WRITE, 1, error));
+        appender.assertDelayed(reserve(1, FILE));
+
+        scenario.advance(5_000);
+
+        assertThat(appender.toMaster).hasSize(forwarded ? 1 : 0);
+    }
+
+    @Test
+    void stopsWaitingForAGrantedWriteThatNeverEnds() {
+        var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
+        Mount writer = scenario.reconnect(1);
+        Mount appender = scenario.reconnect(2);
+        writer.assertForwarded(write(1, FILE));
+        writer.assertDelivered(chunkLocationReply(WRITE, 1, CHUNK, 2));
+        appender.assertDelayed(reserve(1, FILE));
+
+        scenario.advance(80_000);
+        appender.assertMasterReceived();
+        assertThat(scenario.policy.pendingWork(scenario.now)).containsExactly("session 1 to end its write to inode 5");
+        scenario.advance(1_000);
+
+        appender.assertMasterReceived(reserve(1, FILE));
+        assertThat(scenario.policy.delayedTotal()).isOne();
+    }
+
+    @Test
+    void reportsTheSessionsAndLocksThatItWaitsFor() {
+        var scenario = new Scenario(Map.of((long) FILE, Set.of(1L)), Scenario.openWrite(CHUNK, FILE, false));
+
+        assertThat(scenario.policy.pendingWork(scenario.now))
+                .containsExactly(
+                        "session 1 to reconnect and resend its requests",
+                        "one of sessions [1] to unlock chunk 70 of inode 5");
     }
 }

@@ -206,4 +206,21 @@ final class HandoverTest {
 
         assertThat(tool.handedOver).isTrue();
     }
+
+    @Test
+    void waitsForAChunkReplyIndefinitelyButForAnUnknownRequestOnlyTwoMinutes() {
+        var slow = new Scenario(Map.of());
+        Mount reader = slow.reconnect(1);
+        Mount unknown = slow.reconnect(2);
+        reader.assertForwarded(ClientPackets.read(1, FILE));
+        unknown.assertForwarded(ClientPackets.other(9_998, 1));
+        slow.policy.startHandover();
+
+        slow.advance(119_000);
+        assertThat(unknown.handedOver).isFalse();
+        slow.advance(4_000);
+
+        assertThat(unknown.handedOver).isTrue();
+        assertThat(reader.handedOver).isFalse();
+    }
 }

@@ -198,6 +198,46 @@ final class RecoveryPolicyTest {
         }
 
         @Test
+        void onlyTheHolderOfALockMayContinueItsWrite() {
+            first.assertForwarded(write(1, FILE));
+            first.assertDelivered(chunkLocationReply(WRITE, 1, CHUNK, 2));
+
+            second.assertDelayed(write(1, FILE, 2));
+            first.assertForwarded(write(2, FILE, 2));
+        }
+
+        @Test
+        void delaysTheEndOfAWriteByAnotherSessionUntilTheHolderHasEndedItsOwn() {
+            first.assertForwarded(write(1, FILE));
+            first.assertDelivered(chunkLocationReply(WRITE, 1, CHUNK, 2));
+
+            second.assertForwarded(writeEnd(1, 6, CHUNK + 1));
+            second.assertDelayed(writeEnd(2, FILE, CHUNK));
+            first.assertForwarded(writeEnd(1, FILE, CHUNK));
+            first.assertDelivered(status(END, 1, 0));
+
+            second.assertMasterReceived(writeEnd(2, FILE, CHUNK));
+        }
+
+        @Test
+        void delaysOnlyATruncationWithinTheLockedChunk() {
+            first.assertForwarded(write(1, FILE));
+
+            second.assertDelayed(truncate(1, FILE, 0, (1L << 26) - 1));
+            second.assertForwarded(truncate(2, FILE, 0, (1L << 26) + 1));
+        }
+
+        @Test
+        void releasesTheMemoryOfAnsweredRequests() {
+            first.assertForwarded(read(1, FILE));
+            assertThat(first.client.retainedBytes()).isPositive();
+
+            first.assertDelivered(chunkLocationReply(READ, 1, CHUNK, 1));
+
+            assertThat(first.client.retainedBytes()).isZero();
+        }
+
+        @Test
         void keepsTheLockOfADisconnectedSessionUntilItExpires() {
             first.assertForwarded(write(1, FILE));
             first.assertDelivered(chunkLocationReply(WRITE, 1, CHUNK, 2));

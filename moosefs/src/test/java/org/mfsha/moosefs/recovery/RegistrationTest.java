@@ -133,4 +133,33 @@ final class RegistrationTest {
         assertThat(sample(200, "m++", 0, true).chunkserverAbsent()).isTrue();
         assertThat(sample(300, "+++", 0, true).chunkserverAbsent()).isFalse();
     }
+
+    @Test
+    void givesTheLostHostsChunkserverAMomentToConnectWithTheOthers() {
+        registration = expecting(2, "10.0.0.0");
+
+        sample(400, "-++", 600, true);
+
+        assertThat(sample(599, "-++", 600, true).writable()).isFalse();
+        assertThat(sample(600, "-++", 600, true).writable()).isTrue();
+    }
+
+    @Test
+    void waitsForLabelsThenForTheSpaceAndThenForTheRepairQueue() {
+        sample(400, "+++", 600, true);
+
+        assertThat(sample(404, "+++", 600, true).writable()).isFalse();
+        assertThat(sample(405, "+++", 600, true).writable()).isTrue();
+        assertThat(sample(1_504, "+++", 1_000, false).spaceKnown()).isFalse();
+        assertThat(sample(1_505, "+++", 1_000, false).spaceKnown()).isTrue();
+        registration.replicationAllowed(nanos(2_000));
+        assertThat(registration.progress(nanos(2_249)).settled()).isFalse();
+    }
+
+    @Test
+    void waitsForAChunkserverThatTheMetadataDoesNotListIfThereAreChunks() {
+        registration = expecting(0);
+
+        assertThat(sample(1_000, "", 0, false).writable()).isFalse();
+    }
 }

@@ -12,6 +12,8 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.MetadataFile;
@@ -211,5 +213,63 @@ final class ReplayFilterTest {
 
         assertThat(changelog).hasContent("10: 1|SNAPSHOT(4,2,[12],9,72,1002,[01002,0,05],18):6,0,0,0,0,1");
         assertThat(ChangelogEntry.split(Files.readString(changelog).strip())).isEqualTo(new ChangelogEntry(10, entry));
+    }
+
+    @Test
+    void knowsThePosixLocksOfTheCheckpoint() throws IOException {
+        // inode, owner, session, pid, start, end, type, and an end marker (posixlocks.c, posix_lock_store)
+        byte[] locks = ByteBuffer.allocate(2 * 37)
+                .putInt(9)
+                .putLong(7)
+                .putInt(1)
+                .putInt(3)
+                .putLong(10)
+                .putLong(20)
+                .put((byte) 2)
+                .array();
+        Path checkpoint = TestMetadataFiles.write(directory.resolve("posix"), version, 1, Map.of("PLCK 1.0", locks));
+        filter = ReplayFilter.from(MetadataFile.open(checkpoint), _ -> false);
+
+        assertThat(masked("POSIXLOCK(9,2,8,R,0,10,4)", "POSIXLOCK(9,2,8,R,19,30,4)"))
+                .containsExactly("POSIXLOCK(9,2,8,R,19,30,4)");
+    }
+
+    @Test
+    void isIncompleteIfTheLocksOfTheCheckpointHaveAnUnknownFormat() throws IOException {
+        Path checkpoint =
+                TestMetadataFiles.write(directory.resolve("future"), version, 1, Map.of("PLCK 9.0", new byte[50]));
+
+        assertThat(ReplayFilter.from(MetadataFile.open(checkpoint), _ -> false).isComplete())
+                .isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"RELEASE(1,9)", "SESDEL(1)"})
+    void releasesAFlockWithItsFileOrSession(String release) {
+        assertThat(masked(release, "FLOCK(9,2,8,W)")).isEmpty();
+    }
+
+    @Test
+    void masksOnlyTheSecondRemovalOfASession() {
+        assertThat(masked("SESDEL(1)", "SESDEL(1)")).hasSize(1);
+    }
+
+    @Test
+    void numbersCorrectionsConsecutively() {
+        masked("FLOCK(9,2,8,R)");
+
+        assertThat(filter.corrections(50, 1000))
+                .extracting(ChangelogEntry::version)
+                .containsExactly(50L, 51L, 52L);
+    }
+
+    @Test
+    void padsTheGroupsOfASnapshotEvenIfNoEntryIsMasked() throws IOException {
+        Path changelog =
+                Files.writeString(directory.resolve("snapshot"), "10: 1000|SNAPSHOT(2,1,a,0,0,0,[100],18):3\n");
+
+        filter.applyTo(changelog, _ -> {});
+
+        assertThat(changelog).content().contains("[0100]");
     }
 }

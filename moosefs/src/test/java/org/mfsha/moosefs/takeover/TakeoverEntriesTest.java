@@ -13,6 +13,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.MetadataFile;
@@ -331,6 +333,55 @@ class TakeoverEntriesTest {
         assertThatThrownBy(() -> planner.accept(new ChangelogEntry(12, "1|ACCESS(1)")))
                 .isInstanceOf(MetadataException.class)
                 .hasMessageContaining("expected changelog entry 10");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = ';',
+            value = {"CHUNKADD(5000,1,0); 5001", "NEXTCHUNKID(5000); 5000"})
+    void reservesChunkIdsAfterThoseThatChunkserversHaveReported(String operation, long firstId) throws Exception {
+        TakeoverEntries planner = plannerAfter(Map.of("CHNK 1.1", TestMetadataFiles.chunks()), "990|" + operation);
+
+        assertThat(planner.plan(planner.nextVersion(), NOW, true, false)
+                        .entries()
+                        .getFirst()
+                        .text())
+                .startsWith("1000|CHUNKADD(" + firstId + ",");
+    }
+
+    @Test
+    void idsAreUnsafeIfOnlyInodesCanBeReserved() throws Exception {
+        TakeoverEntries planner =
+                plannerAfter(Map.of("CHNK 2.0", new byte[100], "NODE 1.4", TestMetadataFiles.inodes(1)));
+
+        TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), NOW, true, false);
+
+        assertThat(plan.entries()).isNotEmpty();
+        assertThat(plan.idsAreSafe()).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = ';',
+            value = {"LENGTH(5,67108865,1); false", "LENGTH(5,67108864,1); true", "REPAIR(5,1):0; true"})
+    void doesNotTakeOverTheLockOfAChunkThatMayHaveLeftItsFile(String operation, boolean shared) throws Exception {
+        TakeoverEntries planner =
+                plannerAfter(Map.of(), "980|ACQUIRE(1,5)", "985|WRITE(5,1,1,1):77", "986|" + operation);
+
+        assertThat(planWithProxy(planner).inherited().writes())
+                .extracting(OpenWrite::shared)
+                .containsExactly(shared);
+    }
+
+    @Test
+    void assumesThatEverySessionHasEveryFileOpenAfterAnUnknownEntry() throws Exception {
+        TakeoverEntries planner = plannerAfter(sessions(1, 2), "1020|UNLOCK(71)", "1020|SEAL(7)");
+
+        TakeoverEntries.Plan plan = planWithProxy(planner);
+
+        assertThat(plan.inherited().openers(5)).containsExactlyInAnyOrder(1L, 2L);
+        assertThat(plan.entries()).noneMatch(entry -> entry.text().contains("UNLOCK"));
+        assertThat(planner.unrecognized()).singleElement().asString().contains("SEAL");
     }
 
     private Map<String, byte[]> sessions(int... ids) throws IOException {
