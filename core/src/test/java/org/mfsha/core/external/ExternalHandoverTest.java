@@ -226,10 +226,10 @@ final class ExternalHandoverTest extends ExternalClusterFixture {
 
     @Test
     void ignoresMessagesOfNonMembers() {
-        var stranger = new NodeId("x");
-        var lineage = new Lineage(List.of(new EpochRecord(99, stranger, 100, EpochRecord.Reason.FIRST_START)));
+        var outsider = new NodeId("x");
+        var lineage = new Lineage(List.of(new EpochRecord(99, outsider, 100, EpochRecord.Reason.FIRST_START)));
 
-        handle(A, new Event.Received(stranger, new Message.Accept(99, 0, lineage, ReplicaStatus.EMPTY)));
+        handle(A, new Event.Received(outsider, new Message.Accept(99, 0, lineage, ReplicaStatus.EMPTY)));
 
         assertThat(stage(A)).contains(LeaderStage.SERVING);
     }
