@@ -1,5 +1,7 @@
 package org.mfsha.agent.cli;
 
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -12,10 +14,11 @@ final class Redaction {
     private static final String MASK = "(not shown)";
 
     /** The rest of a line after the start of a message that quotes a lost change, a difference or a hook's output, and
-     * every message that mfsmaster sends to syslog, which may quote file names and export options in any form. */
+     * every message that mfsmaster sends to syslog, which may quote file names and export options in any form. SYSLOG_IDENT can give mfsmaster any name. */
     private static final Pattern QUOTED_DATA =
             Pattern.compile("(lost changelog entry: |replica differs from the leader: |INFO hook \\S+: "
-                    + "|hook \\S+ \\S+ failed: |rejected by hook \\S+: |\\bmfs(?!ha)[a-z]+(?:\\[[0-9]+])?: ).*");
+                    + "|hook \\S+ \\S+ failed: |rejected by hook \\S+: |\\bmfs(?!ha)[a-z]+: "
+                    + "|(?<!\\S)(?!(?:mfsha|systemd)\\[)[^\\s\\[]+\\[[0-9]+]: ).*");
     /** The arguments of a changelog entry, which may contain any character up to the end of the line. */
     private static final Pattern ENTRY = Pattern.compile("([0-9]+\\|[A-Z0-9_]+\\().*");
 
@@ -25,7 +28,12 @@ final class Redaction {
     private static final Pattern PATH = Pattern.compile("(?<![\\w.)$/])/(?![0-9.]+:[0-9]|\\s|$)");
 
     private static final List<String> SYSTEM_DIRECTORIES =
-            List.of("/etc/mfs", "/etc/systemd/", "/usr/", "/proc/", "/sys/");
+            List.of("/etc/mfs", "/etc/systemd/", "/usr/", "/var/lib/mfs", "/run/mfsha", "/proc/", "/sys/");
+
+    /** The options of an export that are not secret (exports.c, exports_parseoptions; 3.0.117 and 4.59.2). */
+    private static final Pattern PUBLIC_OPTION = Pattern.compile(
+            "r[ow]|read(only|write)|alldirs|dynamicip|ignoregid|admin"
+                    + "|(map(root|all)|minversion|m(in|ax)(goal|trashtime|trashretention)|umask|disable|sclassgroups)=\\S*");
 
     private final List<String> knownPaths;
 
@@ -38,6 +46,24 @@ final class Redaction {
     /** Returns the text with every sensitive part masked. */
     String apply(String text) {
         return text.lines().map(this::applyToLine).collect(Collectors.joining("\n"));
+    }
+
+    /**
+     * Masks the directory of a line of mfsexports.cfg, and all options that are not known to be public, because a
+     * misspelled password is still a secret. The line is {@code ADDRESS DIRECTORY OPTIONS} or {@code DEFAULTS OPTIONS}.
+     */
+    static String export(String line) {
+        Deque<String> fields = new ArrayDeque<>(List.of(line.strip().split("\\s+")));
+        String start = fields.remove();
+        if (!start.equalsIgnoreCase("DEFAULTS") && !fields.isEmpty()) {
+            String directory = fields.remove();
+            start += " " + (directory.matches("[/.]") ? directory : "DIRECTORY");
+        }
+        return fields.isEmpty()
+                ? start
+                : Stream.of(String.join(" ", fields).split(","))
+                        .map(option -> PUBLIC_OPTION.matcher(option).matches() ? option : MASK)
+                        .collect(Collectors.joining(",", start + " ", ""));
     }
 
     private String applyToLine(String line) {

@@ -72,8 +72,7 @@ final class SupportBundleCommand implements Callable<Integer> {
         }
         add("log", this::log);
         try {
-            Files.createFile(file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-            Files.writeString(file, new Redaction(configuredPaths).apply(String.join("\n", sections)) + "\n");
+            write(new Redaction(configuredPaths).apply(String.join("\n", sections)) + "\n");
         } catch (FileAlreadyExistsException e) {
             throw new CommandException(ExitStatus.FAILED, file + " already exists and will not be overwritten");
         } catch (IOException e) {
@@ -84,12 +83,22 @@ final class SupportBundleCommand implements Callable<Integer> {
         return ExitStatus.OK;
     }
 
+    private void write(String text) throws IOException {
+        Files.createFile(file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        try {
+            Files.writeString(file, text);
+        } catch (IOException e) {
+            Files.deleteIfExists(file);
+            throw e;
+        }
+    }
+
     /** A failure becomes the content of its section, because a bundle is needed most when something is broken. */
     private void add(String title, Source source) throws CommandException {
         String text;
         try {
             text = source.read();
-        } catch (CommandException | ConfigException | IOException e) {
+        } catch (CommandException | ConfigException | IOException | RuntimeException e) {
             text = "not available: " + e.getMessage();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -129,10 +138,7 @@ final class SupportBundleCommand implements Callable<Integer> {
         configuredPaths.add(files.dataPath().toString());
         return settings.significantLines(settings.read(files.cfg()).orElse("")).stream()
                 .map(line -> line.replaceFirst("\\s*#.*", ""))
-                // An export is ADDRESS DIRECTORY OPTIONS, and the directory need not start with a slash.
-                .map(line -> settings == SettingsFile.EXPORTS
-                        ? line.replaceFirst("^(\\S+) (?![/.]( |$))\\S+", "$1 DIRECTORY")
-                        : line)
+                .map(line -> settings == SettingsFile.EXPORTS ? Redaction.export(line) : line)
                 .collect(Collectors.joining("\n"));
     }
 

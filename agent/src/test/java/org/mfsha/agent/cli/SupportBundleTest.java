@@ -22,6 +22,10 @@ final class SupportBundleTest {
                 10.0.0.0/24 /SECRET/team rw,password=SECRET,maproot=0
                 10.0.1.0/24 SECRET ro # for SECRET
                 * / ro,md5pass=SECRET
+                * / rw,password = SECRET
+                * / rw,password=abc,SECRET
+                * /two SECRET rw
+                DEFAULTS ro,mapall=7
                 """);
         Path master = Files.writeString(
                 directory.resolve("master.cfg"), "AUTH_CODE = SECRET\nEXPORTS_FILENAME = " + exports + "\n");
@@ -37,6 +41,9 @@ final class SupportBundleTest {
                 ERROR hook leader/10-address start failed: token SECRET
                 INFO switchover rejected by hook before-switchover/10-hours: SECRET
                 2026-12-01T10:00:00+0000 m1 mfsmaster[512]: currently unavailable file 17: SECRET/name
+                2026-12-01T10:00:00+0000 m1 mfsha-validation[5]: bad definition: AUTH_CODE SECRET
+                2026-12-01T10:00:00+0000 m1 storage2[5]: currently unavailable file 17: SECRET
+                2026-12-01T10:00:00+0000 m1 mfsha[4]: could not open /var/lib/mfs/x: No space left
                 ERROR invalid entry 7: 1700000000|CREATE(1,SECRET),f,420):9
                 WARNING no such directory /home/two SECRET
                 INFO loaded %s/replicas/000001
@@ -55,7 +62,9 @@ final class SupportBundleTest {
                         "NODE_NAME = m1",
                         "10.0.0.0/24 DIRECTORY rw,",
                         "maproot=0",
-                        "* / ro,")
+                        "* / ro,",
+                        "DEFAULTS ro,mapall=7",
+                        "/var/lib/mfs/x: No space left")
                 .contains("10.0.0.100/24; could not reach /10.0.0.2:9419", "|CREATE(", "data/replicas/000001");
         assertThat(Files.getPosixFilePermissions(bundle)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
     }

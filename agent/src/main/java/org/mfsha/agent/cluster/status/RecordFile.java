@@ -48,7 +48,7 @@ public final class RecordFile<R extends Record> {
         try {
             Files.writeString(file, toLine(record) + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
         } catch (IOException e) {
-            LOG.log(Level.ERROR, "could not append to " + file + ": " + record, e);
+            LOG.log(Level.ERROR, "could not append a " + type.getSimpleName() + " to " + file, e);
         }
     }
 
@@ -62,7 +62,13 @@ public final class RecordFile<R extends Record> {
         try {
             return Optional.of(RecordJson.read(type, JSON.std.anyFrom(line)));
         } catch (IllegalArgumentException | DateTimeException | JacksonException e) {
-            LOG.log(Level.WARNING, "ignoring invalid " + type.getSimpleName() + ": '" + line + "'", e);
+            // The line and the exception's message may contain names of files, which must not reach a support bundle.
+            LOG.log(
+                    Level.WARNING,
+                    "ignoring an invalid {0} for {1}: {2}",
+                    type.getSimpleName(),
+                    file,
+                    e.getClass().getSimpleName());
             return Optional.empty();
         }
     }
