@@ -11,7 +11,7 @@ import org.mfsha.moosefs.recovery.Messages.Slot;
 /**
  * Mirrors the chunk locks that the master grants, so that requests wait for them in the proxy and never in the master.
  *
- * <p>While chunkservers register, MooseFS 4 queues every written chunk for repair, and it does not wake the waiters of a queued
+ * <p>While chunkservers register, MooseFS 4 queues every written chunk for repair, and MooseFS 3 each that lacks a copy. Neither wakes the waiters of a queued
  * chunk when it is unlocked (chunks.c, chunk_unlock). They would wait for 30 s (matoclserv.c, CHUNK_WAIT_TIMEOUT).
  */
 final class ChunkLocks {
