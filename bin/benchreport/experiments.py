@@ -1,5 +1,6 @@
 """Generates the tables for `make losses`, `demo-runs`, `apps`, `sizes`, `containers-bench` and `bench --compare-with`."""
 import json
+import re
 from statistics import linear_regression, median
 
 from .formatting import compact, duration, estimate, inodes, rounded, table
@@ -155,3 +156,11 @@ def applications_table(summary):
         f" and `SYNCHRONOUS = {mode}`.\n\n"
     )
     return settings + table(["application", "work done", "errors", "verification"], rows)
+
+
+def demo_excerpt(transcript):
+    """Returns the first step and the final table from the output of `make demo`, as a code block."""
+    parts = re.search(r"^(Creating a cluster.*?)^== return.*^(step .*^agent on [^\n]*\n)", transcript, re.M | re.S)
+    if not parts:
+        raise SystemExit("bench-report: readme-demo.txt is not the output of a complete `make demo`")
+    return f"```\n{parts[1]}...\n{parts[2]}```\n"
