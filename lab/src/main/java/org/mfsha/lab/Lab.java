@@ -330,11 +330,7 @@ public final class Lab implements AutoCloseable {
     }
 
     private static Optional<AgentStatus> status(Host host) {
-        try {
-            return Optional.of(new AgentClient(host.controlSocket()).status());
-        } catch (IOException unreachable) {
-            return Optional.empty();
-        }
+        return new AgentClient(host.controlSocket()).poll();
     }
 
     /** Returns a client for the agent on a host. */

@@ -30,11 +30,26 @@ import tools.jackson.jr.ob.JSON;
  * @param controlSocket the socket on which the agent listens while it is running
  */
 public record AgentClient(Path controlSocket) {
-    private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(1);
+    /** Long enough for a running agent on an overloaded machine. */
+    private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(10);
+
+    private static final Duration POLL_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration SWITCHOVER_TIMEOUT = Duration.ofMinutes(1);
     private static final Duration PAUSE_TIMEOUT = Duration.ofSeconds(20);
 
-    /** Returns the agent's view of the cluster. Fails if the agent does not reply within one second. */
+    /**
+     * Returns the agent's view of the cluster, or empty if the agent does not reply within one second. For callers that
+     * repeat the request and expect stopped or frozen agents; an empty result does not prove that the agent has failed.
+     */
+    public Optional<AgentStatus> poll() {
+        try {
+            return Optional.of(AgentStatus.from(request("status", Map.of(), POLL_TIMEOUT)));
+        } catch (IOException _) {
+            return Optional.empty();
+        }
+    }
+
+    /** Returns the agent's view of the cluster. Fails if the agent does not reply within ten seconds. */
     public AgentStatus status() throws IOException {
         return AgentStatus.from(request("status", Map.of(), REPLY_TIMEOUT));
     }

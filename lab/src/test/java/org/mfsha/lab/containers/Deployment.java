@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.TestLabs;
@@ -79,8 +79,7 @@ abstract class Deployment {
         return Await.value(
                 "a leader with a hot standby",
                 TIMEOUT,
-                () -> CANDIDATES.stream()
-                        .flatMap(node -> status(node).stream())
+                () -> pollCandidates().stream()
                         .filter(status ->
                                 status.isLeader() && status.leaseRemainingMillis() > 0 && !status.recovering())
                         .filter(status -> status.synchronous().isEmpty() != synchronous)
@@ -90,12 +89,12 @@ abstract class Deployment {
                         .findFirst());
     }
 
-    final Optional<AgentStatus> status(String node) {
-        try {
-            return Optional.of(agent(node).status());
-        } catch (IOException _) {
-            return Optional.empty(); // The agent is not running or not responding.
+    private List<AgentStatus> pollCandidates() throws IOException {
+        List<AgentStatus> statuses = new ArrayList<>();
+        for (String node : CANDIDATES) {
+            agent(node).poll().ifPresent(statuses::add);
         }
+        return statuses;
     }
 
     /** Waits until the other candidate has taken over from this leader. */

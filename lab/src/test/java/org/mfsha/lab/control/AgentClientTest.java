@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -110,6 +111,21 @@ class AgentClientTest {
 
         assertThatThrownBy(() -> client.request("status", Map.of(), Duration.ofMillis(50)))
                 .hasMessageContaining("the agent did not reply in time");
+    }
+
+    @Test
+    void pollGivesUpOnSlowAgentWhileStatusWaitsForIt() throws Exception {
+        AgentClient client = new AgentClient(path);
+        FutureTask<AgentStatus> status = new FutureTask<>(client::status);
+        Thread.ofVirtual().start(status);
+
+        try (SocketChannel waiting = server.accept()) {
+            assertThat(client.poll()).isEmpty();
+            assertThat(client.poll()).isEmpty();
+            waiting.write(StandardCharsets.UTF_8.encode("{\"ok\":true,\"result\":{\"node\":\"m1\"}}\n"));
+
+            assertThat(status.get().node()).isEqualTo("m1");
+        }
     }
 
     @Test

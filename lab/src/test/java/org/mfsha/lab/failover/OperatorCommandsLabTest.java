@@ -168,6 +168,6 @@ class OperatorCommandsLabTest extends SharedClusterTests {
         cluster.on(leader, "kill", "-HUP", Long.toString(agent));
         cluster.awaitLog(leader, "reloaded the configuration on SIGHUP: HOOK_TIMEOUT_SECONDS = 8");
         assertThat(cluster.leader()).returns(leader, AgentStatus::node).returns(epoch, AgentStatus::epoch);
-        assertThat(cluster.lab().leader().map(AgentStatus::node)).isEqualTo(Optional.of(leader));
+        assertThat(cluster.lab().agent(leader).status().isLeader()).isTrue();
     }
 }
