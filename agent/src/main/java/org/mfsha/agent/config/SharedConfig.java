@@ -69,9 +69,15 @@ public record SharedConfig(long version, Map<SettingsFile, String> texts) {
         return requireNonNull(texts.get(file));
     }
 
-    /** Returns a host's complete mfsmaster.cfg: the shared settings plus the host-specific keys from its local file. */
+    /**
+     * Returns a host's complete mfsmaster.cfg: the shared settings plus the host-specific keys from its local file.
+     * Host-specific keys in the shared text are dropped: with them, another node could make the agent overwrite any
+     * file.
+     */
     public MasterConfigFile masterCfg(MasterConfigFile local) {
-        return MasterConfigFile.parse(text(SettingsFile.MASTER)).plus(local, SettingsFile::isHostSpecific);
+        return MasterConfigFile.parse(text(SettingsFile.MASTER))
+                .without(SettingsFile::isHostSpecific)
+                .plus(local, SettingsFile::isHostSpecific);
     }
 
     /** Returns the files that differ from those of the other configuration, ignoring comments and whitespace. */

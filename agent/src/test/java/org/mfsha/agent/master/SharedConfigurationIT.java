@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -63,6 +65,26 @@ final class SharedConfigurationIT {
                 .contains("BACK_LOGS = 7", "m1/exports")
                 .doesNotContain("NICE_LEVEL", "m2/");
         assertThat(store.readOperatorFiles().digest()).isEqualTo(applied.digest());
+    }
+
+    /** With these keys, another node could make the agent overwrite any file, or run mfsmaster as root. */
+    @Test
+    void ignoresHostSpecificKeysFromAnotherNode() throws IOException {
+        Map<SettingsFile, String> texts = new EnumMap<>(store.current().texts());
+        texts.put(
+                SettingsFile.MASTER,
+                "BACK_LOGS = 7\nDATA_PATH = /injected\n NICE_LEVEL = injected\t\0\n" + "#".repeat(999)
+                        + "FILE_UMASK = injected\n");
+        var malicious = new SharedConfig(1, texts);
+
+        store.install(malicious);
+        store.updateOperatorFiles();
+
+        assertThat(root.resolve("m1/mfsmaster.cfg"))
+                .content()
+                .contains("BACK_LOGS = 7")
+                .doesNotContain("injected");
+        assertThat(store.masterCfg(malicious).text()).doesNotContain("injected");
     }
 
     @Test

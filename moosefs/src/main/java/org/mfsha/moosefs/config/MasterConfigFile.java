@@ -45,8 +45,13 @@ public final class MasterConfigFile {
     /** mfsmaster reads each line into a 1000-byte buffer and treats any excess as a separate line (cfg.c). */
     private static final int MAX_LINE_BYTES = 990;
 
-    private static final Pattern DEFINITION =
-            Pattern.compile("[ \\t]*([!-<>-~]+)[ \\t]*=[ \\t]*([^\\t\\r]*?) *(?:\\t[ \\t]*(?:#.*)?)?\\r?");
+    private static final Pattern DEFINITION = Pattern.compile(
+            "[ \\t]*([!-<>-~]+)[ \\t]*=[ \\t]*([^\\t\\r]*?) *(?:\\t[ \\t]*(?:#.*)?)?\\r?", Pattern.DOTALL);
+
+    /** Matches the key that mfsmaster would read from a line, whether or not the rest of the line is valid. */
+    private static final Pattern LEADING_KEY = Pattern.compile("[ \\t]*([!-<>-~]+)");
+
+    private static final String REPLACED_PREFIX = "# replaced by mfsha: ";
 
     private final List<String> lines;
 
@@ -97,16 +102,21 @@ public final class MasterConfigFile {
             boolean overridden = definition(line)
                     .map(matcher -> overrides.containsKey(matcher.group(1)))
                     .orElse(false);
-            changed.add(overridden ? "# replaced by mfsha: " + line : line);
+            changed.add(overridden ? REPLACED_PREFIX + line : line);
         }
         new TreeMap<>(overrides).forEach((key, value) -> changed.add(key + " = " + value));
         return new MasterConfigFile(changed);
     }
 
-    /** Returns a copy without the lines that define the selected keys. */
+    /**
+     * Returns a copy in which mfsmaster cannot find a definition of the selected keys, even if the text is malicious.
+     * Overlong lines are truncated, because mfsmaster would read their excess as another line.
+     */
     public MasterConfigFile without(Predicate<String> keys) {
-        return new MasterConfigFile(
-                lines.stream().filter(line -> !defines(line, keys)).toList());
+        return new MasterConfigFile(lines.stream()
+                .map(line -> line.substring(0, Math.min(line.length(), MAX_LINE_BYTES - REPLACED_PREFIX.length())))
+                .filter(line -> !defines(line, keys))
+                .toList());
     }
 
     /** Returns a copy followed by the lines of another file that define the selected keys. */
@@ -117,7 +127,8 @@ public final class MasterConfigFile {
     }
 
     private static boolean defines(String line, Predicate<String> keys) {
-        return definition(line).filter(matcher -> keys.test(matcher.group(1))).isPresent();
+        Matcher key = LEADING_KEY.matcher(line);
+        return !line.startsWith("#") && key.lookingAt() && keys.test(key.group(1));
     }
 
     /**

@@ -79,4 +79,11 @@ class MasterConfigFileTest {
                         .value("SYSLOG_MIN_LEVEL"))
                 .contains("DEBUG");
     }
+
+    /** The UTF-8 encoding of many letters contains the byte 0x85, which is a line terminator for regular expressions. */
+    @Test
+    void readsDefinitionWithUtf8Comment() {
+        assertThat(MasterConfigFile.parse("BACK_LOGS = 7\t# \u00c4\u0085\n").value("BACK_LOGS"))
+                .contains("7");
+    }
 }
