@@ -127,7 +127,7 @@ public final class Agent implements AutoCloseable {
         boolean hasReplica = config.cluster().self().kind().hasReplica();
         Optional<Candidate> candidate = hasReplica
                 ? Optional.of(new Candidate(
-                        config,
+                        members.config(), // The membership in the file may be outdated.
                         cluster,
                         connections,
                         readiness,
@@ -171,7 +171,7 @@ public final class Agent implements AutoCloseable {
         var status = new StatusCollector(cluster, node, pauses, recoveries, this::localProblems);
         this.operations = new AgentOperations(config, cluster, node, status, this::reconfigure);
         operations.addRouted(pauses, peerFilter, dispatcher.nonMembers());
-        this.web = new WebServer(config, new MetricsCollector(status, cluster, node, inSyncWriter)::collect);
+        this.web = new WebServer(members.config(), new MetricsCollector(status, cluster, node, inSyncWriter)::collect);
         members.setListener(this::membersChanged);
     }
 

@@ -113,8 +113,15 @@ class MembershipLabTest {
             lab.powerOff(leader);
             assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(NEW_NODE);
             workload.assertNothingLostSince(fault);
+            String outdated =
+                    "m1@" + lab.host("m1").address() + ", m2@" + lab.host("m2").address();
+            cluster.set(leader, "CANDIDATES", outdated);
             lab.powerOn(leader);
             cluster.awaitHot(leader);
+            assertThat(cluster.on(leader, "nft", "list", "ruleset").output())
+                    .as("the hosts that may use the metalogger port, after a start with an outdated file")
+                    .contains(lab.host(NEW_NODE).address())
+                    .doesNotContain(lab.host(other).address());
             addNodeWhileLeaderIsKilled(other, NEW_NODE);
         }
     }
