@@ -98,7 +98,9 @@ public final class Client {
 
     /** Returns the approximate memory held for this connection, in bytes. */
     public int retainedBytes() {
-        return requestBytes + notifications.size() * REQUEST_OVERHEAD_BYTES;
+        return requestBytes
+                + registration.map(request -> request.payload().length).orElse(0)
+                + notifications.size() * REQUEST_OVERHEAD_BYTES;
     }
 
     /** Returns whether the master has accepted a session on this connection. */

@@ -228,6 +228,15 @@ final class RecoveryPolicyTest {
         }
 
         @Test
+        void countsTheMemoryOfAnUnansweredRegistration() throws ProtocolException {
+            Client client = scenario.new Mount().client;
+
+            client.unregisteredRequest(new Packet(Messages.REGISTER, new byte[20_000]));
+
+            assertThat(client.retainedBytes()).isGreaterThanOrEqualTo(20_000);
+        }
+
+        @Test
         void releasesTheMemoryOfAnsweredRequests() {
             first.assertForwarded(read(1, FILE));
             assertThat(first.client.retainedBytes()).isPositive();
