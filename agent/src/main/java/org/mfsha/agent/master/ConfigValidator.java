@@ -4,13 +4,12 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.mfsha.agent.config.SharedConfig;
+import org.mfsha.agent.storage.FileTrees;
 import org.mfsha.agent.storage.Ownership;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterUser;
@@ -58,7 +57,7 @@ public final class ConfigValidator {
      * @throws IOException if mfsmaster could not run the validation
      */
     public synchronized List<String> warnings(SharedConfig config) throws IOException, InterruptedException {
-        delete();
+        FileTrees.delete(directory);
         try {
             Ownership ownership = Ownership.of(MasterUser.of(store.masterCfg(config)));
             ownership.restrictAccess(Files.createDirectory(directory));
@@ -78,7 +77,7 @@ public final class ConfigValidator {
             ConfigStore.writeForMaster(cfg, settings.text(), ownership);
             return warningsIn(run(cfg));
         } finally {
-            delete();
+            FileTrees.delete(directory);
         }
     }
 
@@ -111,16 +110,5 @@ public final class ConfigValidator {
             throw new IOException("mfsmaster exited before it had read the configuration: " + failure.cause(true));
         }
         return warnings;
-    }
-
-    private void delete() throws IOException {
-        if (Files.exists(directory)) {
-            Ownership.chownToRoot(directory);
-            try (Stream<Path> files = Files.walk(directory)) {
-                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.deleteIfExists(file);
-                }
-            }
-        }
     }
 }

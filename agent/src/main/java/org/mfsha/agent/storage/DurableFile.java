@@ -3,6 +3,7 @@ package org.mfsha.agent.storage;
 import static java.util.Objects.requireNonNull;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -20,11 +21,16 @@ import java.util.zip.CRC32;
  * contents: the data is written to a temporary file, fsynced and renamed, and then the directory is fsynced. The last
  * line is a checksum of the preceding lines.
  *
- * <p>Writes do not follow symbolic links, because the agent runs as root and some files are in directories that
+ * <p>Reads and writes do not follow symbolic links, because the agent runs as root and some files are in directories that
  * mfsmaster's user can write to.
  */
 public final class DurableFile {
     private static final String CHECKSUM = "crc32 ";
+
+    /** The largest file is the MooseFS configuration. The limits keep a planted file from exhausting the heap. */
+    private static final int MAX_BYTES = 8 << 20;
+
+    private static final int MAX_LINES = 200_000;
 
     private DurableFile() {}
 
@@ -99,11 +105,22 @@ public final class DurableFile {
         if (Files.notExists(file)) {
             return Optional.empty();
         }
-        if (!Files.isRegularFile(file)) { // Opening or reading a special file could block forever.
+        if (!Files.isRegularFile(
+                file, LinkOption.NOFOLLOW_LINKS)) { // Opening or reading a special file could block forever.
             throw new IOException(
                     file + ": not a regular file (for example, a FIFO); mfsha did not create it, remove it");
         }
-        List<String> lines = Files.readAllLines(file, StandardCharsets.UTF_8);
+        byte[] bytes;
+        try (InputStream in = Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS)) {
+            bytes = in.readNBytes(MAX_BYTES + 1);
+        }
+        List<String> lines = new String(bytes, StandardCharsets.UTF_8)
+                .lines()
+                .limit(MAX_LINES + 1)
+                .toList();
+        if (bytes.length > MAX_BYTES || lines.size() > MAX_LINES) {
+            throw new IOException(file + ": file is corrupt (too large)");
+        }
         if (lines.isEmpty()) {
             throw new IOException(file + ": file is empty");
         }

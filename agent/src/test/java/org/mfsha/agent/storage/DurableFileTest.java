@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -175,5 +176,18 @@ final class DurableFileTest {
 
     private Path file() {
         return directory.resolve("voter-state");
+    }
+
+    @Test
+    void readRejectsHugeFileAndSymbolicLink() throws IOException {
+        Path file = directory.resolve("file");
+        DurableFile.write(file, List.of("valid"));
+        Path link = Files.createSymbolicLink(directory.resolve("link"), file);
+        assertThatThrownBy(() -> DurableFile.read(link)).hasMessageContaining("not a regular file");
+
+        try (var sparse = new RandomAccessFile(file.toFile(), "rw")) {
+            sparse.setLength(1L << 32);
+        }
+        assertThatThrownBy(() -> DurableFile.read(file)).hasMessageContaining("too large");
     }
 }

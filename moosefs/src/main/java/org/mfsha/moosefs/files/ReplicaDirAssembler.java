@@ -2,11 +2,13 @@ package org.mfsha.moosefs.files;
 
 import java.io.BufferedOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
@@ -87,7 +89,11 @@ public final class ReplicaDirAssembler {
         try {
             Files.createLink(target, checkpoint);
         } catch (FileSystemException | UnsupportedOperationException _) {
-            Files.copy(checkpoint, target); // The target is on another file system, or hard links are not supported.
+            // The target is on another file system, or hard links are not supported. The owner of the source may have
+            // replaced it with a link to a file that only root can read.
+            try (InputStream in = Files.newInputStream(checkpoint, LinkOption.NOFOLLOW_LINKS)) {
+                Files.copy(in, target);
+            }
             force(target);
         }
     }

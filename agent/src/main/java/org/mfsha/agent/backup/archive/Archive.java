@@ -22,6 +22,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.mfsha.agent.storage.DurableFile;
+import org.mfsha.agent.storage.FileTrees;
 import org.mfsha.agent.storage.LineageText;
 import org.mfsha.linux.zstd.ZstdOutput;
 
@@ -171,7 +172,7 @@ public record Archive(Path root, CompressionThrottle throttle) {
 
     private void write(ContentWriter content) throws IOException {
         Path unfinished = Files.createDirectories(root).resolve(UNFINISHED);
-        delete(unfinished);
+        FileTrees.delete(unfinished);
         try {
             Path target;
             try (OutputStream out = new ZstdOutput(throttled(Files.newOutputStream(unfinished)))) {
@@ -232,9 +233,9 @@ public record Archive(Path root, CompressionThrottle throttle) {
     /** Atomically removes a file or directory from the archive. */
     public void remove(Path path) throws IOException {
         Path unfinished = root.resolve(UNFINISHED);
-        delete(unfinished);
+        FileTrees.delete(unfinished);
         Files.move(path, unfinished, StandardCopyOption.ATOMIC_MOVE);
-        delete(unfinished);
+        FileTrees.delete(unfinished);
     }
 
     /** Deletes the epoch directories that contain only a lineage file. */
@@ -258,17 +259,6 @@ public record Archive(Path root, CompressionThrottle throttle) {
         }
         try (Stream<Path> entries = Files.list(directory)) {
             return entries.sorted().toList();
-        }
-    }
-
-    /** Deletes a file or a directory tree if it exists. */
-    public static void delete(Path tree) throws IOException {
-        if (Files.exists(tree)) {
-            try (Stream<Path> files = Files.walk(tree)) {
-                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.deleteIfExists(file);
-                }
-            }
         }
     }
 }

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.mfsha.agent.storage.DurableFile;
+import org.mfsha.agent.storage.FileTrees;
 import org.mfsha.agent.storage.Ownership;
 import org.mfsha.agent.storage.QuarantineMarker;
 import org.mfsha.agent.storage.ReplicaDirStore;
@@ -77,15 +78,23 @@ final class Quarantine {
      * Returns the quarantined directories that have not been processed yet, after making them writable only by root.
      */
     private List<Path> unprocessed() throws IOException {
-        List<Path> unprocessed = Archive.list(archive.root()).stream()
-                .filter(quarantined -> quarantined.getFileName().toString().matches(DIRECTORY_NAME))
-                .filter(quarantined -> Files.isDirectory(quarantined, LinkOption.NOFOLLOW_LINKS))
-                .filter(quarantined -> Files.notExists(quarantined.resolve(RETAINED_MARKER)))
-                .toList();
-        for (Path quarantined : unprocessed) {
-            Ownership.chownToRoot(quarantined);
+        List<Path> unprocessed = new ArrayList<>();
+        for (Path quarantined : Archive.list(archive.root())) {
+            if (quarantined.getFileName().toString().matches(DIRECTORY_NAME)
+                    && Files.isDirectory(quarantined, LinkOption.NOFOLLOW_LINKS)
+                    && !isRetained(quarantined)) {
+                Ownership.chownToRoot(quarantined);
+                FileTrees.delete(quarantined.resolve(RETAINED_MARKER));
+                unprocessed.add(quarantined);
+            }
         }
         return unprocessed;
+    }
+
+    /** Ignores a marker in a directory that still belongs to mfsmaster's user, who could have created it. */
+    private boolean isRetained(Path quarantined) throws IOException {
+        return Files.exists(quarantined.resolve(RETAINED_MARKER))
+                && Files.getOwner(quarantined).equals(Files.getOwner(archive.root()));
     }
 
     /** Returns the leader log files of a replica, that is, the logs written while this node served from it. */
@@ -182,7 +191,7 @@ final class Quarantine {
         List<Retention.Item> items = new ArrayList<>();
         for (Path quarantined : Archive.list(archive.root())) {
             Path marker = quarantined.resolve(RETAINED_MARKER);
-            if (Files.exists(marker)) {
+            if (isRetained(quarantined)) {
                 long bytes = 0;
                 for (Path file : files(quarantined)) {
                     bytes += isLargerThanFileSystem(file) ? 0 : Files.size(file);

@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.mfsha.agent.config.MasterFiles;
 import org.mfsha.agent.master.OfflineRestore;
+import org.mfsha.agent.storage.FileTrees;
 import org.mfsha.agent.storage.Ownership;
 import org.mfsha.agent.storage.progress.FileReadTracker;
 import org.mfsha.agent.storage.progress.Progress;
@@ -76,6 +77,7 @@ public final class Restorer {
                     + existing.getFirst().getFileName()
                     + "), and mfsmaster could mistake existing files for metadata; specify a new directory");
         }
+        requireUnreachableForMaster(target);
         Path workDir = target.resolve("mfsha-restore");
         List<Segment> usable = new ArrayList<>(timeline.segments());
         while (true) {
@@ -91,6 +93,26 @@ public final class Restorer {
                 progress.stop();
             }
         }
+    }
+
+    /** Otherwise mfsmaster's user could plant symbolic links, through which root would then write. */
+    private void requireUnreachableForMaster(Path target) throws IOException {
+        String user = MasterUser.of(configuration()).user();
+        if (user.equals(System.getProperty("user.name"))) {
+            return;
+        }
+        for (Path path : List.of(target, target.toRealPath())) {
+            for (Path directory = path; directory != null; directory = directory.getParent()) {
+                if (Files.getOwner(directory).getName().equals(user)) {
+                    throw new IOException(directory + " belongs to the user " + user
+                            + ", who could interfere with the restore; specify a new directory outside it");
+                }
+            }
+        }
+    }
+
+    private MasterConfigFile configuration() throws IOException {
+        return Files.exists(master.cfg()) ? MasterConfigFile.read(master.cfg()) : MasterConfigFile.parse("");
     }
 
     private MetadataFile build(Timeline timeline, long version, Path workDir) throws IOException, InterruptedException {
@@ -121,7 +143,7 @@ public final class Restorer {
                             line -> skipped.contains(line.version()))
                     .applyTo(workDir.resolve(ReplicaDir.CHANGELOG_NAME), _ -> {});
         } catch (IOException e) {
-            Archive.delete(workDir);
+            FileTrees.delete(workDir);
             throw e;
         }
         return run(workDir, version, checkpoint.metadataId());
@@ -135,8 +157,7 @@ public final class Restorer {
     /** Runs mfsmaster, and checks that the result is complete and has exactly the requested version and metadata id. */
     private MetadataFile run(Path workDir, long version, long metadataId) throws IOException, InterruptedException {
         output.accept("Restoring with " + master.program());
-        MasterConfigFile configuration =
-                Files.exists(master.cfg()) ? MasterConfigFile.read(master.cfg()) : MasterConfigFile.parse("");
+        MasterConfigFile configuration = configuration();
         Ownership ownership = Ownership.of(MasterUser.of(configuration));
         Path destination = requireNonNull(workDir.getParent());
         OfflineRestore.trackProgress(progress, "applying changelog entries", workDir);
@@ -156,7 +177,7 @@ public final class Restorer {
         Files.move(restored.path(), file, StandardCopyOption.ATOMIC_MOVE);
         Files.deleteIfExists(destination.resolve("mfsmaster-restore.cfg"));
         Files.deleteIfExists(destination.resolve("mfsmaster-restore.log"));
-        Archive.delete(workDir);
+        FileTrees.delete(workDir);
         ownership.apply(destination);
         return MetadataFile.open(file);
     }

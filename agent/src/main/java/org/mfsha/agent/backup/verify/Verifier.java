@@ -10,7 +10,6 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -21,6 +20,7 @@ import java.util.stream.Stream;
 import org.mfsha.agent.cluster.status.Verification;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.OfflineRestore;
+import org.mfsha.agent.storage.FileTrees;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.storage.progress.FileReadTracker;
 import org.mfsha.agent.storage.progress.Progress;
@@ -78,7 +78,7 @@ public final class Verifier {
             for (Path entry : entries.filter(
                             each -> each.getFileName().toString().startsWith(WORK_DIR_PREFIX))
                     .toList()) {
-                delete(entry);
+                FileTrees.delete(entry);
             }
         } catch (IOException e) {
             LOG.log(Level.WARNING, "could not delete the working directory of an earlier verification", e);
@@ -161,7 +161,7 @@ public final class Verifier {
         } finally {
             progress.stop();
             if (!keep) {
-                delete(workDir);
+                FileTrees.delete(workDir);
             }
         }
     }
@@ -272,13 +272,5 @@ public final class Verifier {
         long millis = Duration.ofNanos(System.nanoTime() - startNanos).toMillis();
         return new Verification(
                 Instant.ofEpochMilli(System.currentTimeMillis()), result, version, text, differences, millis);
-    }
-
-    private static void delete(Path tree) throws IOException {
-        try (Stream<Path> files = Files.walk(tree)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.deleteIfExists(file);
-            }
-        }
     }
 }

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.config.ArchiveConfig;
+import org.mfsha.agent.storage.FileTrees;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.storage.TestOwnership;
 import org.mfsha.core.history.Lineage;
@@ -361,7 +362,7 @@ class ArchiveServiceTest {
     @Test
     void rearchivesExternallyDeletedFilesFromReplica() throws IOException {
         poll(2);
-        Archive.delete(archive.root().resolve("epoch-000001-" + ArchiveFixtures.METADATA_ID));
+        FileTrees.delete(archive.root().resolve("epoch-000001-" + ArchiveFixtures.METADATA_ID));
 
         poll(1);
 

@@ -147,6 +147,20 @@ class QuarantineIT {
     }
 
     @Test
+    void ignoresRetentionMarkerThatMfsmasterHasPlanted() throws IOException {
+        Path replica = createReplica(FIRST_EPOCH, 10, 60);
+        Files.writeString(replica.resolve("mfsha.retained"), "lost-changes true");
+        store.chownToMaster(replica);
+        Path quarantined = store.archive(replica, "replaced");
+
+        assertThat(quarantine.retainedItems()).isEmpty();
+        sweep();
+
+        assertThat(quarantined).doesNotExist();
+        assertThat(isRestorable(FIRST_EPOCH, 60)).isTrue();
+    }
+
+    @Test
     void keepsLeaderLogThatIsInUse() throws IOException {
         Path leaderLog = ArchiveFixtures.writeChangelog(store.leaderLog(1), FIRST_EPOCH, 40, 130);
 

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.config.MasterFiles;
+import org.mfsha.agent.storage.Ownership;
 import org.mfsha.agent.storage.progress.Progress;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.moosefs.compare.MetadataComparison;
@@ -92,6 +93,18 @@ class RealMasterRestoreIT {
         for (Path file : List.of(replica.resolve("metadata.mfs.back"), replica.resolve("mfsha.lineage"))) {
             Files.delete(file); // From now on, only the archive can be used for restores.
         }
+    }
+
+    @Test
+    void refusesDestinationInDirectoryOfMfsmastersUser() throws IOException {
+        Path home = Files.createDirectory(directory.resolve("home"));
+        Ownership.of("daemon", "daemon").apply(home);
+        Path cfg = Files.writeString(directory.resolve("daemon.cfg"), "WORKING_USER = daemon\n");
+        var restorer = new Restorer(new MasterFiles(data, ReferenceMaster.PROGRAM, cfg), output::add, new Progress());
+        Timeline timeline = Catalogue.ofNode(data).timelineEndingAt(Optional.empty());
+
+        assertThatThrownBy(() -> restorer.restore(timeline, _ -> saved.getLast().version(), home.resolve("restored")))
+                .hasMessageContaining(home + " belongs to the user daemon");
     }
 
     private static void runWorkload(Path mount, int round) throws IOException {
