@@ -41,7 +41,7 @@ public final class CheckpointDownload {
     private final Duration stepTimeout;
     private final DownloadLimit limit;
 
-    private CheckpointDownload(PacketChannel channel, Path directory, Duration stepTimeout, DownloadLimit limit) {
+    CheckpointDownload(PacketChannel channel, Path directory, Duration stepTimeout, DownloadLimit limit) {
         this.limit = limit;
         this.channel = channel;
         this.directory = directory;
@@ -159,7 +159,7 @@ public final class CheckpointDownload {
         }
     }
 
-    private Result run(LongConsumer sizeListener) throws IOException {
+    Result run(LongConsumer sizeListener) throws IOException {
         Path checkpointPart = part(CHECKPOINT);
         Path newestPart = part(NEWEST_CHANGELOG);
         Path olderPart = part(OLDER_CHANGELOG);

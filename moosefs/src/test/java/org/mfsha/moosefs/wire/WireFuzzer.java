@@ -3,6 +3,7 @@ package org.mfsha.moosefs.wire;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.OptionalInt;
@@ -29,15 +30,16 @@ public final class WireFuzzer {
                 case 5 ->
                     MooseVersion.parse(new String(bytes, StandardCharsets.ISO_8859_1))
                             .ifPresent(MooseVersion::toWire);
-                default -> replicate(new ByteArrayInputStream(bytes), Math.abs(input[0]));
+                case 6 -> download(connection(new ByteArrayInputStream(bytes), bytes.length));
+                default -> replicate(connection(new ByteArrayInputStream(bytes), Math.abs(input[0])));
             }
         } catch (IOException _) {
             // Invalid input, or the end of the stream.
         }
     }
 
-    private static void replicate(ByteArrayInputStream stream, int bytesPerRead) throws IOException {
-        var connection = new PacketChannel.Connection() {
+    private static PacketChannel.Connection connection(ByteArrayInputStream stream, int bytesPerRead) {
+        return new PacketChannel.Connection() {
             @Override
             public OptionalInt read(byte[] into, int offset, int length, int timeoutMillis) {
                 return OptionalInt.of(Math.max(0, stream.read(into, offset, Math.min(length, bytesPerRead))));
@@ -59,6 +61,15 @@ public final class WireFuzzer {
                 return PEER;
             }
         };
+    }
+
+    private static void download(PacketChannel.Connection connection) throws IOException {
+        Path directory = Path.of(System.getProperty("java.io.tmpdir"));
+        var channel = new PacketChannel(connection, MetaloggerClient.MAX_PAYLOAD_BYTES);
+        new CheckpointDownload(channel, directory, Duration.ofSeconds(1), DownloadLimit.none()).run(_ -> {});
+    }
+
+    private static void replicate(PacketChannel.Connection connection) throws IOException {
         try (MetaloggerClient client = MetaloggerClient.over(connection)) {
             client.registerResume(1);
             while (client.next(Duration.ofSeconds(1)).isPresent()) {
