@@ -215,6 +215,10 @@ public final class Network implements AutoCloseable {
                             "this node's addresses changed to " + cluster.self()
                                     + ", but its agent still listens on the old ones: run `mfsha step-down && systemctl restart mfsha`"));
         }
+        if (keys.all().size() > 1) {
+            problems.add(ProblemId.KEY_ROTATION_UNFINISHED.problem(
+                    "this node still accepts the old cluster key: run `mfsha rotate-key finish`"));
+        }
         new TreeMap<>(transport.links()).forEach((name, links) -> {
             for (Link link : links.failed()) {
                 problems.add(new Problem(

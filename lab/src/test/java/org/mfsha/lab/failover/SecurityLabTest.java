@@ -33,13 +33,15 @@ class SecurityLabTest extends SharedClusterTests {
             assertThat(startRotation(leader, newKey).exit()).isZero();
             assertThat(startRotation(standby, newKey).exit()).isZero();
             assertThat(cluster.mfsha(leader, "rotate-key", "finish").output()).contains("w1 did not report the key");
+            cluster.awaitProblem(leader, "still accepts the old cluster key");
             assertThat(startRotation("w1", newKey).exit()).isZero();
             for (String host : List.of(leader, "w1", standby)) {
                 assertThat(cluster.mfsha(host, "rotate-key", "finish").output()).contains("accepts only the key");
             }
 
             assertThat(cluster.leader().epoch()).isEqualTo(epoch);
-            assertThat(cluster.leader().problems()).noneMatch(problem -> problem.contains("could not decrypt"));
+            assertThat(cluster.leader().problems())
+                    .noneMatch(problem -> problem.matches(".*(could not decrypt|old cluster key).*"));
             cluster.lab().switchover(Optional.of(standby));
             cluster.awaitHot(leader);
             workload.assertNothingLostSince(start);
@@ -66,6 +68,21 @@ class SecurityLabTest extends SharedClusterTests {
 
         Await.until("client1 to be admitted", Cluster.TIMEOUT, () -> connects("client1", Cluster.VIRTUAL_IP));
         assertThat(connects("client2", node)).isFalse();
+    }
+
+    @Test
+    void doctorReportsSourceAddressThatLeaderWouldRefuse() throws Exception {
+        String destination = cluster.lab().host(leader).address();
+        assertThat(cluster.mfsha(standby, "doctor").output()).doesNotContain("to METALOGGERS");
+        String route = "ip address add 192.0.2.9/32 dev lo && ip route add $0 src 192.0.2.9"
+                + " dev $(ip -o route get $0 | sed 's/.* dev \\([^ ]*\\).*/\\1/')";
+
+        assertThat(cluster.on(standby, "sh", "-c", route, destination).exit()).isZero();
+        try {
+            assertThat(cluster.mfsha(standby, "doctor").output()).contains("add 192.0.2.9 to METALOGGERS");
+        } finally {
+            cluster.on(standby, "ip", "address", "del", "192.0.2.9/32", "dev", "lo"); // Also removes the route.
+        }
     }
 
     private boolean connects(String host, String address) throws IOException, InterruptedException {

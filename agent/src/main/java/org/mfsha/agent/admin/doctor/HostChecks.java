@@ -125,6 +125,7 @@ public final class HostChecks {
                         self, MasterProgram.version(config.master().program())));
         config.virtualIpAddresses()
                 .forEach(virtualIp -> tryCheck("network configuration", () -> BootAddressCheck.of(ROOT, virtualIp)));
+        checks.add(SourceAddressCheck.of(config));
         checkOldestClient();
         tryCheck("disk", this::disk);
         checks.add(EmergencySavesCheck.of(ROOT, cfg));

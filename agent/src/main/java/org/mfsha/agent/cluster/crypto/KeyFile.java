@@ -81,7 +81,12 @@ public final class KeyFile {
         requireOneKey("the supplied key", added);
         List<String> lines = readLines(file);
         if (!lines.get(1).equalsIgnoreCase(added.get(1))) {
-            requireOneKey(file.toString(), lines);
+            if (lines.size() > 2) {
+                throw new KeyException(
+                        file
+                                + " contains two keys, because another rotation is in progress: run `mfsha rotate-key finish` first."
+                                + " If the nodes were given different new keys, delete the first key from that file, and run this command again");
+            }
             replace(file, List.of(HEADER, added.get(1), lines.get(1)));
         }
         return key;

@@ -98,6 +98,7 @@ public final class FindingExamples {
                         List.of(),
                         false),
                 serving(List.of(), List.of(new Client("10.77.0.41", OLD)), false),
+                new SourceAddressCheck(List.of("10.77.0.99")),
                 new StrandedPeersCheck(
                         List.of("client 127.0.0.1 connects to 127.0.0.1"), Inet4Address.ofLiteral("10.0.0.100")),
                 new UnitsCheck(Optional.of("moosefs-master"), true, "mfsha", true, false),

@@ -95,6 +95,19 @@ final class KeyRotationTest {
     }
 
     @Test
+    void nodesWithDifferentNewKeysKeepCommunicatingWhileOneIsCorrected() throws KeyException {
+        var a = new Node("a", 1, List.of(newKey, oldKey));
+        var b = new Node("b", 1, List.of(KeyFile.create(directory.resolve("wrong"), random), oldKey));
+        assertThat(a.reaches(b) && b.reaches(a)).isTrue();
+
+        b.ring.replace(List.of(newKey, oldKey));
+        assertThat(a.reaches(b) && b.reaches(a)).isTrue();
+        a.ring.replace(List.of(newKey));
+
+        assertThat(a.reaches(b) && b.reaches(a)).isTrue();
+    }
+
+    @Test
     void rejectsReplayOfDatagramFromBeforeRotation() {
         var a = new Node("a", 1, List.of(oldKey));
         var b = new Node("b", 1, List.of(oldKey));

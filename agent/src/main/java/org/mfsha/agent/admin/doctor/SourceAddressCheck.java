@@ -1,0 +1,64 @@
+package org.mfsha.agent.admin.doctor;
+
+import java.net.DatagramSocket;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketException;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import org.mfsha.agent.config.Config;
+
+/**
+ * Finds addresses from which this host would connect to another candidate's metalogger port, but which the firewall
+ * there refuses. The kernel chooses the source address of these connections, because {@code mfssupervisor} has no
+ * option for it.
+ *
+ * @param refused the source addresses that are neither a node's address nor listed in METALOGGERS
+ */
+record SourceAddressCheck(List<String> refused) implements Check {
+    static SourceAddressCheck of(Config config) {
+        return of(config, SourceAddressCheck::sourceFor);
+    }
+
+    /** @param routes returns the source address for a destination; empty if there is no route */
+    static SourceAddressCheck of(Config config, Function<Inet4Address, Optional<InetAddress>> routes) {
+        return new SourceAddressCheck(config.cluster().candidates().stream()
+                .filter(node -> !node.equals(config.cluster().self()))
+                .flatMap(node -> node.addresses().ipv4().stream())
+                .flatMap(destination -> routes.apply(destination).stream())
+                // A host that has a virtual IP is the leader, and does not replicate.
+                .filter(source -> !config.virtualIpAddresses().contains(source) && !source.isLoopbackAddress())
+                .filter(source -> config.metadataReaders().stream().noneMatch(subnet -> subnet.contains(source)))
+                .map(InetAddress::getHostAddress)
+                .distinct()
+                .toList());
+    }
+
+    /** Connecting a UDP socket selects a route without sending anything (udp(7)). */
+    private static Optional<InetAddress> sourceFor(Inet4Address destination) {
+        try (var socket = new DatagramSocket()) {
+            socket.connect(new InetSocketAddress(destination, 9));
+            return Optional.of(socket.getLocalAddress());
+        } catch (SocketException _) {
+            return Optional.empty(); // The agent reports unreachable nodes.
+        }
+    }
+
+    @Override
+    public String subject() {
+        return "source addresses";
+    }
+
+    @Override
+    public List<Finding> findings() {
+        return refused.stream()
+                .map(source -> Finding.warning(
+                        "this host connects to another candidate from " + source + ", which is not this node's address",
+                        "the leader refuses these connections to its metalogger port, so this node cannot replicate over that network",
+                        "add " + source
+                                + " to METALOGGERS in mfsha.cfg on every candidate, and run `mfsha reload` there"))
+                .toList();
+    }
+}
