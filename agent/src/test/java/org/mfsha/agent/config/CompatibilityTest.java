@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.net.InetAddress;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.List;
@@ -19,18 +19,20 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.agent.admin.http.Metrics;
+import org.mfsha.agent.admin.operations.Maintenance;
 import org.mfsha.agent.backup.archive.Catalogue;
 import org.mfsha.agent.backup.archive.Segment;
 import org.mfsha.agent.backup.verify.VerificationLog;
 import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.codec.PeerCodec;
-import org.mfsha.agent.cluster.crypto.ClusterKey;
 import org.mfsha.agent.cluster.crypto.DatagramSecurity;
 import org.mfsha.agent.cluster.crypto.DecryptResult;
+import org.mfsha.agent.cluster.crypto.KeyFile;
 import org.mfsha.agent.cluster.crypto.KeyRing;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
+import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.storage.ElectionSettingsFile;
 import org.mfsha.agent.storage.InSyncFile;
 import org.mfsha.agent.storage.SessionNumber;
@@ -77,6 +79,13 @@ final class CompatibilityTest {
                 .contains("m2");
         assertThat(new ElectionSettingsFile(data.resolve("election-settings")).load())
                 .isPresent();
+        assertThat(Maintenance.open(data.resolve("maintenance"), "m2").blocker())
+                .isPresent();
+        assertThat(DurableFile.read(data.resolve("superseded-nodes"))).contains(List.of("old1", "old2"));
+        assertThat(SharedConfig.decode(
+                                DurableFile.read(data.resolve("moosefs-config")).orElseThrow())
+                        .text(SettingsFile.EXPORTS))
+                .isEqualTo("* / rw\n");
         assertThat(SessionNumber.next(data)).isGreaterThan(1);
         assertThat(TakeoverHistory.open(data).all()).hasSize(3);
         assertThat(VerificationLog.open(data.resolve("verifications.jsonl")).all())
@@ -137,11 +146,13 @@ final class CompatibilityTest {
         }
     }
 
-    /** The datagram is the first from m2 to m1, with a key of 32 times the digit 1. */
+    /** The datagram is the first from m2 to m1, with the older of the two keys in the key file. */
     @Test
-    void authenticatesDatagram() throws IOException {
+    void readsKeyFileAndAuthenticatesDatagram(@TempDir Path directory) throws Exception {
+        Path keyFile = Files.copy(release.resolve("key.txt"), directory.resolve("mfsha.key"));
+        Files.setPosixFilePermissions(keyFile, PosixFilePermissions.fromString("rw-------"));
         byte[] datagram = Base64.getMimeDecoder().decode(Files.readAllBytes(release.resolve("datagram.txt")));
-        KeyRing keys = KeyRing.of(new ClusterKey("1".repeat(32).getBytes(StandardCharsets.US_ASCII)));
+        KeyRing keys = new KeyRing(KeyFile.read(keyFile));
 
         assertThat(new DatagramSecurity(keys, "m1", 1, new SecureRandom())
                         .decrypt(datagram, datagram.length, Optional.of(InetAddress.getLoopbackAddress()), 0))
