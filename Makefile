@@ -28,6 +28,9 @@ CONTAINERS = bin/setup --containers; lab/src/test/resources/org/mfsha/lab/contai
              bin/moosefs stable $(MVN) -pl lab -am test -DforkCount=1 -Dsurefire.failIfNoSpecifiedTests=false -Dtest=$(1) \
              >build/containers/test.log 2>&1 || true; bin/test-summary build/containers/test.log
 
+# With a JDK that needs a recent C library, only the deb is built, and the tests of the other packages are skipped.
+ALL_PACKAGES = bin/setup --packages; packaging/build deb rpm tar || [ $$? -eq 3 ]
+
 .PHONY: unit lint sanitize fuzz-parsers docs release
 .PHONY: help build deb packages containers containers-bench demo demo-arm64 demo-debian11 test test-all bench bench-publish demo-runs losses apps sizes search chaos fuzz simulate clean setup guard FORCE
 
@@ -59,11 +62,12 @@ unit: guard ## Run the tests that need neither root nor MooseFS; needs a JDK 25,
 	@$(JAVA_ENV) MAVEN_OPTS="-XX:TieredStopAtLevel=1 $${MAVEN_OPTS:-}" $(MVN) -T 3 -Punit test \
 	    -Dspotless.check.skip=true -Dspotless.apply.skip=true -Dmfsha.simulation.first=$(FIRST_SEED) >build/unit.log 2>&1 || true
 	@bin/test-summary build/unit.log
+	@[ -z "$${CI:-}" ] || bin/test-skips unit build/unit
 
 test: build ## Run all checks: compiler warnings, Error Prone, formatting and tests
 	@command -v apt-get >/dev/null || { echo "make test: the tests use Debian's packages of several MooseFS versions;" \
 	    "run them in a container or virtual machine with Debian 12 or 13" >&2; exit 1; }
-	@$(PACKAGES) $(MAKE) --no-print-directory deb COMPRESSION=none
+	@$(if $(TESTS),$(ALL_PACKAGES),$(MAKE) --no-print-directory deb COMPRESSION=none)
 	@bin/setup --tests || echo "make: tests that need a browser, Prometheus or ssh will be skipped" >&2
 	@$(if $(TESTS),bin/setup --ansible || echo "make: the test of the Ansible role will be skipped" >&2)
 	@bin/test $(TESTS) -Dmfsha.simulation.first=$(FIRST_SEED)
@@ -89,8 +93,10 @@ docs: ## Build a searchable site from the documentation: build/site/index.html
 	@bin/setup --docs
 	@bin/docs
 
-release: ## Build the packages of the current commit from scratch, with checksums and an SBOM: build/release
+release: setup ## Build the packages of the current commit from scratch, with checksums and an SBOM: build/release
 	@[ -z "$$(git status --porcelain)" ] || { echo "make release: commit or remove all changes first" >&2; exit 1; }
+	@[ ! -d "$$(bin/find-jdk)/system-libraries" ] || { echo "make release: this JDK needs bundled system libraries," \
+	    "which receive no security updates; set JAVA_HOME to Temurin" >&2; exit 1; }
 	@rm -rf $(HOME_DIR) build/guard $(MODULES:%=%/target)
 	@$(MAKE) --no-print-directory packages COMPRESSION=xz
 	@$(JAVA_ENV) $(MVN) -pl agent -am package cyclonedx:makeBom -Dmaven.test.skip=true >build/sbom.log 2>&1 \
@@ -98,7 +104,6 @@ release: ## Build the packages of the current commit from scratch, with checksum
 	@packaging/release
 
 test-all: TESTS = --all
-test-all: PACKAGES = $(MAKE) --no-print-directory packages ||
 test-all: test ## Run all checks and the long tests: upgrades, migrations, all documented commands, Ansible (an hour)
 
 bench: build ## Compare mfsha with ucarp and keepalived (RUNS=5, BENCH_ARGS=--help, several hours, root)

@@ -38,6 +38,10 @@ jobs:
       - uses: actions/checkout@v4
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: make demo
+      # The long tests install the packages on older systems, whose C library Debian's JDK does not support.
+      - if: github.event_name == 'schedule' || github.ref_type == 'tag'
+        uses: actions/setup-java@v4
+        with: {distribution: temurin, java-version: 25}
       - run: make ${{ (github.event_name == 'schedule' || github.ref_type == 'tag') && 'test-all' || 'test' }}
       - run: make docs
       - if: failure()
@@ -63,5 +67,8 @@ jobs:
       - uses: actions/setup-java@v4
         with: {distribution: temurin, java-version: 25}
       - run: make release
+      - name: Check that the build is reproducible
+        run: git clone . /tmp/second && make -C /tmp/second release && diff {.,/tmp/second}/build/release/SHA256SUMS
+        shell: bash
       - uses: actions/upload-artifact@v4
         with: {name: release, path: build/release}
