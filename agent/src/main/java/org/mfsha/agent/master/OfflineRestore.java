@@ -107,7 +107,8 @@ public final class OfflineRestore {
                 configuration,
                 template.withWarningsLogged()
                         .with(Map.of(MasterConfigFile.DATA_PATH, directory.toString()))
-                        .text());
+                        .text(),
+                StandardCharsets.ISO_8859_1);
         List<String> command = new ArrayList<>();
         if (priority == RestorePriority.BACKGROUND) {
             command.addAll(LOWEST_PRIORITY);

@@ -83,8 +83,11 @@ final class Quarantine {
             if (quarantined.getFileName().toString().matches(DIRECTORY_NAME)
                     && Files.isDirectory(quarantined, LinkOption.NOFOLLOW_LINKS)
                     && !isRetained(quarantined)) {
-                Ownership.chownToRoot(quarantined);
-                FileTrees.delete(quarantined.resolve(RETAINED_MARKER));
+                try {
+                    Ownership.chownToRoot(quarantined);
+                } finally {
+                    FileTrees.delete(quarantined.resolve(RETAINED_MARKER)); // It would be trusted from now on.
+                }
                 unprocessed.add(quarantined);
             }
         }
@@ -93,7 +96,7 @@ final class Quarantine {
 
     /** Ignores a marker in a directory that still belongs to mfsmaster's user, who could have created it. */
     private boolean isRetained(Path quarantined) throws IOException {
-        return Files.exists(quarantined.resolve(RETAINED_MARKER))
+        return Files.isRegularFile(quarantined.resolve(RETAINED_MARKER), LinkOption.NOFOLLOW_LINKS)
                 && Files.getOwner(quarantined).equals(Files.getOwner(archive.root()));
     }
 

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFileAttributes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,6 +33,7 @@ import org.mfsha.moosefs.takeover.ReplayFilter;
  */
 public final class Restorer {
     private static final Duration TIMEOUT = Duration.ofDays(2);
+    private static final int STICKY = 01000;
 
     private final MasterFiles master;
     private final Consumer<String> output;
@@ -70,6 +72,7 @@ public final class Restorer {
      */
     public MetadataFile restore(Timeline timeline, RestoreTarget restoreTarget, Path destination)
             throws IOException, InterruptedException {
+        requireUnwritableForMaster(destination.toAbsolutePath());
         Path target = Files.createDirectories(destination.toAbsolutePath());
         List<Path> existing = Archive.list(target);
         if (!existing.isEmpty()) {
@@ -77,7 +80,6 @@ public final class Restorer {
                     + existing.getFirst().getFileName()
                     + "), and mfsmaster could mistake existing files for metadata; specify a new directory");
         }
-        requireUnreachableForMaster(target);
         Path workDir = target.resolve("mfsha-restore");
         List<Segment> usable = new ArrayList<>(timeline.segments());
         while (true) {
@@ -96,16 +98,26 @@ public final class Restorer {
     }
 
     /** Otherwise mfsmaster's user could plant symbolic links, through which root would then write. */
-    private void requireUnreachableForMaster(Path target) throws IOException {
-        String user = MasterUser.of(configuration()).user();
-        if (user.equals(System.getProperty("user.name"))) {
+    private void requireUnwritableForMaster(Path destination) throws IOException {
+        MasterUser account = MasterUser.of(configuration());
+        if (account.user().equals(System.getProperty("user.name"))) {
             return;
         }
-        for (Path path : List.of(target, target.toRealPath())) {
+        Path existing = destination;
+        while (Files.notExists(existing)) {
+            existing = requireNonNull(existing.getParent());
+        }
+        for (Path path : List.of(existing, existing.toRealPath())) {
             for (Path directory = path; directory != null; directory = directory.getParent()) {
-                if (Files.getOwner(directory).getName().equals(user)) {
-                    throw new IOException(directory + " belongs to the user " + user
-                            + ", who could interfere with the restore; specify a new directory outside it");
+                PosixFileAttributes attributes = Files.readAttributes(directory, PosixFileAttributes.class);
+                int mode = (int) Files.getAttribute(directory, "unix:mode");
+                int writeBits = attributes.group().getName().equals(account.group()) ? 022 : 002;
+                boolean protectsEntries =
+                        (mode & STICKY) != 0 && !(existing.equals(destination) && directory.equals(path));
+                if (attributes.owner().getName().equals(account.user())
+                        || ((mode & writeBits) != 0 && !protectsEntries)) {
+                    throw new IOException("the user " + account.user() + " can modify " + directory
+                            + " and could interfere with the restore; specify a new directory outside it");
                 }
             }
         }

@@ -104,7 +104,8 @@ class RealMasterRestoreIT {
         Timeline timeline = Catalogue.ofNode(data).timelineEndingAt(Optional.empty());
 
         assertThatThrownBy(() -> restorer.restore(timeline, _ -> saved.getLast().version(), home.resolve("restored")))
-                .hasMessageContaining(home + " belongs to the user daemon");
+                .hasMessageContaining("the user daemon can modify " + home);
+        assertThat(home).isEmptyDirectory();
     }
 
     private static void runWorkload(Path mount, int round) throws IOException {
