@@ -3,6 +3,7 @@
 A document quotes one as <span data-figure="NAME ARGUMENT...">VALUE</span>, where NAME is a method of Figures.
 """
 import re
+from pathlib import Path
 from statistics import median
 
 from .formatting import compact, rounded, seconds
@@ -10,6 +11,7 @@ from .labels import NO_REPLICA
 from .recovery import group_trials
 from .results import Results
 
+SYSTEMD_SECURITY = Path(__file__).resolve().parents[2] / "docs/reference/systemd-security.txt"
 QUOTATION = re.compile(r'(<span data-figure="([^"]+)">)[^<]*(</span>)')
 
 
@@ -68,6 +70,10 @@ class Figures:
     def idle_memory(self, host):
         loads = Results(self.raw["results"]).loads("mfsha", 0).values()
         return f"{rounded(median(load['resident_kib'][f'{host} agent'] for load in loads) / 1024)} MiB"
+
+    def exposure(self):
+        """The overall result in the committed output of `systemd-analyze security`."""
+        return re.search(r"Overall exposure level for \S+ ([0-9.]+)", SYSTEMD_SECURITY.read_text())[1]
 
     def count(self, file, *keys):
         """The integer at a path of keys in a JSON file."""
