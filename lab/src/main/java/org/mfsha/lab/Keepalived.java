@@ -49,6 +49,9 @@ public final class Keepalived {
                 "--vrrp",
                 "--use-file=" + configuration,
                 "--pid=" + pids.resolve("keepalived.pid"),
-                "--vrrp_pid=" + pids.resolve("vrrp.pid"));
+                "--vrrp_pid=" + pids.resolve("vrrp.pid"),
+                // keepalived 2.3 locks these files even though it does not start their processes.
+                "--checkers_pid=" + pids.resolve("checkers.pid"),
+                "--bfd_pid=" + pids.resolve("bfd.pid"));
     }
 }

@@ -103,7 +103,9 @@ final class ScriptedSystem implements SystemUnderTest {
                 List.of("keepalived", "--dont-fork", "--log-console", "--log-detail", "--vrrp", "--use-file"));
         command.addAll(List.of(
                 file.toString(), "--pid", stateFile(host, "keepalived.pid").toString()));
-        command.addAll(List.of("--vrrp_pid", stateFile(host, "vrrp.pid").toString()));
+        for (String child : List.of("vrrp", "checkers", "bfd")) {
+            command.add("--" + child + "_pid=" + stateFile(host, child + ".pid"));
+        }
         return command;
     }
 
