@@ -164,14 +164,19 @@ int ack_sender_start(struct ack_sender *sender, int local_address, int address, 
 /* Metalogger connections */
 
 /* Connects to an mfsmaster within the timeout, and returns the socket. */
-int receiver_connect(int address, int port, int timeout_millis) {
+int receiver_connect(int source_address, int address, int port, int timeout_millis) {
     const int on = 1;
+    struct sockaddr_in source = make_sockaddr(source_address, 0);
     struct sockaddr_in master = make_sockaddr(address, port);
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0) {
         return -1;
     }
-    int error = connect(fd, (const struct sockaddr *) &master, sizeof master) < 0 ? errno : 0;
+    int error = 0;
+    if (bind(fd, (const struct sockaddr *) &source, sizeof source) < 0
+        || connect(fd, (const struct sockaddr *) &master, sizeof master) < 0) {
+        error = errno;
+    }
     if (error == EINPROGRESS) {
         struct pollfd connecting = {fd, POLLOUT, 0};
         socklen_t length = sizeof error;

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.mfsha.moosefs.wire.CheckpointDownload;
+import org.mfsha.moosefs.wire.Route;
 
 /**
  * Requests an immediate metadata save from a serving mfsmaster. The request is sent by {@code mfssupervisor}, which
@@ -54,8 +55,7 @@ public final class SaveRequest {
      * @return empty if the master has never saved; an older checkpoint if a save could not be requested or timed out
      * @throws IOException if the master is unreachable
      */
-    public Optional<CheckpointDownload.CheckpointInfo> await(
-            long version, InetSocketAddress master, BooleanSupplier shouldContinue)
+    public Optional<CheckpointDownload.CheckpointInfo> await(long version, Route master, BooleanSupplier shouldContinue)
             throws IOException, InterruptedException {
         long deadline = System.nanoTime() + SAVE_TIMEOUT.toNanos();
         Optional<CheckpointDownload.CheckpointInfo> savedAtLastRequest = Optional.empty();
@@ -70,7 +70,7 @@ public final class SaveRequest {
             // mfsmaster ignores a request while it is already saving. If that save turns out to be too old, repeat the
             // request.
             if (!requested || !saved.equals(savedAtLastRequest)) {
-                if (!requestSave(master)) {
+                if (!requestSave(master.master())) {
                     return saved;
                 }
                 requested = true;

@@ -26,6 +26,7 @@ import org.mfsha.moosefs.files.ReplicaDirAssembler;
 import org.mfsha.moosefs.files.ReplicaDirSource;
 import org.mfsha.moosefs.wire.CheckpointDownload;
 import org.mfsha.moosefs.wire.DownloadLimit;
+import org.mfsha.moosefs.wire.Route;
 
 /**
  * Builds a new replica directory and starts a standby that loads it. This is slow, so it must not run on the core
@@ -111,8 +112,8 @@ final class ReplicaBuilder {
         Path download = store.runDirectory().resolve("download");
         clearDirectory(download);
         peers.requireServingLogOf(leader.id(), leader.epoch());
-        requireUsableCheckpoint(followedLeader.master());
-        CheckpointDownload.Result result = download(download, followedLeader.master());
+        requireUsableCheckpoint(followedLeader.route());
+        CheckpointDownload.Result result = download(download, followedLeader.route());
         if (!(result instanceof CheckpointDownload.Result.Complete)) {
             throw new IOException("could not download a checkpoint from the leader: " + result);
         }
@@ -125,7 +126,7 @@ final class ReplicaBuilder {
     /**
      * Requests a new metadata save from mfsmaster if its latest checkpoint precedes an entry that cannot be replayed.
      */
-    private void requireUsableCheckpoint(InetSocketAddress master) throws IOException, InterruptedException {
+    private void requireUsableCheckpoint(Route master) throws IOException, InterruptedException {
         long minVersion = store.rejectedEntries().minCheckpointVersion();
         long preferredVersion = store.rejectedEntries().preferredCheckpointVersion();
         long deadline = System.nanoTime() + SAVE_TIMEOUT.toNanos();
@@ -147,9 +148,10 @@ final class ReplicaBuilder {
     Standby fromUnmanagedMaster(InetSocketAddress master, Path installation) throws IOException, InterruptedException {
         Path download = store.runDirectory().resolve("download");
         clearDirectory(download);
-        launcher.saveRequest().await(1, master, () -> true);
-        requireUsableCheckpoint(master);
-        if (!(download(download, master) instanceof CheckpointDownload.Result.Complete(var checkpoint))) {
+        Route route = Route.to(master);
+        launcher.saveRequest().await(1, route, () -> true);
+        requireUsableCheckpoint(route);
+        if (!(download(download, route) instanceof CheckpointDownload.Result.Complete(var checkpoint))) {
             throw new IOException(
                     "the unmanaged mfsmaster has never saved its metadata: wait for the save at the next full hour, or restart it once");
         }
@@ -159,7 +161,7 @@ final class ReplicaBuilder {
         return standby;
     }
 
-    private CheckpointDownload.Result download(Path directory, InetSocketAddress master) throws IOException {
+    private CheckpointDownload.Result download(Path directory, Route master) throws IOException {
         try {
             return CheckpointDownload.into(
                     directory,

@@ -398,7 +398,7 @@ public final class ReplicaController
                         standby.replica().metadataId(),
                         standby.pid(),
                         leader.leader().id().name(),
-                        leader.master())));
+                        leader.route())));
     }
 
     @Override

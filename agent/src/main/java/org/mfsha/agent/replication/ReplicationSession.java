@@ -19,6 +19,7 @@ import org.mfsha.linux.net.ChangelogReceiver;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.wire.MetaloggerClient;
 import org.mfsha.moosefs.wire.PacketChannel;
+import org.mfsha.moosefs.wire.Route;
 
 /**
  * Replicates changelog entries into a standby from one leader, or from the unmanaged mfsmaster before the first leader
@@ -49,17 +50,13 @@ final class ReplicationSession implements Adoption.ReplicationSource {
     }
 
     private ReplicationSession(
-            InetSocketAddress master,
-            Standby standby,
-            AckSender ackSender,
-            ChangelogStream.GapFiller gapFiller,
-            Listener listener) {
-        this.master = master;
+            Route route, Standby standby, AckSender ackSender, ChangelogStream.GapFiller gapFiller, Listener listener) {
+        this.master = route.master();
         this.ackSender = ackSender;
         this.listener = listener;
         this.stream = ChangelogStream.start(
                 master,
-                port -> MetaloggerClient.over(new AcknowledgingConnection(ackSender, port)),
+                _ -> MetaloggerClient.over(new AcknowledgingConnection(ackSender, route)),
                 standby,
                 gapFiller,
                 new StreamListener(),
@@ -78,7 +75,7 @@ final class ReplicationSession implements Adoption.ReplicationSource {
             LogFetchClient logFetchClient,
             Listener listener) {
         return new ReplicationSession(
-                followedLeader.master(),
+                followedLeader.route(),
                 standby,
                 ackSender,
                 new LeaderAgentGapFiller(
@@ -97,7 +94,7 @@ final class ReplicationSession implements Adoption.ReplicationSource {
     static ReplicationSession startFromUnmanagedMaster(
             MasterProcess running, InetSocketAddress port, Standby standby, AckSender ackSender, Listener listener) {
         return new ReplicationSession(
-                port,
+                Route.to(port),
                 standby,
                 ackSender,
                 _ -> {
@@ -180,13 +177,14 @@ final class ReplicationSession implements Adoption.ReplicationSource {
         private final InetSocketAddress master;
         private final ChangelogReceiver receiver;
 
-        AcknowledgingConnection(AckSender ackSender, InetSocketAddress master) throws IOException {
+        AcknowledgingConnection(AckSender ackSender, Route route) throws IOException {
+            this.master = route.master();
             if (!(master.getAddress() instanceof Inet4Address)) {
                 throw new IOException(
                         "mfsmaster does not support IPv6; fetching changelog entries from its agent instead");
             }
-            this.master = master;
-            this.receiver = ChangelogReceiver.connect(ackSender, master, MetaloggerClient.CONNECT_TIMEOUT);
+            this.receiver =
+                    ChangelogReceiver.connect(ackSender, route.source(), master, MetaloggerClient.CONNECT_TIMEOUT);
         }
 
         @Override

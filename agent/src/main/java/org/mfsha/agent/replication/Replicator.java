@@ -10,6 +10,7 @@ import org.mfsha.agent.config.Config;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.ReplicaThread;
 import org.mfsha.core.replica.KnownLeader;
+import org.mfsha.moosefs.wire.Route;
 
 /**
  * Keeps at most one {@link ReplicationSession} open, and ensures that entries are acknowledged only to the leader of
@@ -60,7 +61,8 @@ final class Replicator {
     boolean isReplicating() {
         return session.filter(ReplicationSession::isAlive)
                 .filter(open -> shared.followedLeader.isEmpty()
-                        || open.master().equals(shared.followedLeader.get().master()))
+                        || open.master()
+                                .equals(shared.followedLeader.get().route().master()))
                 .isPresent();
     }
 
@@ -92,6 +94,10 @@ final class Replicator {
         boolean usesSecondaryAddress =
                 !link.equals(cluster.network().linksTo(leader.id()).all().getFirst());
         return new FollowedLeader(
-                leader, new InetSocketAddress(link.remote().getAddress(), port), usesSecondaryAddress);
+                leader,
+                new Route(
+                        link.local().getAddress(),
+                        new InetSocketAddress(link.remote().getAddress(), port)),
+                usesSecondaryAddress);
     }
 }

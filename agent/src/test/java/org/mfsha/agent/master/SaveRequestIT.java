@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.master.standby.PrivateHost;
+import org.mfsha.moosefs.wire.Route;
 
 /** Tests save requests against a real mfsmaster of a new installation that has never saved its metadata. */
 @Tag("moosefs")
@@ -40,14 +41,15 @@ class SaveRequestIT {
     @Test
     void mooseFs4MasterSavesOnRequest() throws Exception {
         assumeTrue(host.launcher().saveRequest().isSupported(), "MooseFS 3 does not support save requests");
-        host.run(() -> assertThat(host.launcher().saveRequest().await(1, MASTER, () -> true))
+        host.run(() -> assertThat(host.launcher().saveRequest().await(1, Route.to(MASTER), () -> true))
                 .hasValueSatisfying(saved -> assertThat(saved.metadataId()).isNotZero()));
     }
 
     @Test
     void findsNoCheckpointIfMasterNeverSavedAndMfssupervisorIsMissing(@TempDir Path directory) throws Exception {
         var unsupported = new SaveRequest(directory.resolve("mfsmaster"));
-        host.run(() -> assertThat(unsupported.await(1, MASTER, () -> true)).isEmpty());
+        host.run(() ->
+                assertThat(unsupported.await(1, Route.to(MASTER), () -> true)).isEmpty());
     }
 
     @Test
@@ -56,6 +58,7 @@ class SaveRequestIT {
                 Files.writeString(directory.resolve("mfssupervisor"), "#!/bin/sh\necho socket read error\nexit 1\n");
         Files.setPosixFilePermissions(failingSupervisor, PosixFilePermissions.fromString("rwx------"));
         var request = new SaveRequest(directory.resolve("mfsmaster"));
-        host.run(() -> assertThat(request.await(1, MASTER, () -> true)).isEmpty());
+        host.run(
+                () -> assertThat(request.await(1, Route.to(MASTER), () -> true)).isEmpty());
     }
 }

@@ -31,6 +31,7 @@ import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.wire.DownloadLimit;
+import org.mfsha.moosefs.wire.Route;
 
 /**
  * Tests building a replica from a real serving mfsmaster. A stubbed leader agent reports the epoch in which it serves.
@@ -127,7 +128,8 @@ final class ReplicaFromLeaderIT {
     }
 
     private static FollowedLeader following(Lineage lineage) {
-        return new FollowedLeader(new KnownLeader(LEADER, lineage), new InetSocketAddress("10.0.0.1", 9419), false);
+        return new FollowedLeader(
+                new KnownLeader(LEADER, lineage), Route.to(new InetSocketAddress("10.0.0.1", 9419)), false);
     }
 
     private record LongLease() implements Takeover.Lease {

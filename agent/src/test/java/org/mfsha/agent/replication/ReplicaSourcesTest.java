@@ -42,6 +42,7 @@ import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.takeover.LostChange;
 import org.mfsha.moosefs.wire.DownloadLimit;
+import org.mfsha.moosefs.wire.Route;
 
 final class ReplicaSourcesTest {
     private static final NodeId SELF = new NodeId("m1");
@@ -62,7 +63,7 @@ final class ReplicaSourcesTest {
                 "10: 5|UNLINK(1,a):3\n11: 5|CREATE(1,b12: 5|UNLINK(1,c):4\n13: 5|UNLINK(1,d):5\n");
         var data = new DiskData(directory, List.of(), LOCAL_LINEAGE, OptionalLong.empty(), 77, 14, List.of());
         var following = new FollowedLeader(
-                new KnownLeader(LEADER, LEADER_LINEAGE), new InetSocketAddress("10.0.0.2", 9419), false);
+                new KnownLeader(LEADER, LEADER_LINEAGE), Route.to(new InetSocketAddress("10.0.0.2", 9419)), false);
         var step = new Step.BuildReplica(Step.Source.LEADER, Optional.of(new Step.Lost(11, 8)));
 
         ReplicaSources.BuildRequest request = sources().buildRequest(step, Optional.of(data), Optional.of(following));

@@ -71,7 +71,7 @@ class SecurityLabTest extends SharedClusterTests {
     }
 
     @Test
-    void doctorReportsSourceAddressThatLeaderWouldRefuse() throws Exception {
+    void standbyReplicatesAlthoughItsRoutesPreferAnotherSourceAddress() throws Exception {
         String destination = cluster.lab().host(leader).address();
         assertThat(cluster.mfsha(standby, "doctor").output()).doesNotContain("to METALOGGERS");
         String route = "ip address add 192.0.2.9/32 dev lo && ip route add $0 src 192.0.2.9"
@@ -80,6 +80,13 @@ class SecurityLabTest extends SharedClusterTests {
         assertThat(cluster.on(standby, "sh", "-c", route, destination).exit()).isZero();
         try {
             assertThat(cluster.mfsha(standby, "doctor").output()).contains("add 192.0.2.9 to METALOGGERS");
+            cluster.stopAgent(standby);
+            Commands.run(
+                    "rm",
+                    "-r",
+                    cluster.lab().host(standby).var("mfsha").resolve("replicas").toString());
+            cluster.lab().start(standby);
+            cluster.awaitHot(standby);
         } finally {
             cluster.on(standby, "ip", "address", "del", "192.0.2.9/32", "dev", "lo"); // Also removes the route.
         }

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.OptionalInt;
@@ -23,7 +24,7 @@ import org.mfsha.linux.SynchronousLibrary;
  */
 public final class ChangelogReceiver implements AutoCloseable {
     private static final NativeFunction SIZE = SynchronousLibrary.bind("receiver_size", LONG);
-    private static final NativeFunction CONNECT = SynchronousLibrary.bind("receiver_connect", INT, INT, INT, INT);
+    private static final NativeFunction CONNECT = SynchronousLibrary.bind("receiver_connect", INT, INT, INT, INT, INT);
     private static final NativeFunction OPEN = SynchronousLibrary.bind("receiver_open", INT, POINTER, POINTER, INT);
     private static final NativeFunction RUN = SynchronousLibrary.bind("receiver_run", INT, POINTER);
     private static final NativeFunction READ =
@@ -48,12 +49,15 @@ public final class ChangelogReceiver implements AutoCloseable {
     /**
      * Connects to an mfsmaster.
      *
+     * @param source the local IPv4 address; the wildcard address lets the kernel choose
      * @throws IOException if the connection attempt times out or is refused
      */
-    public static ChangelogReceiver connect(AckSender ackSender, InetSocketAddress master, Duration timeout)
-            throws IOException {
+    public static ChangelogReceiver connect(
+            AckSender ackSender, InetAddress source, InetSocketAddress master, Duration timeout) throws IOException {
         SocketName name = SocketName.of(master);
-        int socket = (int) CONNECT.call(name.address(), name.port(), (int) timeout.toMillis());
+        int socket = (int) CONNECT.call(
+                SocketName.of(new InetSocketAddress(source, 0)).address(), name.address(), name.port(), (int)
+                        timeout.toMillis());
         return new ChangelogReceiver(ackSender, socket);
     }
 

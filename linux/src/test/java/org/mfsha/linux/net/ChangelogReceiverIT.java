@@ -37,7 +37,8 @@ final class ChangelogReceiverIT {
         leader = new DatagramSocket(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         leader.setSoTimeout(TIMEOUT_MILLIS);
         var masterAddress = new InetSocketAddress(listener.getInetAddress(), listener.getLocalPort());
-        receiver = ChangelogReceiver.connect(ackSender, masterAddress, Duration.ofMillis(TIMEOUT_MILLIS));
+        receiver = ChangelogReceiver.connect(
+                ackSender, masterAddress.getAddress(), masterAddress, Duration.ofMillis(TIMEOUT_MILLIS));
         master = listener.accept();
     }
 

@@ -74,7 +74,7 @@ public final class CheckpointDownload {
      *     directory
      */
     public static Result into(Path directory, InetSocketAddress master, Duration stepTimeout) throws IOException {
-        return into(directory, master, stepTimeout, DownloadLimit.none(), _ -> {});
+        return into(directory, Route.to(master), stepTimeout, DownloadLimit.none(), _ -> {});
     }
 
     /**
@@ -83,11 +83,7 @@ public final class CheckpointDownload {
      * @param sizeListener receives the size in bytes before the transfer starts
      */
     public static Result into(
-            Path directory,
-            InetSocketAddress master,
-            Duration stepTimeout,
-            DownloadLimit limit,
-            LongConsumer sizeListener)
+            Path directory, Route master, Duration stepTimeout, DownloadLimit limit, LongConsumer sizeListener)
             throws IOException {
         try (PacketChannel channel = PacketChannel.connect(master, stepTimeout, MetaloggerClient.MAX_PAYLOAD_BYTES)) {
             return new CheckpointDownload(channel, directory, stepTimeout, limit).run(sizeListener);
@@ -111,7 +107,7 @@ public final class CheckpointDownload {
      * @return empty if the master has no metadata file or has never saved its metadata
      * @throws IOException if the connection or a checksum failed, or if the file is not a metadata file
      */
-    public static Optional<CheckpointInfo> probe(InetSocketAddress master, Duration stepTimeout) throws IOException {
+    public static Optional<CheckpointInfo> probe(Route master, Duration stepTimeout) throws IOException {
         try (PacketChannel channel = PacketChannel.connect(master, stepTimeout, MetaloggerClient.MAX_PAYLOAD_BYTES)) {
             CheckpointDownload download =
                     new CheckpointDownload(channel, Path.of(""), stepTimeout, DownloadLimit.none());
@@ -124,7 +120,8 @@ public final class CheckpointDownload {
             byte[] signature = new byte[8];
             header.get(signature);
             if (!new String(signature, StandardCharsets.ISO_8859_1).startsWith("MFSM ")) {
-                throw new ProtocolException("the file offered by " + master + " is not a MooseFS metadata file");
+                throw new ProtocolException(
+                        "the file offered by " + channel.peer() + " is not a MooseFS metadata file");
             }
             return Optional.of(new CheckpointInfo(header.getLong(), header.getLong(), size));
         }
@@ -135,8 +132,8 @@ public final class CheckpointDownload {
      *
      * @throws IOException if the master has no checkpoint, or for the same reasons as {@link #into}
      */
-    public static MetadataFile checkpointInto(
-            Path directory, InetSocketAddress master, Duration stepTimeout, DownloadLimit limit) throws IOException {
+    public static MetadataFile checkpointInto(Path directory, Route master, Duration stepTimeout, DownloadLimit limit)
+            throws IOException {
         try (PacketChannel channel = PacketChannel.connect(master, stepTimeout, MetaloggerClient.MAX_PAYLOAD_BYTES)) {
             return new CheckpointDownload(channel, directory, stepTimeout, limit).downloadCheckpointOnly();
         }

@@ -31,7 +31,12 @@ public final class MasterProbe implements AutoCloseable {
 
     /** Connects to a master. The timeout applies to connecting and to each later request. */
     public static MasterProbe connect(InetSocketAddress master, Duration requestTimeout) throws IOException {
-        return new MasterProbe(PacketChannel.connect(master, requestTimeout, MAX_PAYLOAD_BYTES), requestTimeout);
+        return connect(Route.to(master), requestTimeout);
+    }
+
+    /** Connects to a master from a given source address. */
+    public static MasterProbe connect(Route route, Duration requestTimeout) throws IOException {
+        return new MasterProbe(PacketChannel.connect(route, requestTimeout, MAX_PAYLOAD_BYTES), requestTimeout);
     }
 
     /**
@@ -39,9 +44,7 @@ public final class MasterProbe implements AutoCloseable {
      * cannot reach another host that has taken the address over.
      */
     public static MasterProbe connectLocally(InetSocketAddress master, Duration requestTimeout) throws IOException {
-        var loopback = new InetSocketAddress(Inet4Address.ofLiteral("127.0.0.1"), 0);
-        var connection = TcpConnection.between(loopback, master, (int) Math.max(1, requestTimeout.toMillis()));
-        return new MasterProbe(new PacketChannel(connection, MAX_PAYLOAD_BYTES), requestTimeout);
+        return connect(new Route(Inet4Address.ofLiteral("127.0.0.1"), master), requestTimeout);
     }
 
     /**

@@ -75,7 +75,11 @@ public final class PacketChannel implements AutoCloseable {
      */
     public static PacketChannel connect(InetSocketAddress address, Duration timeout, int maxPayloadBytes)
             throws IOException {
-        return new PacketChannel(TcpConnection.to(address, timeoutMillis(timeout)), maxPayloadBytes);
+        return connect(Route.to(address), timeout, maxPayloadBytes);
+    }
+
+    static PacketChannel connect(Route route, Duration timeout, int maxPayloadBytes) throws IOException {
+        return new PacketChannel(TcpConnection.open(route, timeoutMillis(timeout)), maxPayloadBytes);
     }
 
     /** Returns a description of the peer for use in messages. */

@@ -19,19 +19,14 @@ final class TcpConnection implements PacketChannel.Connection {
         this.input = socket.getInputStream();
     }
 
-    static TcpConnection to(InetSocketAddress address, int timeoutMillis) throws IOException {
-        return between(new InetSocketAddress(0), address, timeoutMillis);
-    }
-
-    static TcpConnection between(InetSocketAddress source, InetSocketAddress address, int timeoutMillis)
-            throws IOException {
+    static TcpConnection open(Route route, int timeoutMillis) throws IOException {
         Socket socket = new Socket();
         try {
-            if (!source.getAddress().isAnyLocalAddress()) {
-                socket.bind(source);
+            if (!route.source().isAnyLocalAddress()) {
+                socket.bind(new InetSocketAddress(route.source(), 0));
             }
             socket.setTcpNoDelay(true);
-            socket.connect(address, timeoutMillis);
+            socket.connect(route.master(), timeoutMillis);
             return new TcpConnection(socket);
         } catch (IOException | RuntimeException e) {
             socket.close();

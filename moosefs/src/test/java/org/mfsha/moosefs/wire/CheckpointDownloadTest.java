@@ -112,7 +112,7 @@ class CheckpointDownloadTest {
             FakeMaster.writePacket(out, Packet.DOWNLOAD_DATA, data(0, new byte[24], 0));
             Thread.sleep(LONG_TIMEOUT);
         })) {
-            assertThatThrownBy(() -> CheckpointDownload.probe(master.address(), LONG_TIMEOUT))
+            assertThatThrownBy(() -> CheckpointDownload.probe(Route.to(master.address()), LONG_TIMEOUT))
                     .isInstanceOf(ProtocolException.class)
                     .hasMessageContaining("is not a MooseFS metadata file");
         }
@@ -126,7 +126,7 @@ class CheckpointDownloadTest {
             Thread.sleep(LONG_TIMEOUT);
         })) {
             assertThatThrownBy(() -> CheckpointDownload.checkpointInto(
-                            directory, master.address(), LONG_TIMEOUT, DownloadLimit.none()))
+                            directory, Route.to(master.address()), LONG_TIMEOUT, DownloadLimit.none()))
                     .hasMessageContaining("has no metadata file to download");
         }
     }

@@ -132,15 +132,15 @@ class RealMasterWireIT {
     @Test
     void probesAndDownloadsLatestCheckpointWithoutChangelogs() throws Exception {
         try (RealMaster master = RealMaster.startFresh(directory)) {
-            assertThat(CheckpointDownload.probe(master.metaloggers(), LONG_TIMEOUT))
+            assertThat(CheckpointDownload.probe(Route.to(master.metaloggers()), LONG_TIMEOUT))
                     .isEmpty();
 
             master.stop();
             master.start();
             Path target = Files.createDirectory(directory.resolve("target"));
-            MetadataFile checkpoint =
-                    CheckpointDownload.checkpointInto(target, master.metaloggers(), LONG_TIMEOUT, DownloadLimit.none());
-            assertThat(CheckpointDownload.probe(master.metaloggers(), LONG_TIMEOUT))
+            MetadataFile checkpoint = CheckpointDownload.checkpointInto(
+                    target, Route.to(master.metaloggers()), LONG_TIMEOUT, DownloadLimit.none());
+            assertThat(CheckpointDownload.probe(Route.to(master.metaloggers()), LONG_TIMEOUT))
                     .contains(new CheckpointDownload.CheckpointInfo(
                             checkpoint.version(), checkpoint.metadataId(), checkpoint.sizeBytes()));
             assertThat(target.toFile().list()).containsExactly(CheckpointDownload.CHECKPOINT_NAME);

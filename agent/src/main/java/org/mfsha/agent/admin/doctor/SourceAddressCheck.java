@@ -11,9 +11,8 @@ import java.util.function.Function;
 import org.mfsha.agent.config.Config;
 
 /**
- * Finds addresses from which this host would connect to another candidate's metalogger port, but which the firewall
- * there refuses. The kernel chooses the source address of these connections, because {@code mfssupervisor} has no
- * option for it.
+ * Finds addresses from which {@code mfssupervisor} would connect to another candidate's metalogger port, but which the
+ * firewall there refuses. Unlike the agent, that program cannot choose its source address.
  *
  * @param refused the source addresses that are neither a node's address nor listed in METALOGGERS
  */
@@ -55,8 +54,9 @@ record SourceAddressCheck(List<String> refused) implements Check {
     public List<Finding> findings() {
         return refused.stream()
                 .map(source -> Finding.warning(
-                        "this host connects to another candidate from " + source + ", which is not this node's address",
-                        "the leader refuses these connections to its metalogger port, so this node cannot replicate over that network",
+                        "mfssupervisor connects to another candidate from " + source
+                                + ", which is not this node's address",
+                        "the leader refuses its requests to save the metadata, so a verification has to use the hourly save",
                         "add " + source
                                 + " to METALOGGERS in mfsha.cfg on every candidate, and run `mfsha reload` there"))
                 .toList();

@@ -1,7 +1,7 @@
 package org.mfsha.agent.backup.verify;
 
-import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import org.mfsha.moosefs.wire.Route;
 
 /**
  * Identifies the hot standby's replica to verify and the leader to compare it with.
@@ -21,4 +21,4 @@ public record VerifyTarget(
         long metadataId,
         long pid,
         String leader,
-        InetSocketAddress master) {}
+        Route master) {}

@@ -21,13 +21,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.cluster.status.Verification;
 import org.mfsha.agent.cluster.status.Verification.Result;
 import org.mfsha.agent.storage.progress.Progress;
+import org.mfsha.moosefs.wire.Route;
 
 @Timeout(60)
 class VerifyServiceTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(50);
     private static final Path REPLICA_DIR = Path.of("/replicas/000007");
     private static final VerifyTarget TARGET =
-            new VerifyTarget(REPLICA_DIR, 1, 9, 77, 1, "m1", InetSocketAddress.createUnresolved("m1", 9419));
+            new VerifyTarget(REPLICA_DIR, 1, 9, 77, 1, "m1", Route.to(InetSocketAddress.createUnresolved("m1", 9419)));
 
     @TempDir
     Path directory;
