@@ -7,7 +7,6 @@ import java.net.InetSocketAddress;
 import java.net.SocketException;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 import org.mfsha.agent.config.Config;
 
 /**
@@ -18,15 +17,10 @@ import org.mfsha.agent.config.Config;
  */
 record SourceAddressCheck(List<String> refused) implements Check {
     static SourceAddressCheck of(Config config) {
-        return of(config, SourceAddressCheck::sourceFor);
-    }
-
-    /** @param routes returns the source address for a destination; empty if there is no route */
-    static SourceAddressCheck of(Config config, Function<Inet4Address, Optional<InetAddress>> routes) {
         return new SourceAddressCheck(config.cluster().candidates().stream()
                 .filter(node -> !node.equals(config.cluster().self()))
                 .flatMap(node -> node.addresses().ipv4().stream())
-                .flatMap(destination -> routes.apply(destination).stream())
+                .flatMap(destination -> sourceFor(destination).stream())
                 // A host that has a virtual IP is the leader, and does not replicate.
                 .filter(source -> !config.virtualIpAddresses().contains(source) && !source.isLoopbackAddress())
                 .filter(source -> config.metadataReaders().stream().noneMatch(subnet -> subnet.contains(source)))
