@@ -3,6 +3,8 @@ SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
+# Prerequisites run in the order in which they are listed.
+.NOTPARALLEL:
 
 MVN       := mvn -B
 HOME_DIR  := build/mfsha
@@ -19,19 +21,7 @@ MOOSEFS   ?= newest
 LAB        = bin/moosefs $(MOOSEFS) "$$JAVA_HOME/bin/java" --enable-native-access=ALL-UNNAMED \
              -Dmfsha.root="$(CURDIR)" -cp '$(HOME_DIR)/lib/*'
 
-# `make test` derives the simulation's seeds from the committed core module, so a commit always gives the same result.
-FIRST_SEED = $$(( 0x$$(git rev-parse HEAD:core 2>/dev/null | cut -c 1-12 | grep . || echo 0) ))
-
-# Runs test classes of the package org.mfsha.lab.containers, with the MooseFS version of the images.
-COMMA     := ,
-CONTAINERS = bin/setup --containers; lab/src/test/resources/org/mfsha/lab/containers/engine prepare; $(JAVA_ENV) \
-             bin/moosefs stable $(MVN) -pl lab -am test -DforkCount=1 -Dsurefire.failIfNoSpecifiedTests=false -Dtest=$(1) \
-             >build/containers/test.log 2>&1 || true; bin/test-summary build/containers/test.log
-
-# With a JDK that needs a recent C library, only the deb is built, and the tests of the other packages are skipped.
-ALL_PACKAGES = bin/setup --packages; packaging/build deb rpm tar || [ $$? -eq 3 ]
-
-.PHONY: unit lint sanitize fuzz-parsers docs release
+.PHONY: unit check host debian lint sanitize fuzz-parsers docs release
 .PHONY: help build deb packages containers containers-bench demo demo-arm64 demo-debian11 test test-all bench bench-publish demo-runs losses apps sizes search chaos fuzz simulate clean setup guard FORCE
 
 help: ## List the available targets
@@ -46,7 +36,7 @@ packages: build ## Build the Debian package, an RPM for RHEL 9 and newer, and a 
 	@bin/setup --packages
 	@packaging/build deb rpm tar
 
-demo: build ## Demonstrate a failover in a MooseFS cluster on this machine (MOOSEFS=3, root)
+demo: host build ## Demonstrate a failover in a MooseFS cluster on this machine (MOOSEFS=3, root)
 	@$(JAVA_ENV) $(LAB) org.mfsha.lab.experiment.Demo $(DEMO_ARGS)
 
 demo-arm64: build ## Run the demo in an emulated arm64 machine (half an hour, root)
@@ -57,24 +47,24 @@ demo-debian11: build ## Run takeovers under load on the kernel and nftables of D
 	@bin/setup --debian11
 	@bin/emulate debian11
 
-unit: guard ## Run the tests that need neither root nor MooseFS; needs a JDK 25, Maven and gcc, and installs nothing
-	@mkdir -p build
-	@$(JAVA_ENV) MAVEN_OPTS="-XX:TieredStopAtLevel=1 $${MAVEN_OPTS:-}" $(MVN) -T 3 -Punit test \
-	    -Dspotless.check.skip=true -Dspotless.apply.skip=true -Dmfsha.simulation.first=$(FIRST_SEED) >build/unit.log 2>&1 || true
-	@bin/test-summary build/unit.log
-	@[ -z "$${CI:-}" ] || bin/test-skips unit build/unit
+unit: guard ## Run the tests that need neither root nor MooseFS; needs a JDK 25, Maven, gcc and Python, and installs nothing
+	@bin/test unit
 
-test: build ## Run all checks: compiler warnings, Error Prone, formatting and tests
-	@command -v apt-get >/dev/null || { echo "make test: the tests use Debian's packages of several MooseFS versions;" \
-	    "run them in a container or virtual machine with Debian 12 or 13" >&2; exit 1; }
-	@$(if $(TESTS),$(ALL_PACKAGES),$(MAKE) --no-print-directory deb COMPRESSION=none)
-	@bin/setup --tests || echo "make: tests that need a browser, Prometheus or ssh will be skipped" >&2
-	@$(if $(TESTS),bin/setup --ansible || echo "make: the test of the Ansible role will be skipped" >&2)
-	@bin/test $(TESTS) -Dmfsha.simulation.first=$(FIRST_SEED)
-	@if bin/setup --analysis; then $(MAKE) --no-print-directory lint sanitize fuzz-parsers; \
-	    else echo "make: skipping the linters, sanitizers and fuzzers" >&2; [ -z "$${CI:-}" ]; fi
+test: debian host build ## Run the unit tests, the simulation and the cluster tests (root)
+	@bin/setup --tests
+	@bin/test regular
 
-lint: ## Run shellcheck and clang-format
+check: debian host build ## Run the linters, sanitizers and short fuzz runs, and repeat tests with MooseFS 3 (root)
+	@bin/setup --analysis
+	@bin/test check
+
+test-all: debian host ## Run the long tests, or only some parts of ten minutes (PART='NAME...', see .ci/test-parts; root)
+	@bin/setup --tests
+	@bin/test parts $(PART) >/dev/null
+	@$(MAKE) --no-print-directory build
+	@bin/test long $(PART)
+
+lint: ## Format the code, and check it with Error Prone, NullAway and shellcheck
 	@bin/setup --analysis
 	@bin/lint
 
@@ -103,9 +93,6 @@ release: setup ## Build the packages of the current commit from scratch, with ch
 	    || { grep ERROR build/sbom.log | head -40 >&2; exit 1; }
 	@packaging/release
 
-test-all: TESTS = --all
-test-all: test ## Run all checks and the long tests: upgrades, migrations, all documented commands, Ansible (an hour)
-
 bench: build ## Compare mfsha with ucarp and keepalived (RUNS=5, BENCH_ARGS=--help, several hours, root)
 	@bin/setup --bench
 	@$(JAVA_ENV) $(LAB) org.mfsha.lab.bench.Bench --runs $(or $(RUNS),5) $(BENCH_ARGS)
@@ -114,8 +101,9 @@ bench-publish: ## Write the latest benchmark results to docs/benchmarks.md, with
 	@bin/setup --charts
 	@bin/bench-report docs
 
-containers: deb ## Test takeovers in Docker, with the compose file, and in unprivileged LXC (ten minutes, root)
-	@$(call CONTAINERS,DockerIT$(COMMA)LxcIT)
+containers: host deb ## Test takeovers in Docker, with the compose file, and in unprivileged LXC (ten minutes, root)
+	@bin/setup --containers
+	@bin/test containers
 
 containers-bench: deb ## Compare takeover times in Docker, in LXC and without containers (RUNS=5, root)
 	@$(call CONTAINERS,ComparisonIT -Dmfsha.runs=$(or $(RUNS),5))
@@ -131,7 +119,7 @@ losses: build ## Count lost operations over many faults under full load (KILLS=2
 	@$(JAVA_ENV) $(LAB) org.mfsha.lab.experiment.Losses --kills $(or $(KILLS),200) --agents $(or $(AGENTS),0) \
 	    --hosts $(or $(HOSTS),200) --switchovers $(or $(SWITCHOVERS),0) $(LOSSES_ARGS)
 
-apps: build ## Run PostgreSQL, SQLite, git, fio and rsync through takeovers (TAKEOVERS=12 SYNCHRONOUS=on APPS=git,fio, root)
+apps: host build ## Run PostgreSQL, SQLite, git, fio and rsync through takeovers (TAKEOVERS=12 SYNCHRONOUS=on APPS=git,fio, root)
 	@bin/setup --apps
 	@$(JAVA_ENV) $(LAB) org.mfsha.lab.experiment.Apps --takeovers $(or $(TAKEOVERS),12) \
 	    --synchronous $(or $(SYNCHRONOUS),on) $(if $(APPS),--only $(APPS)) $(APPS_ARGS)
@@ -139,20 +127,20 @@ apps: build ## Run PostgreSQL, SQLite, git, fio and rsync through takeovers (TAK
 search: build ## Explore all states of a three-node cluster, much deeper than the tests do (a few minutes)
 	@mkdir -p build
 	@$(JAVA_ENV) $(MVN) -pl core test -Dtest=ExhaustiveSearchTest -Dmfsha.search=deep \
-	    -Dmfsha.test.argLine="-Xmx$(or $(HEAP),5g) -XX:+UseSerialGC" -Dspotless.check.skip=true >build/search.log 2>&1 \
+	    -Dmfsha.test.argLine="-Xmx$(or $(HEAP),5g) -XX:+UseSerialGC" >build/search.log 2>&1 \
 	    && r=0 || r=$$?; grep -A 1 'states,' build/search.log || true; \
 	    grep -E 'FAIL|ERROR|Tests run:.*[0-9]$$' build/search.log | head -20 || true; exit $$r
 
-chaos: build ## Inject random faults and check the invariants (MINUTES=5, SEED=, root)
+chaos: host build ## Inject random faults and check the invariants (MINUTES=5, SEED=, root)
 	@$(JAVA_ENV) $(LAB) org.mfsha.lab.experiment.Chaos --minutes $(or $(MINUTES),5) \
 	    $(if $(SEED),--seed $(SEED)) $(CHAOS_ARGS)
 
-fuzz: build ## Perform random client operations and compare the standby with the leader (MINUTES=5, SEED=, root)
+fuzz: host build ## Perform random client operations and compare the standby with the leader (MINUTES=5, SEED=, root)
 	@$(JAVA_ENV) $(LAB) org.mfsha.lab.fuzz.Fuzz --minutes $(or $(MINUTES),5) $(if $(SEED),--seed $(SEED)) $(FUZZ_ARGS)
 
 simulate: setup ## Simulate clusters under faults with new seeds (SECONDS=600), or replay one seed (SEED=n)
 	@mkdir -p build
-	@$(JAVA_ENV) $(MVN) -pl core test-compile -Dspotless.check.skip=true -Dspotless.apply.skip=true \
+	@$(JAVA_ENV) $(MVN) -pl core test-compile \
 	    >build/simulate.log 2>&1 || { grep -E 'ERROR' build/simulate.log | head -40 >&2; exit 1; }
 	@$(JAVA_ENV) exec "$$JAVA_HOME/bin/java" -Xmx1g -Dmfsha.trace=$(or $(TRACE),100) \
 	    -cp core/target/classes:core/target/test-classes org.mfsha.core.simulation.Simulate $(or $(ELECTION),internal) \
@@ -163,6 +151,14 @@ clean: ## Delete all build output
 
 setup:
 	@bin/setup
+
+# Reports a missing requirement of the lab before anything is installed or built.
+host:
+	@bin/check-host && bin/setup && bin/check-host
+
+debian:
+	@command -v apt-get >/dev/null || { echo "make: the tests use Debian's packages of several MooseFS versions;" \
+	    "run them in a container or virtual machine with Debian 12 or 13" >&2; exit 1; }
 
 guard:
 	@$(MAKE) --no-print-directory -s -C guard
@@ -176,7 +172,6 @@ $(HOME_DIR)/classpath: $(SOURCES) build/sources
 	@echo "make: compiling$(if $(wildcard build/build.log),,; the first build downloads dependencies and takes a few minutes)"
 	@rm -rf $(HOME_DIR)/lib $(HOME_DIR)/mfsha.aot && mkdir -p $(HOME_DIR)/lib
 	@$(JAVA_ENV) if ! $(MVN) package dependency:copy-dependencies -Dmaven.test.skip=true \
-	    -Dspotless.check.skip=true -Dspotless.apply.skip=true \
 	    -DincludeScope=runtime -DoutputDirectory="$(CURDIR)/$(HOME_DIR)/lib" >build/build.log 2>&1; then \
 	    grep -E 'WARNING.*\.java|ERROR' build/build.log | head -40 >&2; \
 	    echo "make build: failed; Maven's full output is in build/build.log" >&2; exit 1; \

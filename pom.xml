@@ -47,8 +47,7 @@
     <mfsha.coverage.branches>1</mfsha.coverage.branches>
     <!-- picocli assigns the annotated fields. -->
     <mfsha.nullaway>-XepOpt:NullAway:AnnotatedPackages=org.mfsha -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.*</mfsha.nullaway>
-    <mfsha.checks.main>-Xplugin:ErrorProne ${mfsha.nullaway}</mfsha.checks.main>
-    <mfsha.checks.test>-Xplugin:ErrorProne -Xep:NullAway:OFF</mfsha.checks.test>
+    <mfsha.spotless.goal>apply</mfsha.spotless.goal>
     <mfsha.root>${maven.multiModuleProjectDirectory}</mfsha.root>
   </properties>
 
@@ -218,40 +217,8 @@
           <fork>false</fork>
           <compilerArgs>
             <arg>-Xlint:all,-processing,-serial,-restricted</arg>
-            <arg>-XDcompilePolicy=simple</arg>
-            <arg>--should-stop=ifError=FLOW</arg>
           </compilerArgs>
-          <annotationProcessorPaths>
-            <path>
-              <groupId>com.google.errorprone</groupId>
-              <artifactId>error_prone_core</artifactId>
-              <version>${errorprone.version}</version>
-            </path>
-            <path>
-              <groupId>com.uber.nullaway</groupId>
-              <artifactId>nullaway</artifactId>
-              <version>${nullaway.version}</version>
-            </path>
-          </annotationProcessorPaths>
         </configuration>
-        <executions>
-          <execution>
-            <id>default-compile</id>
-            <configuration>
-              <compilerArgs combine.children="append">
-                <arg>${mfsha.checks.main}</arg>
-              </compilerArgs>
-            </configuration>
-          </execution>
-          <execution>
-            <id>default-testCompile</id>
-            <configuration>
-              <compilerArgs combine.children="append">
-                <arg>${mfsha.checks.test}</arg>
-              </compilerArgs>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
@@ -270,46 +237,81 @@
           </systemPropertyVariables>
         </configuration>
       </plugin>
-      <plugin>
-        <groupId>com.diffplug.spotless</groupId>
-        <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
-        <configuration>
-          <java>
-            <palantirJavaFormat>
-              <version>${palantir-java-format.version}</version>
-              <formatJavadoc>false</formatJavadoc>
-            </palantirJavaFormat>
-            <removeUnusedImports/>
-            <endWithNewline/>
-            <trimTrailingWhitespace/>
-          </java>
-        </configuration>
-        <executions>
-          <execution>
-            <id>format</id>
-            <phase>process-sources</phase>
-            <goals>
-              <goal>${mfsha.spotless.goal}</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
 
   <profiles>
-    <!-- Error Prone takes longer than the unit tests. The output is separate, so that a later build still runs it. -->
+    <!-- Used by bin/lint. The output is separate, so that classes from another build are not taken as checked. -->
     <profile>
-      <id>unit</id>
-      <properties>
-        <mfsha.checks.main>-proc:none</mfsha.checks.main>
-        <mfsha.checks.test>-proc:none</mfsha.checks.test>
-        <forkCount>2</forkCount>
-        <excludedGroups>long,root</excludedGroups>
-      </properties>
+      <id>lint</id>
       <build>
-        <directory>${mfsha.root}/build/unit/${project.artifactId}/target</directory>
+        <directory>${mfsha.root}/build/lint/${project.artifactId}/target</directory>
+        <plugins>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+              </compilerArgs>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${errorprone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+            <executions>
+              <execution>
+                <id>default-compile</id>
+                <configuration>
+                  <compilerArgs combine.children="append">
+                    <arg>-Xplugin:ErrorProne ${mfsha.nullaway}</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+              <execution>
+                <id>default-testCompile</id>
+                <configuration>
+                  <compilerArgs combine.children="append">
+                    <arg>-Xplugin:ErrorProne -Xep:NullAway:OFF</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <version>3.11.0</version>
+            <configuration>
+              <java>
+                <palantirJavaFormat>
+                  <version>${palantir-java-format.version}</version>
+                  <formatJavadoc>false</formatJavadoc>
+                </palantirJavaFormat>
+                <removeUnusedImports/>
+                <endWithNewline/>
+                <trimTrailingWhitespace/>
+              </java>
+            </configuration>
+            <executions>
+              <execution>
+                <id>format</id>
+                <phase>process-sources</phase>
+                <goals>
+                  <goal>${mfsha.spotless.goal}</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
       </build>
     </profile>
     <profile>
@@ -381,29 +383,6 @@
           </plugin>
         </plugins>
       </build>
-    </profile>
-    <!-- A developer's build formats the code; CI only checks the formatting. -->
-    <profile>
-      <id>developer</id>
-      <activation>
-        <property>
-          <name>!env.CI</name>
-        </property>
-      </activation>
-      <properties>
-        <mfsha.spotless.goal>apply</mfsha.spotless.goal>
-      </properties>
-    </profile>
-    <profile>
-      <id>ci</id>
-      <activation>
-        <property>
-          <name>env.CI</name>
-        </property>
-      </activation>
-      <properties>
-        <mfsha.spotless.goal>check</mfsha.spotless.goal>
-      </properties>
     </profile>
   </profiles>
 </project>

@@ -25,7 +25,7 @@ jobs:
   # The tests create network namespaces and FUSE mounts, so they need a privileged container.
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
@@ -38,11 +38,7 @@ jobs:
       - uses: actions/checkout@v4
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: make demo
-      # The long tests install the packages on older systems, whose C library Debian's JDK does not support.
-      - if: github.event_name == 'schedule' || github.ref_type == 'tag'
-        uses: actions/setup-java@v4
-        with: {distribution: temurin, java-version: 25}
-      - run: make ${{ (github.event_name == 'schedule' || github.ref_type == 'tag') && 'test-all' || 'test' }}
+      - run: .ci/run
       - run: make docs
       - if: failure()
         uses: actions/upload-artifact@v4
@@ -50,12 +46,52 @@ jobs:
           name: logs-debian-${{ matrix.debian }}
           path: |
             build/*.log
+            build/test
             build/fuzzers/*.log
-            */target/surefire-reports
+
+  parts:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: list
+        run: bin/test parts | jq --raw-input --null-input --raw-output '"names=\([inputs | split(" ")[0]])"' >>"$GITHUB_OUTPUT"
+        shell: bash
+
+  long:
+    needs: parts
+    runs-on: ubuntu-24.04
+    timeout-minutes: 40
+    strategy:
+      fail-fast: false
+      matrix:
+        debian: [12, 13]
+        part: ${{ fromJSON(needs.parts.outputs.names) }}
+    container:
+      image: debian:${{ matrix.debian }}
+      options: --privileged --init
+    steps:
+      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git make
+      - uses: actions/checkout@v4
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      # Some parts install the packages on older systems, whose C library Debian's JDK does not support.
+      - uses: actions/setup-java@v4
+        with: {distribution: temurin, java-version: 25}
+      - run: make test-all PART=${{ matrix.part }}
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs-debian-${{ matrix.debian }}-${{ matrix.part }}
+          path: |
+            build/*.log
+            build/test
 
   release:
     if: github.ref_type == 'tag'
-    needs: [unit, test]
+    needs: [unit, test, long]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     container: debian:12

@@ -31,7 +31,7 @@ class StatusPageLabTest extends SharedClusterTests {
 
     @Override
     protected Cluster startCluster() throws Exception {
-        assumeTrue(Files.isExecutable(Browser.DRIVER), "bin/setup --tests installs " + Browser.DRIVER);
+        assumeTrue(Files.isExecutable(Browser.DRIVER), "bin/setup --browser installs " + Browser.DRIVER);
         return super.startCluster();
     }
 
