@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 import org.mfsha.lab.experiment.Observation.InjectedFault;
 import org.mfsha.lab.experiment.Observation.LeaderHistory;
 import org.mfsha.lab.experiment.Observation.ObservedMasters;
+import org.mfsha.lab.experiment.Observation.SlowOperation;
 import org.mfsha.lab.experiment.Violation.Rule;
 import org.mfsha.lab.load.Anomaly;
 import org.mfsha.lab.load.LoadStats;
@@ -89,8 +90,12 @@ final class InvariantChecker {
                 + (observation.missing().isEmpty() ? 0 : OutageBounds.LOST_WRITE_END_MILLIS);
         checkOutage("metadata", observation.metadata(), metadataMillis, violations);
         checkOutage("data", observation.data(), dataMillis, violations);
+        for (SlowOperation slow : observation.slowDataOperations()) {
+            long boundMillis = dataMillis + (slow.hasOrphanedLock() ? OutageBounds.CHUNK_LOCK_MILLIS : 0);
+            checkBound(slow.completion().operation() + " took ", slow.completion().nanos(), boundMillis, violations);
+        }
         checkSlowestOperation(observation.locks(), metadataMillis, violations);
-        return violations;
+        return violations.stream().distinct().toList(); // A slow operation may also be the slowest of its load.
     }
 
     /**

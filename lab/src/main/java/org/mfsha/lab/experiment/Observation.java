@@ -6,6 +6,7 @@ import java.util.stream.Stream;
 import org.mfsha.lab.control.TakeoverInfo;
 import org.mfsha.lab.experiment.Schedule.PlannedFault;
 import org.mfsha.lab.load.Anomaly;
+import org.mfsha.lab.load.Completion;
 import org.mfsha.lab.load.LoadStats;
 
 /**
@@ -15,6 +16,8 @@ import org.mfsha.lab.load.LoadStats;
  * @param faults the injected faults, in order of their start times
  * @param steadyStateNanos when the cluster was back in a steady state
  * @param metadata the statistics of the metadata load; {@code data} and {@code locks} are those of the other loads
+ * @param slowDataOperations if a fault may orphan a chunk lock, the slow data operations, including those that
+ *     completed while the verification waited for them; otherwise empty
  * @param missing the acknowledged operations that were lost
  * @param lockViolations the locks that were granted to a client while another client held them
  */
@@ -24,6 +27,7 @@ record Observation(
         LoadStats metadata,
         LoadStats data,
         LoadStats locks,
+        List<SlowOperation> slowDataOperations,
         List<Anomaly> missing,
         List<Anomaly> lockViolations,
         LeaderHistory leaderHistory,
@@ -36,6 +40,13 @@ record Observation(
      * @param revertedNanos when the fault had been reverted
      */
     record InjectedFault(PlannedFault planned, long startNanos, long effectiveNanos, long revertedNanos) {}
+
+    /**
+     * A data operation that may have exceeded its bound.
+     *
+     * @param hasOrphanedLock whether the changelog shows that a lock on the file's chunk was orphaned in this round
+     */
+    record SlowOperation(Completion completion, boolean hasOrphanedLock) {}
 
     /**
      * The leader changes of a round, as reported by the agents.

@@ -4,6 +4,7 @@ import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,6 +28,7 @@ import org.mfsha.lab.control.TakeoverInfo;
 import org.mfsha.lab.experiment.Observation.InjectedFault;
 import org.mfsha.lab.experiment.Observation.LeaderHistory;
 import org.mfsha.lab.experiment.Observation.ObservedMasters;
+import org.mfsha.lab.experiment.Observation.SlowOperation;
 import org.mfsha.lab.experiment.Topology.Role;
 import org.mfsha.lab.load.Anomaly;
 import org.mfsha.lab.load.AppendCounts;
@@ -100,6 +102,8 @@ final class Observer implements AutoCloseable {
         // The reads of the verification may hang.
         List<Anomaly> missing = new ArrayList<>(
                 Await.within("verification", VERIFY_TIMEOUT, () -> workload.verify(HUNG_OPERATION_TIMEOUT)));
+        List<SlowOperation> slowOperations =
+                faults.stream().anyMatch(OutageBounds::mayOrphanChunkLock) ? slowDataOperations(start) : List.of();
         for (Role role : List.of(Role.LEADER, Role.STANDBY)) {
             boolean killed =
                     faults.stream().anyMatch(fault -> fault.planned().kind().killsHost(role));
@@ -112,6 +116,7 @@ final class Observer implements AutoCloseable {
                 workload.metadataStats(start, end),
                 workload.dataStats(start, end),
                 locks.stats(start, end),
+                slowOperations,
                 missing,
                 locks.takeViolations(),
                 awaitLeaderHistory(before, leader),
@@ -119,6 +124,32 @@ final class Observer implements AutoCloseable {
         workload.discardBefore(end);
         locks.discardBefore(end);
         return observation;
+    }
+
+    /** Each file of the workload has only one chunk, so an inode identifies a chunk. */
+    private List<SlowOperation> slowDataOperations(long startNanos) throws IOException, InterruptedException {
+        long now = System.nanoTime();
+        long startEpochMillis = System.currentTimeMillis() - TimeUnit.NANOSECONDS.toMillis(now - startNanos);
+        Set<Long> orphaned = new HashSet<>();
+        for (Host metalogger : lab.hosts(HostKind.METALOGGER)) {
+            // mfsmaster reads its clock once per iteration of its loop, so a timestamp may be in the previous second.
+            orphaned.addAll(OrphanedLocks.inodes(metalogger.var("mfs"), startEpochMillis / 1000 - 1));
+        }
+        List<SlowOperation> slow = new ArrayList<>();
+        for (Completion completion : workload.dataOperations(startNanos, now)) {
+            if (TimeUnit.NANOSECONDS.toMillis(completion.nanos()) > OutageBounds.MACHINE_SLACK_MILLIS) {
+                slow.add(new SlowOperation(completion, hasInodeIn(completion.operation().path(), orphaned)));
+            }
+        }
+        return slow;
+    }
+
+    private boolean hasInodeIn(String path, Set<Long> inodes) throws IOException, InterruptedException {
+        try {
+            return inodes.contains((Long) Files.getAttribute(lab.mount("client1").resolve(path), "unix:ino"));
+        } catch (NoSuchFileException _) {
+            return false; // The workload has removed the file, so the ordinary bound applies.
+        }
     }
 
     /**

@@ -41,9 +41,10 @@ final class OutageBounds {
      * The delay caused by an orphaned chunk lock. If a client's connection is reset while the reply to its chunk write
      * request is in flight, the client repeats the request to the same master, which has already locked the chunk for
      * 120 s (chunks.c, LOCKTIMEOUT; matoclserv_beforedisconnect in matoclserv.c rolls back only unanswered requests). A
-     * request for a locked chunk waits 30 s at a time (matoclserv.c).
+     * request for a locked chunk waits 30 s at a time (matoclserv.c). Applies only to operations on a file for which
+     * {@link OrphanedLocks} finds such a lock.
      */
-    private static final long CHUNK_LOCK_MILLIS = 150_000;
+    static final long CHUNK_LOCK_MILLIS = 150_000;
 
     /**
      * A newly started agent cannot determine the length of the outage, so it delays appends for the clients' longest
@@ -60,7 +61,8 @@ final class OutageBounds {
     /** Added per takeover with keepalived: two failed checks, 1 s apart, and up to four advertisement intervals (keepalived.conf.example). */
     static final long KEEPALIVED_MILLIS = 2000 + 4000;
 
-    private static final long MACHINE_SLACK_MILLIS = 3000;
+    /** Part of every bound, so an operation that is not longer than this violates none. */
+    static final long MACHINE_SLACK_MILLIS = 3000;
 
     /**
      * If a host stops within this time after acknowledging an operation, it may not have sent the changelog entry yet.
@@ -115,11 +117,9 @@ final class OutageBounds {
                 .filter(fault -> fault.planned().kind().disablesChunkserver())
                 .mapToLong(fault -> durationMillis(fault) + NO_COPIES_MILLIS)
                 .sum();
-        boolean refused = faults.stream().anyMatch(fault -> fault.planned().kind().outage == Outage.REFUSAL);
         return metadataMillis(faults, hadTakeover, replayMillis)
                 + (hadTakeover ? CHUNKSERVER_WAIT_MILLIS : 0)
                 + (faults.stream().anyMatch(OutageBounds::restartsAllAgents) ? UNKNOWN_OUTAGE_MILLIS : 0)
-                + (refused ? CHUNK_LOCK_MILLIS : 0)
                 + chunkservers;
     }
 
@@ -133,6 +133,11 @@ final class OutageBounds {
         boolean busy =
                 observation.faults().stream().anyMatch(fault -> fault.planned().kind() == FaultKind.MASTER_BUSY);
         return busy ? 12 * TimeUnit.NANOSECONDS.toMillis(observation.metadata().stallNanos()) : 0;
+    }
+
+    /** Returns whether the fault may reset a client's connection to an mfsmaster that keeps serving. */
+    static boolean mayOrphanChunkLock(InjectedFault fault) {
+        return fault.planned().kind().outage == Outage.REFUSAL;
     }
 
     private static boolean restartsAllAgents(InjectedFault fault) {

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.system.Await;
 
@@ -154,6 +155,13 @@ public final class Workload implements AutoCloseable {
     /** Returns the metadata operations that completed in a time interval. */
     public List<Completion> metadataOperations(long fromNanos, long toNanos) {
         return metadata.map(ledger -> ledger.between(fromNanos, toNanos)).orElse(List.of());
+    }
+
+    /** Returns the operations of the data and append loads that completed in a time interval. */
+    public List<Completion> dataOperations(long fromNanos, long toNanos) {
+        return Stream.concat(data.stream(), appends.map(Load::ledger).stream())
+                .flatMap(ledger -> ledger.between(fromNanos, toNanos).stream())
+                .toList();
     }
 
     /** Waits until each load has completed this many operations since the given time. */

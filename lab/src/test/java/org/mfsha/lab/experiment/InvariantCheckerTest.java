@@ -14,9 +14,11 @@ import org.mfsha.lab.control.TakeoverInfo;
 import org.mfsha.lab.experiment.Observation.InjectedFault;
 import org.mfsha.lab.experiment.Observation.LeaderHistory;
 import org.mfsha.lab.experiment.Observation.ObservedMasters;
+import org.mfsha.lab.experiment.Observation.SlowOperation;
 import org.mfsha.lab.experiment.Schedule.PlannedFault;
 import org.mfsha.lab.experiment.Violation.Rule;
 import org.mfsha.lab.load.Anomaly;
+import org.mfsha.lab.load.Completion;
 import org.mfsha.lab.load.FileOperation;
 import org.mfsha.lab.load.LoadStats;
 
@@ -257,6 +259,29 @@ class InvariantCheckerTest {
         assertThat(violations(FaultKind.CUT_FROM_CLIENTS)).containsExactly(Rule.OUTAGE_IS_BOUNDED);
     }
 
+    @Test
+    void grantsLockTimeoutOnlyToOperationsOnChunkWithOrphanedLock() {
+        scenario.takeovers = List.of();
+        scenario.slowOperations = List.of(slow("f", 157, true), slow("g", 7, false));
+        assertThat(violations(FaultKind.ADDRESS_TAKEN)).isEmpty();
+
+        scenario.slowOperations = List.of(slow("f", 157, true), slow("g", 8, false));
+        assertThat(violations(FaultKind.ADDRESS_TAKEN)).containsExactly(Rule.OUTAGE_IS_BOUNDED);
+
+        scenario.slowOperations = List.of(slow("f", 158, true));
+        assertThat(violations(FaultKind.ADDRESS_TAKEN)).containsExactly(Rule.OUTAGE_IS_BOUNDED);
+
+        scenario.slowOperations = List.of(slow("f", 157, true));
+        scenario.dataStallNanos = 8 * SECOND;
+        assertThat(violations(FaultKind.ADDRESS_TAKEN)).containsExactly(Rule.OUTAGE_IS_BOUNDED);
+    }
+
+    private static SlowOperation slow(String path, long seconds, boolean hasOrphanedLock) {
+        FileOperation write = FileOperation.on(FileOperation.Kind.WRITE, path);
+        return new SlowOperation(
+                new Completion(write, 0, seconds * SECOND, Completion.Outcome.ACKNOWLEDGED, ""), hasOrphanedLock);
+    }
+
     private List<Rule> violations(FaultKind kind) {
         return InvariantChecker.violations(scenario.observe(kind), 0).stream()
                 .map(Violation::rule)
@@ -276,6 +301,8 @@ class InvariantCheckerTest {
         private long faultEnd = FAULT_END;
         private long stallNanos = SECOND;
         private long worstNanos = SECOND;
+        private long dataStallNanos = 1;
+        private List<SlowOperation> slowOperations = List.of();
         private List<String> errors = List.of();
         private List<Anomaly> missing = List.of();
         private List<Anomaly> lockViolations = List.of();
@@ -296,8 +323,9 @@ class InvariantCheckerTest {
                     List.of(new InjectedFault(planned, FAULT_START, FAULT_EFFECTIVE, faultEnd)),
                     faultEnd,
                     metadata,
+                    new LoadStats(1, 0, List.of(), dataStallNanos, 1, "WRITE f"),
                     other,
-                    other,
+                    slowOperations,
                     missing,
                     lockViolations,
                     new LeaderHistory(leader, takeovers, leaders, lastListening, lostPaths),

@@ -1,0 +1,35 @@
+package org.mfsha.lab.experiment;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class OrphanedLocksTest {
+    @Test
+    void findsOnlyLocksThatExpiredWithoutRelease(@TempDir Path directory) throws IOException {
+        Files.writeString(directory.resolve("changelog_ml.1.mfs"), """
+                1: 999|WRITE(1,0,1,1):11
+                2: 1000|WRITE(2,0,1,1):12
+                3: 1000|WRITE(3,0,1,1):13
+                4: 1000|WRITE(4,0,1,1):14
+                5: 1000|WRITE(5,0,1,1):15
+                6: 1000|UNLOCK(13)
+                7: 1000|ROLLBACK(4,0,0,14)
+                """);
+        Files.writeString(directory.resolve("changelog_ml.0.mfs"), """
+                8: 1100|WRITE(5,0,0,1):15
+                9: 1150|WRITE(1,0,0,1):11
+                10: 1150|WRITE(2,0,0,1):12
+                11: 1150|WRITE(3,0,0,1):13
+                12: 1150|WRITE(4,0,0,1):14
+                13: 1150|WRITE(5,0,0,1):15
+                14: 1150|UNLOCK(12)
+                15: 1150|WRI""");
+
+        assertThat(OrphanedLocks.inodes(directory, 1000)).containsExactly(2L);
+    }
+}
