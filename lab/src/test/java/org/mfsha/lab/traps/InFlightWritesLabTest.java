@@ -4,16 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.failover.Cluster;
@@ -24,9 +24,20 @@ import org.mfsha.lab.system.Commands;
  * Tests that a takeover during a continuous stream of writes loses no data. A mount that keeps writing holds its chunk
  * for more than a minute and communicates only with the chunkservers (writedata.c, 4.57.5), so it is unaware of the
  * takeover.
+ *
+ * <p>A mount releases a chunk after 100 ms without data to send (WORKER_IDLE_TIMEOUT), so a thread that keeps writing
+ * cannot hold it on a busy machine. Instead, the whole stream is put into the mount's cache, and a slow link keeps the
+ * mount from running out of data.
  */
 class InFlightWritesLabTest extends TwoMountsTests {
-    private static final int UNITS_PER_BLOCK = 65_536 / WriteHistory.UNIT_BYTES;
+    private static final int BLOCK_BYTES = 65_536;
+    private static final int UNITS_PER_BLOCK = BLOCK_BYTES / WriteHistory.UNIT_BYTES;
+
+    /** Two blocks a second, well within the 5 s after which a mount or a chunkserver gives up on a transfer. */
+    private static final String SLOW_LINK = "tbf rate 1mbit burst 16kb latency 100ms";
+
+    /** Lasts 67 s on the slow link, which is as long as a mount holds a chunk. */
+    private static final int STREAM_BLOCKS = 128;
 
     private interface ConcurrentAction {
         /** Starts the action and returns its result, which may not be available until the stream of writes ends. */
@@ -34,40 +45,34 @@ class InFlightWritesLabTest extends TwoMountsTests {
     }
 
     /**
-     * Writes continuously with a single fsync at the end. In the middle, kills the leader's mfsmaster and runs the
-     * given action. Then verifies the data on both mounts and all chunk copies.
+     * Writes a stream with a single fsync at the end. In the middle, kills the leader's mfsmaster and runs the given
+     * action. Then verifies the data on both mounts and all chunk copies.
      */
     private void assertStreamSurvivesTakeover(String name, WriteHistory history, ConcurrentAction afterTheTakeover)
             throws Exception {
         Path path = first.resolve(name);
-        Files.write(path, new byte[4 * 65_536]);
-        List<WriteHistory.Write> written = new CopyOnWriteArrayList<>();
-        List<String> errors = new CopyOnWriteArrayList<>();
-        var stopping = new AtomicBoolean(); // An interrupt in the middle of a write would close the channel.
+        Files.write(path, new byte[(STREAM_BLOCKS + 1) * BLOCK_BYTES]);
+        Object inode = Files.getAttribute(path, "unix:ino"); // During the stream, this call would flush it.
+        List<WriteHistory.Write> written = new ArrayList<>();
         try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
-            Thread stream = Thread.ofPlatform().daemon().name("stream").start(() -> {
-                try {
-                    for (int i = 0; !stopping.get(); i++) {
-                        var write = history.startWrite(
-                                i % 2 * UNITS_PER_BLOCK, UNITS_PER_BLOCK); // A whole block is sent immediately.
-                        file.write(write.bytes(), write.offset());
-                        written.add(write);
-                        TimeUnit.MILLISECONDS.sleep(20); // Shorter than the mount's idle timeout for a chunk.
-                    }
-                } catch (IOException e) {
-                    errors.add(e.toString());
-                } catch (InterruptedException interrupted) {
-                    Thread.currentThread().interrupt();
+            Future<?> pending;
+            changeQueueOfFirstClient("add dev eth0 root " + SLOW_LINK);
+            try {
+                for (int block = 0; block < STREAM_BLOCKS; block++) {
+                    var write = history.startWrite(block * UNITS_PER_BLOCK, UNITS_PER_BLOCK);
+                    assertThat(file.write(write.bytes(), write.offset())).isEqualTo(BLOCK_BYTES);
+                    written.add(write);
                 }
-            });
-            TimeUnit.SECONDS.sleep(1);
-            cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
-            cluster.awaitLeaderAbove(epoch);
-            Future<?> pending = afterTheTakeover.start();
-            TimeUnit.SECONDS.sleep(1);
-            stopping.set(true);
-            stream.join();
-            assertThat(errors).isEmpty();
+                Await.until("the mount to lock the chunk", Cluster.TIMEOUT, () -> holdsLock(inode));
+                cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
+                String successor = cluster.awaitLeaderAbove(epoch).node();
+                assertThat(cluster.lab().agent(successor).status().recovery().active())
+                        .as("the recovery, which lasts while an inherited lock is held")
+                        .isTrue();
+                pending = afterTheTakeover.start();
+            } finally {
+                changeQueueOfFirstClient("delete dev eth0 root");
+            }
             file.force(true);
             written.forEach(WriteHistory.Write::markAcknowledged);
             pending.get(Cluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
@@ -77,6 +82,22 @@ class InFlightWritesLabTest extends TwoMountsTests {
         var chunkCopies = new ChunkCopies(cluster.lab());
         chunkCopies.await(2);
         assertThat(chunkCopies.contentMismatches()).isEmpty();
+    }
+
+    private void changeQueueOfFirstClient(String arguments) throws IOException, InterruptedException {
+        assertThat(cluster.on("client1", ("tc qdisc " + arguments).split(" ", -1)))
+                .isEqualTo(new Commands.Result(0, ""));
+    }
+
+    /** Returns whether the standby's changelog ends in an unfinished write to the file, other than the one that created it. */
+    private boolean holdsLock(Object inode) throws IOException {
+        String write = "|WRITE(" + inode + ",";
+        try (var replicas = Files.list(cluster.lab().host(standby).var("mfsha").resolve("replicas"))) {
+            Path newest = replicas.max(Path::compareTo).orElseThrow();
+            String changelog = Files.readString(newest.resolve("changelog.0.mfs"), StandardCharsets.ISO_8859_1);
+            int last = changelog.lastIndexOf(write);
+            return last > changelog.indexOf(write) && last > changelog.lastIndexOf("|UNLOCK(");
+        }
     }
 
     /**
@@ -125,7 +146,7 @@ class InFlightWritesLabTest extends TwoMountsTests {
 
     private static void write(Path path, WriteHistory history) throws IOException {
         try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
-            var write = history.startWrite(3 * UNITS_PER_BLOCK, 8);
+            var write = history.startWrite(STREAM_BLOCKS * UNITS_PER_BLOCK, 8);
             file.write(write.bytes(), write.offset());
             file.force(true);
             write.markAcknowledged();
