@@ -1,7 +1,6 @@
 package org.mfsha.agent.replication;
 
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
@@ -18,6 +17,9 @@ import org.mfsha.core.replica.ReplicaInputs;
 
 /** Supplies the facts that the core's {@link ReplicaCoordinator} bases its decisions on. */
 final class AgentReplicaInputs implements ReplicaInputs {
+    /** Replaces {@code REPLICA_MAX_AGE_HOURS} if positive, because a test cannot wait for its minimum of one hour. */
+    private static final long MAX_AGE_SECONDS_IN_TESTS = Long.getLong("mfsha.test.replicaMaxAgeSeconds", 0);
+
     private final Supplier<Config> config;
     private final SharedState shared;
     private final ReplicaBuilder builder;
@@ -64,9 +66,10 @@ final class AgentReplicaInputs implements ReplicaInputs {
     }
 
     private boolean isOld(Standby standby) {
-        Instant expiry =
-                standby.loadedAt().plus(Duration.ofHours(config.get().master().replicaMaxAgeHours()));
-        return Instant.now().isAfter(expiry)
+        Duration maxAge = MAX_AGE_SECONDS_IN_TESTS > 0
+                ? Duration.ofSeconds(MAX_AGE_SECONDS_IN_TESTS)
+                : Duration.ofHours(config.get().master().replicaMaxAgeHours());
+        return standby.age().compareTo(maxAge) > 0
                 || builder.versions(shared.leaderMasterVersion()).isReplaced();
     }
 

@@ -5,23 +5,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.lab.LabSpec;
-import org.mfsha.lab.MooseFs;
 import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.failover.Cluster;
-import org.mfsha.lab.failover.PreloadedWallClock;
 import org.mfsha.lab.system.Await;
 
 /** Tests that a standby rebuilds its replica when the replica exceeds its maximum age. */
 @RequiresLab
 class ReplicaRenewalLabTest {
-    private static final long CLOCK_STEP_SECONDS = 25 * 3_600;
+    private static final int MAX_AGE_SECONDS = 8;
 
     @TempDir
     private Path directory;
@@ -34,43 +33,39 @@ class ReplicaRenewalLabTest {
      * use until the new one is loaded.
      */
     @Test
-    void renewsDayOldReplicaWhileHotStandbyStaysAvailable() throws Exception {
+    void renewsOldReplicaWhileHotStandbyStaysAvailable() throws Exception {
         LabSpec spec = Cluster.spec().withHosts(3, 0, 0, 0);
-        PreloadedWallClock clock = PreloadedWallClock.create(directory);
-        String master = "exec env -u LD_PRELOAD " + MooseFs.selected().program("mfsmaster") + " \"$@\"";
-        cluster = Cluster.start(spec.withAgentProgram(clock.wrap(spec.agentProgram()))
-                .withMasterProgram(clock.script("mfsmaster", master)));
+        Path agent = Files.writeString(directory.resolve("mfsha"), """
+                #!/bin/sh
+                export MFSHA_JAVA_OPTIONS="$MFSHA_JAVA_OPTIONS -Dmfsha.test.replicaMaxAgeSeconds=%d"
+                exec '%s' "$@"
+                """.formatted(MAX_AGE_SECONDS, spec.agentProgram()));
+        Files.setPosixFilePermissions(agent, PosixFilePermissions.fromString("rwxr-xr-x"));
+        cluster = Cluster.start(spec.withAgentProgram(agent));
         AgentStatus before = cluster.leader();
         List<String> standbys = cluster.candidates().stream()
                 .filter(name -> !name.equals(before.node()))
                 .toList();
-        List<String> oldReplicas = replicasInUse(standbys);
-
         List<Integer> logOffsets = new ArrayList<>();
         for (String standby : standbys) {
             logOffsets.add(cluster.log(standby).length());
         }
-        clock.advance(CLOCK_STEP_SECONDS);
+        // Includes a replica that is already being built, so that the test observes a renewal from its start.
+        List<String> oldReplicas = new ArrayList<>();
+        for (String standby : standbys) {
+            oldReplicas.addAll(replicas(standby));
+        }
 
-        List<String> statusesWithoutHotStandby = new ArrayList<>();
         Await.until("new replicas on " + standbys, Cluster.TIMEOUT, () -> {
-            AgentStatus now = cluster.lab().agent(before.node()).status();
-            // Until the leader's next heartbeat, a standby mistakes the step of all clocks for an offset of its own
-            // clock.
-            if (now.nodes().stream()
-                    .noneMatch(node -> node.hot()
-                            || node.notReadyReason()
-                                    .matches("its clock .*|the node is degraded.*|.* becoming ready"))) {
-                statusesWithoutHotStandby.add(now.toString());
+            boolean renewed = true;
+            for (String standby : standbys) {
+                renewed &= replicas(standby).stream().noneMatch(oldReplicas::contains);
             }
-            List<String> currentReplicas = replicasInUse(standbys);
-            return standbys.stream()
-                    .allMatch(name -> !currentReplicas
-                            .get(standbys.indexOf(name))
-                            .equals(oldReplicas.get(standbys.indexOf(name))));
+            AgentStatus now = cluster.lab().agent(before.node()).status();
+            assertThat(now.nodes()).as("a hot standby in %s", now).anyMatch(AgentStatus.Node::hot);
+            return renewed;
         });
         cluster.restoreSteadyState();
-        assertThat(statusesWithoutHotStandby).isEmpty();
         for (String standby : standbys) {
             String newLog = cluster.log(standby).substring(logOffsets.get(standbys.indexOf(standby)));
             assertThat(newLog)
@@ -82,19 +77,10 @@ class ReplicaRenewalLabTest {
         assertThat(cluster.awaitLeaderAbove(before.epoch()).node()).isIn(standbys);
     }
 
-    /**
-     * Returns the name of the replica in use on each host. While a new replica is being built there are two, and the
-     * older one is in use.
-     */
-    private List<String> replicasInUse(List<String> hosts) throws IOException {
-        List<String> names = new ArrayList<>();
-        for (String host : hosts) {
-            try (var all = Files.list(cluster.lab().host(host).var("mfsha").resolve("replicas"))) {
-                names.add(all.map(replica -> replica.getFileName().toString())
-                        .min(String::compareTo)
-                        .orElse(""));
-            }
+    /** Returns the directories of a host's replicas. There are two while a new one is being built. */
+    private List<String> replicas(String host) throws IOException {
+        try (var all = Files.list(cluster.lab().host(host).var("mfsha").resolve("replicas"))) {
+            return all.map(Path::toString).toList();
         }
-        return names;
     }
 }

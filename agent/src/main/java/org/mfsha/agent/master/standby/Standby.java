@@ -49,7 +49,7 @@ public final class Standby implements ChangelogSink, AutoCloseable {
     private final Gate gate;
     private final GuardedMaster master;
     private final long pid;
-    private final Instant loadedAt = Instant.now();
+    private final long loadedAtNanos = System.nanoTime();
     private final Map<Long, Filtered> unwritten = new HashMap<>();
     private Lineage lineage;
     private volatile Position position;
@@ -219,9 +219,9 @@ public final class Standby implements ChangelogSink, AutoCloseable {
         return replica;
     }
 
-    /** Returns the time at which mfsmaster finished loading the replica. */
-    public Instant loadedAt() {
-        return loadedAt;
+    /** Returns the time since the replica was loaded. A step of the wall clock does not affect it. */
+    public Duration age() {
+        return Duration.ofNanos(System.nanoTime() - loadedAtNanos);
     }
 
     /**
