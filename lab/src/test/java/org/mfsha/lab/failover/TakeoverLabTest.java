@@ -61,16 +61,24 @@ class TakeoverLabTest extends SharedClusterTests {
     @Test
     @Order(2)
     void failedHostRejoinsAsHotStandbyWithoutLeaderChange() throws Exception {
-        // The host that failed in the previous test was restarted before this test.
-        assertThat(cluster.leader().node(standby)).get().returns("standby", AgentStatus.Node::role);
-        assertThat(cluster.leader().epoch()).isEqualTo(epoch);
-        cluster.awaitNoProblem(leader, standby);
+        long fault = System.nanoTime();
+        cluster.lab().powerOff(leader);
+        AgentStatus successor = cluster.awaitLeaderAbove(epoch);
+        assertThat(successor.node()).isEqualTo(standby);
+        // Also keeps the operations that were lost with the host out of the next test's verification.
+        workload.assertOnlyLastOperationsLostSince(fault);
+
+        cluster.restoreSteadyState();
+
+        cluster.awaitNoProblem(standby, leader);
         cluster.awaitStatus(
-                leader,
-                "that " + standby + " has caught up",
-                status -> status.node(standby)
-                        .filter(node -> node.positionEpoch() == epoch && node.lagEntries() < 1000)
+                standby,
+                "that " + leader + " has caught up as a hot standby",
+                status -> status.node(leader)
+                        .filter(node -> node.hot() && node.role().equals("standby"))
+                        .filter(node -> node.positionEpoch() == successor.epoch() && node.lagEntries() < 1000)
                         .isPresent());
+        assertThat(cluster.leader()).returns(standby, AgentStatus::node).returns(successor.epoch(), AgentStatus::epoch);
     }
 
     @Test
