@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -26,7 +25,6 @@ import org.mfsha.lab.watch.SplitBrainMonitor;
 @Timeout(400)
 class LeaderFaultLabTest extends SharedClusterTests {
     private static final Duration SHORTER_THAN_THE_LEASE = Duration.ofMillis(100);
-    private static final long LONG_FREEZE_MILLIS = 3_000;
 
     @AutoClose
     private ClientWorkload workload;
@@ -85,7 +83,7 @@ class LeaderFaultLabTest extends SharedClusterTests {
     void mfsmasterOfFrozenAgentIsFencedAndThawedAgentBecomesStandby(@TempDir Path directory) throws Exception {
         assertStandbyTakesOver(directory, () -> {
             cluster.lab().freeze(leader, ProcessSelector.AGENT);
-            TimeUnit.MILLISECONDS.sleep(LONG_FREEZE_MILLIS);
+            cluster.awaitLeaderAbove(epoch);
         });
     }
 
@@ -207,9 +205,10 @@ class LeaderFaultLabTest extends SharedClusterTests {
 
     @Test
     void keepsLeaderWhenAgentFreezesForLessThanLease() throws Exception {
+        long fault = System.nanoTime();
         cluster.lab().freezeFor(leader, ProcessSelector.AGENT, SHORTER_THAN_THE_LEASE);
 
-        workload.assertNothingLostSince(System.nanoTime());
+        workload.assertNothingLostSince(fault);
         assertLeaderUnchanged();
     }
 

@@ -164,12 +164,16 @@ final class ReadinessLabTest extends SharedClusterTests {
                 List.of(
                         "bash",
                         "-c",
-                        "for ((i = 0; ; i++)); do : >$0/forbidden$i; sleep 0.01; done",
+                        "echo started; for ((i = 0; ; i++)); do : >$0/forbidden$i; sleep 0.01; done",
                         removed.toString()),
                 directory.resolve("writer.log"));
         try {
             assertThat(applied.output()).contains(leader + ": reloaded", standby + ": stored");
             assertThat(host(leader).etc("mfsexports.cfg")).content().contains("10.77.0.72 / ro");
+            Await.until(
+                    "the writer to start",
+                    Cluster.TIMEOUT,
+                    () -> Files.readString(directory.resolve("writer.log")).contains("started"));
             killMaster();
             cluster.awaitStatus(standby, "the end of the recovery", status -> !status.recovering());
 

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.control.AgentStatus;
+import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
 /**
@@ -168,9 +169,19 @@ class StandbyLabTest extends SharedClusterTests {
 
     @Test
     void standbyBecomesHotAgainAfterItsMfsmasterIsKilled() throws Exception {
-        cluster.lab().kill(standby, ProcessSelector.MFSMASTER);
+        int logOffset = cluster.log(standby).length();
+        assertThat(cluster.lab().kill(standby, ProcessSelector.MFSMASTER)).isPositive();
 
-        cluster.awaitLog(standby, "stopping the standby on replica");
+        // Earlier tests leave the same message in the log.
+        Await.until(
+                "the agent to notice that its mfsmaster has exited",
+                Cluster.TIMEOUT,
+                () -> cluster.log(standby).substring(logOffset).contains("stopping the standby on replica"));
+        // The leader's view may still be from before the kill.
+        cluster.awaitStatus(
+                standby,
+                "that it is a hot standby again",
+                status -> status.node(standby).filter(AgentStatus.Node::hot).isPresent());
         cluster.awaitHot(standby);
         assertThat(cluster.leader()).returns(leader, AgentStatus::node).returns(epoch, AgentStatus::epoch);
     }

@@ -281,11 +281,13 @@ class RecoveryLabTest extends TwoMountsTests {
         Future<Commands.Result> creator = shell("client1", first, "set -C; echo mine >exclusive");
         Await.until(
                 "the file to be visible on client2", Cluster.TIMEOUT, () -> Files.exists(second.resolve("exclusive")));
-        long version = cluster.leader().node(leader).orElseThrow().positionVersion();
-        cluster.awaitStatus(
-                standby,
-                "that it has replicated the changelog entry",
-                status -> status.node(standby).orElseThrow().positionVersion() >= version);
+        // The position in the leader's status may be from before the entry, so look for the entry itself.
+        Path replicas = cluster.lab().host(standby).var("mfsha").resolve("replicas");
+        List<String> search = List.of("grep", "-rqF", ",exclusive,", replicas.toString());
+        Await.until(
+                "the changelog entry to reach the standby",
+                Cluster.TIMEOUT,
+                () -> Commands.tryRun(search).exit() == 0);
 
         cluster.lab().powerOff(leader);
         assertThat(creator).isNotDone();
