@@ -1,83 +1,161 @@
-"""Computes the figures that README.md and other documents quote in their text.
-
-A document quotes one as <span data-figure="NAME ARGUMENT...">VALUE</span>, where NAME is a method of Figures.
-"""
+"""Computes the figures that documents quote as <span data-figure="NAME ARGUMENT...">VALUE</span>."""
+import json
 import re
-from pathlib import Path
 from statistics import median
 
-from .formatting import compact, rounded, seconds
-from .labels import NO_REPLICA
-from .recovery import group_trials
-from .results import Results
+from .cells import BadInput, NoData
 
-SYSTEMD_SECURITY = Path(__file__).resolve().parents[2] / "docs/reference/systemd-security.txt"
-QUOTATION = re.compile(r'(<span data-figure="([^"]+)">)[^<]*(</span>)')
+HEADLINE = "mfsha-host-loss-10m"
+NOT_COMPARABLE = "not measured on the same machine and MooseFS version"
+CHUNK_COPIES = 2
+
+
+def seconds(ms):
+    """Formats milliseconds as seconds, with fewer decimal places for longer times."""
+    return f"{ms / 1000 + 1e-9:.{2 if ms < 995 else 1 if ms < 99_950 else 0}f}"
+
+
+def middle(values):
+    """Returns the median. Raises NoData if there are no values."""
+    values = list(values)
+    if not values:
+        raise NoData
+    return median(values)
+
+
+class Data:
+    """Gives access to all raw data. Its methods raise NoData for anything that has not been measured."""
+
+    def __init__(self, docs, cells):
+        self.docs, self.cells = docs, cells
+
+    def cell(self, name):
+        if name not in self.cells or not self.cells[name].trials:
+            raise NoData
+        return self.cells[name]
+
+    def of_kind(self, kind):
+        return [cell for cell in self.cells.values() if cell.kind == kind and cell.trials]
+
+    def is_comparable(self, cell):
+        """Returns whether a cell shares the machine and MooseFS version of the headline, or else of the first cell."""
+        reference = min(self.of_kind("stall"), key=lambda each: each.name != HEADLINE)
+        return cell.environment == reference.environment
+
+    def loads(self, replica, threads):
+        """Returns one load of the overhead cell by the index of its trial."""
+        return {
+            index: load
+            for index, result in enumerate(self.cell("overhead").results)
+            for load in result["replicas"].get(replica, []) if load["threads"] == threads
+        }
+
+    def text(self, name):
+        if not (self.docs / name).exists():
+            raise NoData
+        return (self.docs / name).read_text()
+
+    def records(self, name):
+        """Returns the JSON objects of another experiment's file: one, or one per line of a .jsonl file."""
+        text, records = self.text(f"benchmarks/{name}"), []
+        for number, part in enumerate(text.splitlines() if name.endswith(".jsonl") else [text]):
+            try:
+                records.append(json.loads(part))
+            except json.JSONDecodeError as error:
+                location = f"{self.docs / 'benchmarks' / name}:{number + error.lineno}"
+                raise BadInput(f"{location}: {error.msg}; restore the file from git") from error
+        return records
 
 
 class Figures:
-    """Looks up figures in the raw data, which maps the name of each published JSON file to its contents."""
+    """Has one method for each NAME of a figure. All arguments are strings."""
 
-    def __init__(self, raw):
-        self.raw = raw
+    def __init__(self, data):
+        self._data = data
 
-    def update(self, path, text):
-        """Returns the text of a document with the current value in each quotation. Exits if the data lacks one."""
+    def stall(self, name):
+        """The median of a cell's stalls."""
+        cell = self._data.cell(name)
+        return f"{cell.bound()}{seconds(median(cell.stalls()))} s"
 
-        def replace(quotation):
-            name, *arguments = quotation[2].split()
-            try:
-                return quotation[1] + getattr(self, name)(*arguments) + quotation[3]
-            except (AttributeError, LookupError, TypeError, ValueError) as error:
-                raise SystemExit(f'bench-report: {path}: could not compute the figure "{quotation[2]}": {error!r}')
+    def compared_stall(self, name):
+        """The same, for a text that compares it with the headline."""
+        return self.stall(name) if self._data.is_comparable(self._data.cell(name)) else NOT_COMPARABLE
 
-        return QUOTATION.sub(replace, text)
+    def trials(self, name):
+        return str(len(self._data.cell(name).trials))
 
-    def _series(self, tool, case, size, data_set="recovery"):
-        """`size` is FILES[/CHUNKSERVERS[/MOUNTS]], as for `make bench`."""
-        given = tuple(map(int, size.split("/")))
-        key = (given + (4, 2)[len(given) - 1:], case, tool)
-        return {(s.size, s.case, s.tool): s for s in group_trials({data_set: self.raw[data_set]})}[key]
+    def environment(self, name):
+        return self._data.cell(name).environment
 
-    def stall(self, *series):
-        """The median of the slowest operation in the recovery benchmark: TOOL CASE SIZE [FILE]."""
-        return f"{seconds(median(self._series(*series).slowest))} s"
+    def registered(self, name):
+        """The median time from the fault until all chunk copies were registered."""
+        return f"{seconds(middle(self._data.cell(name).values('registered_ms')))} s"
 
-    def trials(self, *series):
-        return str(len(self._series(*series).trials))
+    def registration_rate(self, name):
+        """Chunk copies per second, from when the master listened until the last copy was registered."""
+        cell = self._data.cell(name)
+        ms = middle(r["registered_ms"] - r["listening_ms"] for r in cell.results if {"registered_ms", "listening_ms"} <= set(r))
+        return f"{CHUNK_COPIES * cell.parameters['files'] / ms / 1000:.1f} million"
 
-    def registration_rate(self, *series):
-        return f"{rounded(self._series(*series).million_copies_per_second(), 1)} million"
+    def reply_time(self, name):
+        """The median time that mfsmaster took for a request during registration."""
+        return f"{middle(self._data.cell(name).values('median_master_reply_us')) / 1000:.1f} ms"
 
-    def reply_time(self, *series):
-        return f"{compact(median(self._series(*series).values('median_master_reply_us')) / 1000)} ms"
+    def _loss_records(self, name):
+        return [record for result in self._data.cell(name).results for record in result["records"]]
 
-    def throughput(self, replica, threads, baseline=NO_REPLICA):
-        """The median throughput in percent of the baseline's, in the overhead measurement."""
-        relative = Results(self.raw["results"]).relative_throughput(replica, int(threads), baseline)
-        return f"{rounded(median(relative))} %"
+    def faults(self, name):
+        """The number of faults in a cell of losses. An imported record of totals stands for several."""
+        return f"{sum(record.get('runs', record['record'] == 'takeover') for record in self._loss_records(name)):,}"
 
-    def chaos_stall(self, fault):
-        """The median metadata stall for a fault of `make chaos`, with the number of rounds that injected it."""
-        step = self.raw["chaos"]["steps"][fault]
-        return f"{seconds(step['metadata_stall_ms']['median'])} s ({step['runs']})"
+    def failures(self, name):
+        """The number of times that the cluster of a cell of losses did not recover."""
+        return str(sum(record["record"] == "failure" for record in self._loss_records(name)))
+
+    def total(self, name, key):
+        """The sum of a count in a cell of losses, or "-" if no record has it."""
+        counts = [record[key] for record in self._loss_records(name) if key in record]
+        return f"{sum(counts):,}" if counts else "-"
+
+    def throughput(self, replica, threads, baseline="none"):
+        """The median throughput in percent of the baseline's in the corresponding turn."""
+        loads, baselines = (self._data.loads(each, int(threads)) for each in (replica, baseline))
+        trials = (zip(loads[n]["operations_per_second"], baselines[n]["operations_per_second"]) for n in loads if n in baselines)
+        return f"{middle(middle(100 * rate / base for rate, base in turns if base) for turns in trials):.0f} %"
+
+    def _idle(self, measurement, host):
+        return middle(load[measurement][f"{host} agent"] for load in self._data.loads("mfsha", 0).values())
 
     def idle_cpu(self, host):
-        """The median CPU use of an idle agent in the overhead measurement."""
-        loads = Results(self.raw["results"]).loads("mfsha", 0).values()
-        return f"{compact(median(load['cpu_milli'][f'{host} agent'] for load in loads) / 10)} %"
+        return f"{self._idle('cpu_milli', host) / 10:.1f} %"
 
     def idle_memory(self, host):
-        loads = Results(self.raw["results"]).loads("mfsha", 0).values()
-        return f"{rounded(median(load['resident_kib'][f'{host} agent'] for load in loads) / 1024)} MiB"
+        return f"{self._idle('resident_kib', host) / 1024:.0f} MiB"
+
+    def _appends(self):
+        return [record for record in self._data.records("appends-synchronous.jsonl") if record.get("kind") == "host-lost"]
+
+    def append_stall(self, statistic="median"):
+        """The median or the worst of the slowest appends after host losses."""
+        stalls = [record["worst_operation_ms"] for record in self._appends()]
+        return f"{seconds({'median': middle, 'worst': max}[statistic](stalls))} s"
+
+    def append_trials(self):
+        return str(len(self._appends()))
+
+    def chaos_stall(self, fault):
+        """The median stall for a fault of `make chaos`, with the number of rounds that injected it."""
+        step = self._data.records("chaos.json")[0]["steps"][fault]
+        return f"{seconds(step['worst_operation_ms']['median'])} s ({step['runs']})"
+
+    def count(self, file, *keys):
+        """The integer, or the length of the list, at a path of keys in FILE.json."""
+        value = self._data.records(f"{file}.json")[0]
+        for key in keys:
+            value = value[key]
+        return f"{len(value) if isinstance(value, list) else value:,d}"
 
     def exposure(self):
         """The overall result in the committed output of `systemd-analyze security`."""
-        return re.search(r"Overall exposure level for \S+ ([0-9.]+)", SYSTEMD_SECURITY.read_text())[1]
-
-    def count(self, file, *keys):
-        """The integer at a path of keys in a JSON file."""
-        value = self.raw[file]
-        for key in keys:
-            value = value[key]
-        return f"{value:,d}"
+        return re.search(r"Overall exposure level for \S+ ([0-9.]+)", self._data.text("reference/systemd-security.txt"))[1]
