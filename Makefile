@@ -22,7 +22,7 @@ LAB        = bin/moosefs $(MOOSEFS) "$$JAVA_HOME/bin/java" --enable-native-acces
              -Dmfsha.root="$(CURDIR)" -cp '$(HOME_DIR)/lib/*'
 
 .PHONY: unit check host debian lint sanitize fuzz-parsers docs release
-.PHONY: help build deb packages containers containers-bench demo demo-arm64 demo-debian11 test test-all bench bench-publish demo-runs losses apps sizes search chaos fuzz simulate clean setup guard FORCE
+.PHONY: help build deb packages containers demo demo-arm64 demo-debian11 test test-all bench apps search chaos fuzz simulate clean setup guard FORCE
 
 help: ## List the available targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -93,31 +93,17 @@ release: setup ## Build the packages of the current commit from scratch, with ch
 	    || { grep ERROR build/sbom.log | head -40 >&2; exit 1; }
 	@packaging/release
 
-bench: build ## Compare mfsha with ucarp and keepalived (RUNS=5, BENCH_ARGS=--help, several hours, root)
-	@bin/setup --bench
-	@$(JAVA_ENV) $(LAB) org.mfsha.lab.bench.Bench --runs $(or $(RUNS),5) $(BENCH_ARGS)
+# The ten minutes of `make bench` include the build.
+STARTED   := $(shell date +%s)
 
-bench-publish: ## Write the latest benchmark results to docs/benchmarks.md, with charts and raw data
-	@bin/setup --charts
-	@bin/bench-report docs
+bench: host build ## Run missing benchmark trials for at most ten minutes, then update the documents (CELLS=optional, NEW=1, root)
+	@bin/setup --bench
+	@$(JAVA_ENV) $(LAB) org.mfsha.lab.bench.Bench --cells '$(or $(CELLS),default)' $(if $(filter-out 0,$(NEW)),--new) \
+	    --spent $$(( $$(date +%s) - $(STARTED) ))
 
 containers: host deb ## Test takeovers in Docker, with the compose file, and in unprivileged LXC (ten minutes, root)
 	@bin/setup --containers
 	@bin/test containers
-
-containers-bench: deb ## Compare takeover times in Docker, in LXC and without containers (RUNS=5, root)
-	@$(call CONTAINERS,ComparisonIT -Dmfsha.runs=$(or $(RUNS),5))
-	@echo "The results are in build/containers/containers.json; make bench-publish adds them to docs/benchmarks.md."
-
-sizes: build ## Measure resource use with 2, 5 and 10 million files; extrapolate to 100 million (RUNS=5, SIZES_ARGS=--help, root)
-	@$(JAVA_ENV) $(LAB) org.mfsha.lab.bench.Sizes --runs $(or $(RUNS),5) $(SIZES_ARGS)
-
-demo-runs: build ## Repeat the demo and print the median and worst values (RUNS=10, root)
-	@$(JAVA_ENV) $(LAB) org.mfsha.lab.experiment.Demo --runs $(or $(RUNS),10) --output build/demo-runs
-
-losses: build ## Count lost operations over many faults under full load (KILLS=200 HOSTS=200 SWITCHOVERS=0, an hour, root)
-	@$(JAVA_ENV) $(LAB) org.mfsha.lab.experiment.Losses --kills $(or $(KILLS),200) --agents $(or $(AGENTS),0) \
-	    --hosts $(or $(HOSTS),200) --switchovers $(or $(SWITCHOVERS),0) $(LOSSES_ARGS)
 
 apps: host build ## Run PostgreSQL, SQLite, git, fio and rsync through takeovers (TAKEOVERS=12 SYNCHRONOUS=on APPS=git,fio, root)
 	@bin/setup --apps

@@ -3,6 +3,7 @@ package org.mfsha.lab;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 
 /** Runs keepalived as the external failover manager of a lab, with the configuration that mfsha ships. */
@@ -38,10 +39,14 @@ public final class Keepalived {
                 .replace("priority 100", "priority " + (150 - 50 * rank));
         Path configuration = Files.writeString(host.etc("keepalived.conf"), text);
         Path pids = Files.createDirectories(host.var("keepalived"));
+        List<String> command = new ArrayList<>(List.of("env", "MFSHA=" + mfsha, "MFSHA_CONFIG=" + etc));
+        command.addAll(command(configuration, pids));
+        return command;
+    }
+
+    /** Returns the command that runs keepalived in the foreground, with its pid files in the directory {@code pids}. */
+    public static List<String> command(Path configuration, Path pids) {
         return List.of(
-                "env",
-                "MFSHA=" + mfsha,
-                "MFSHA_CONFIG=" + etc,
                 "keepalived",
                 "--dont-fork",
                 "--log-console",

@@ -84,7 +84,12 @@ public final class Lab implements AutoCloseable {
 
     /** Removes a lab, or its remains, from the default home directory. Does nothing if the lab does not exist. */
     public static void down(String name) throws IOException, InterruptedException {
-        new Teardown(LabNames.defaultHome(), name).run();
+        down(LabNames.defaultHome(), name);
+    }
+
+    /** Like {@link #down(String)}, for a lab in the given home directory. */
+    public static void down(Path home, String name) throws IOException, InterruptedException {
+        new Teardown(home, name).run();
     }
 
     /** Returns the specification from which this lab was created. */

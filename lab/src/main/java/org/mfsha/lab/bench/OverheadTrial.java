@@ -53,7 +53,6 @@ record OverheadTrial(Map<String, Lab> clusters, List<Integer> threads) {
     private static final long WARM_UP_MILLIS = 200;
     private static final long MEASURED_MILLIS = 600;
     private static final long IDLE_MILLIS = 60_000;
-    private static final long LAG_MILLIS = 5000;
     private static final long SETTLE_MILLIS = 1000;
 
     /** Determined before this process is pinned to a subset of the CPUs. */
@@ -79,9 +78,7 @@ record OverheadTrial(Map<String, Lab> clusters, List<Integer> threads) {
                 pinToCpus(ProcessHandle.current().pid(), "0-" + LAST_CPU);
             }
             measurements.forEach((replica, measurement) -> measured.get(replica).add(measurement.result()));
-            if (clusters.containsKey(MFSHA)) {
-                measured.get(MFSHA).getLast().put("lag", measureLag(count).toJson());
-            } else if (clusters.containsKey(SYNCHRONOUS)) {
+            if (clusters.containsKey(SYNCHRONOUS)) {
                 requireSynchronous(clusters.get(SYNCHRONOUS));
             }
         }
@@ -142,22 +139,6 @@ record OverheadTrial(Map<String, Lab> clusters, List<Integer> threads) {
                 measurement.runTurn(turn);
             }
             Collections.rotate(measurements, 1);
-        }
-    }
-
-    /**
-     * Measures the replication lag. This is separate from the throughput measurement, because polling thousands of
-     * times per second uses a large share of a CPU.
-     */
-    private ReplicationLag.Lag measureLag(int threads) throws IOException, InterruptedException {
-        Lab lab = clusters.get(MFSHA);
-        String leader = leader(lab);
-        try (ReplicationLag sampler = new ReplicationLag(lab, leader, lab.otherCandidate(leader));
-                var _ = new MetadataStressLoad(lab.mount("client1").resolve("lag" + threads), threads)) {
-            TimeUnit.MILLISECONDS.sleep(LAG_MILLIS);
-            return sampler.result()
-                    .orElseThrow(() -> new IOException(
-                            "could not measure the replication lag: no changelog writes were observed"));
         }
     }
 

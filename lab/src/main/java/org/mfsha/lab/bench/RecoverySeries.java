@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
@@ -12,8 +11,7 @@ import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabCleanup;
 import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.RecoveryWait;
-import org.mfsha.lab.bench.Plan.Tool;
-import org.mfsha.lab.bench.Plan.Trial;
+import org.mfsha.lab.bench.Trial.Tool;
 import org.mfsha.lab.load.ColdFiles;
 import org.mfsha.lab.system.Commands;
 
@@ -33,14 +31,13 @@ final class RecoverySeries implements AutoCloseable {
 
     private final Function<Trial, LabSpec> specs;
     private final Path logs;
-    private final boolean contended;
     private Optional<Cluster> current = Optional.empty();
 
     /** A running cluster and the trial for which it was created. */
     private record Cluster(Trial first, SystemUnderTest system, LabCleanup guard, ColdFiles files) {
         boolean matches(Trial trial) {
             return first.tool() == trial.tool()
-                    && first.inodes() == trial.inodes()
+                    && first.files() == trial.files()
                     && first.chunkservers() == trial.chunkservers()
                     && first.mounts() == trial.mounts();
         }
@@ -49,36 +46,30 @@ final class RecoverySeries implements AutoCloseable {
     /**
      * @param specs provides an unused lab of a trial's size
      * @param logs receives the logs of each cluster, under the name of its first trial
-     * @param contended whether {@link Contention} runs during each trial
      */
-    RecoverySeries(Function<Trial, LabSpec> specs, Path logs, boolean contended) {
-        this.contended = contended;
+    RecoverySeries(Function<Trial, LabSpec> specs, Path logs) {
         this.specs = specs;
         this.logs = logs;
     }
 
-    /** Runs a trial and returns its entry for {@code recovery.json}. */
-    Map<String, Object> run(Trial trial) throws IOException, InterruptedException, TimeoutException {
+    /** Runs a trial. */
+    Result run(Trial trial) throws IOException, InterruptedException, TimeoutException {
         boolean reusable = false;
         try {
             Cluster cluster = prepareCluster(trial);
             SystemUnderTest system = cluster.system();
             String leader = system.leader().orElseThrow(() -> new IOException("no leader before the fault"));
             int before = cluster.files().remaining();
-            Optional<Contention> contention = contended ? Optional.of(new Contention(system.lab())) : Optional.empty();
-            Map<String, Object> result;
+            Result result;
             renice(DAEMON_NICE_LEVEL);
             try {
                 result = new RecoveryTrial(system, trial, cluster.files(), leader).run();
             } finally {
                 renice(0);
             }
-            if (contention.isPresent()) {
-                result.put("contention", contention.get().stop());
-            }
             int used = before - cluster.files().remaining();
             reusable = trial.tool() == Tool.MFSHA
-                    && result.get("outcome").equals(RecoveryTrial.RECOVERED)
+                    && result.outcome() == Result.Outcome.OK
                     && cluster.files().remaining() > 2 * used;
             if (reusable) {
                 system.lab().powerOn(leader);

@@ -11,9 +11,8 @@ import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.RecoveryWait;
-import org.mfsha.lab.bench.Plan.Case;
-import org.mfsha.lab.bench.Plan.Tool;
-import org.mfsha.lab.bench.Plan.Trial;
+import org.mfsha.lab.bench.Trial.Case;
+import org.mfsha.lab.bench.Trial.Tool;
 import org.mfsha.lab.experiment.Percentiles;
 import org.mfsha.lab.load.ColdFiles;
 import org.mfsha.lab.load.ColdLoad;
@@ -27,9 +26,6 @@ import org.mfsha.lab.load.DualTimestamp;
  * @param leader the host that fails
  */
 record RecoveryTrial(SystemUnderTest system, Trial trial, ColdFiles files, String leader) {
-    /** The outcome of a trial in which recovery ended and every operation returned. */
-    static final String RECOVERED = "RECOVERED";
-
     private static final long WARM_UP_MILLIS = 1500;
 
     /** The load continues this long after recovery, to include the clients' move to direct connections. */
@@ -47,11 +43,12 @@ record RecoveryTrial(SystemUnderTest system, Trial trial, ColdFiles files, Strin
         return ((run - 1) * 400 + (run - 1) / 5 * 100) % SECOND_MILLIS;
     }
 
-    /** Runs the trial and returns its entry for {@code recovery.json}. Times are milliseconds since the fault, or durations. */
-    Map<String, Object> run() throws IOException, InterruptedException, TimeoutException {
+    /** Runs the trial. Times are milliseconds since the fault, or durations. */
+    Result run() throws IOException, InterruptedException, TimeoutException {
         Lab lab = system.lab();
         String successor = lab.otherCandidate(leader);
-        Map<String, Object> result = new LinkedHashMap<>(Map.of("outcome", RECOVERED));
+        Map<String, Object> result = new LinkedHashMap<>();
+        String timedOut = "";
         DualTimestamp fault;
         ColdReport all;
         try (ColdLoad load = ColdLoad.start(lab, files)) {
@@ -64,15 +61,14 @@ record RecoveryTrial(SystemUnderTest system, Trial trial, ColdFiles files, Strin
             try {
                 observe(successor, fault, result);
             } catch (TimeoutException timeout) {
-                result.put("outcome", "TIMED_OUT");
-                result.put("note", timeout.getMessage());
+                timedOut = String.valueOf(timeout.getMessage());
             }
             result.put("observed_ms", millisSince(fault, System.nanoTime()));
             all = load.stop(OPERATION_TIMEOUT);
         }
         ColdReport affected = all.since(fault.nanos());
-        if (affected.unfinished() > 0) {
-            result.put("outcome", "TIMED_OUT");
+        if (affected.unfinished() > 0 && timedOut.isEmpty()) {
+            timedOut = affected.unfinished() + " operations did not return";
         }
         result.put("operations", affected.operations().size());
         result.put("slowest_before_fault_ms", all.before(fault.nanos()).slowestMillis());
@@ -81,7 +77,7 @@ record RecoveryTrial(SystemUnderTest system, Trial trial, ColdFiles files, Strin
         result.put("errors", all.errors());
         result.put("unfinished", affected.unfinished());
         result.put("available_memory_mib", MachineInfo.availableMebibytes());
-        if (result.get("outcome").equals(RECOVERED)) {
+        if (timedOut.isEmpty()) {
             Map<String, Long> copies = new LinkedHashMap<>();
             affected.writtenChunksByCopies(lab.hosts(HostKind.CLIENT).getFirst())
                     .forEach((count, chunks) -> copies.put(count.toString(), chunks));
@@ -89,7 +85,7 @@ record RecoveryTrial(SystemUnderTest system, Trial trial, ColdFiles files, Strin
             system.takeoverTimes(fault, successor)
                     .ifPresent(times -> result.put("listening_ms", Math.round(times.listeningMillis())));
         }
-        return result;
+        return new Result(timedOut.isEmpty() ? Result.Outcome.OK : Result.Outcome.TIMED_OUT, result, timedOut);
     }
 
     private void observe(String successor, DualTimestamp fault, Map<String, Object> result)

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.HostKind;
+import org.mfsha.lab.Keepalived;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.load.DualTimestamp;
@@ -99,14 +100,7 @@ final class ScriptedSystem implements SystemUnderTest {
                 .replace("@SCRIPTS@", scriptDirectory(host).toString())
                 .replace("@CONFIG@", configuration(host).toString());
         Path file = Files.writeString(host.etc("keepalived.conf"), text);
-        List<String> command = new ArrayList<>(
-                List.of("keepalived", "--dont-fork", "--log-console", "--log-detail", "--vrrp", "--use-file"));
-        command.addAll(List.of(
-                file.toString(), "--pid", stateFile(host, "keepalived.pid").toString()));
-        for (String child : List.of("vrrp", "checkers", "bfd")) {
-            command.add("--" + child + "_pid=" + stateFile(host, child + ".pid"));
-        }
-        return command;
+        return Keepalived.command(file, stateFile(host, "keepalived.pid").getParent());
     }
 
     /** Returns the configuration file of a machine's scripts. */

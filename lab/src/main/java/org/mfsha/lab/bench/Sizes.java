@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,97 +14,44 @@ import org.mfsha.lab.Lab;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.RecoveryWait;
 import org.mfsha.lab.control.TakeoverInfo;
-import org.mfsha.lab.experiment.Experiment;
 import org.mfsha.lab.experiment.Footprint;
 import org.mfsha.lab.load.Workload;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.HostProcess;
-import picocli.CommandLine;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 
-/**
- * Implements {@code make sizes}: measures memory, disk space and durations for several metadata sizes. {@code make bench-publish} turns the results into the table of docs/reference/sizing.md.
- */
-@Command(
-        name = "sizes",
-        mixinStandardHelpOptions = true,
-        description =
-                "Measures the memory, disk space and time needed for several metadata sizes. Needs root, and enough memory for three mfsmasters and four chunkservers at the largest size.")
-public final class Sizes extends Experiment {
+/** Measures the memory, disk space and durations for docs/reference/sizing.md on one cluster. Not thread-safe. */
+final class Sizes {
     private static final Duration TIMEOUT = Duration.ofMinutes(15);
     private static final double KIB = 1024;
-
-    @Option(
-            names = "--files",
-            split = ",",
-            defaultValue = "2000000,5000000,10000000",
-            description =
-                    "numbers of files; each file has one chunk with two registered copies (default: ${DEFAULT-VALUE})")
-    private List<Long> sizes;
-
-    @Option(
-            names = "--runs",
-            defaultValue = "5",
-            description = "number of clusters of each size (default: ${DEFAULT-VALUE})")
-    private int runs;
 
     /** The values of the current cluster, by the name of their row in the table. */
     private final Map<String, Double> measured = new LinkedHashMap<>();
 
-    /** Runs the measurement and exits. */
-    public static void main(String[] arguments) {
-        run(new CommandLine(new Sizes()), arguments);
-    }
-
-    @Override
-    public Integer call() throws IOException, InterruptedException {
-        Map<String, String> machineInfo = MachineInfo.describe(Path.of(System.getProperty("mfsha.root", "")));
-        List<Map<String, Object>> results = new ArrayList<>();
-        for (int run = 1; run <= runs; run++) {
-            for (long size : sizes) {
-                print("Run %d of %d with %,d files.", run, runs, size);
-                Path logs = output().resolve("logs").resolve(size + "-" + run);
-                if (withCluster(nextCluster().withHosts(2, 1, 4, 2).withFiles(size), _ -> {}, logs, this::measure)
-                        .isPresent()) {
-                    return 1;
-                }
-                results.add(Map.of("files", size, "measured", new LinkedHashMap<>(measured)));
-                writeJson(output().resolve("results.json"), Map.of("about", machineInfo, "runs", results));
-            }
-        }
-        return 0;
-    }
-
-    private void addMeasurement(String name, double value) {
-        measured.put(name, value);
-        print("  %s: %,.1f", name, value);
-    }
-
-    private void measure(Lab lab) throws IOException, InterruptedException, TimeoutException {
+    /** Returns the values by the name of their row. The leader is powered off in the process. */
+    Map<String, Double> measure(Lab lab) throws IOException, InterruptedException, TimeoutException {
         String leader = lab.awaitLeader(0, TIMEOUT).node();
         String standby = lab.otherCandidate(leader);
         lab.awaitHot(standby, TIMEOUT);
-        addMeasurement("size of `metadata.mfs`, MiB", Files.size(lab.generatedMetadata()) / KIB / KIB);
+        measured.put("size of `metadata.mfs`, MiB", Files.size(lab.generatedMetadata()) / KIB / KIB);
         measureStandbyRestart(lab, standby);
         Footprint footprint = Footprint.of(lab);
-        addMeasurement(
+        measured.put(
                 "memory of the leader's mfsmaster, MiB", footprint.residentKib().get(leader + " mfsmaster") / KIB);
-        addMeasurement(
+        measured.put(
                 "memory of a standby's mfsmaster, MiB", footprint.residentKib().get(standby + " mfsmaster") / KIB);
-        addMeasurement(
+        measured.put(
                 "memory of the leader's agent, MiB", footprint.residentKib().get(leader + " agent") / KIB);
-        addMeasurement(
-                "memory of a standby's agent, MiB", footprint.residentKib().get(standby + " agent") / KIB);
+        measured.put("memory of a standby's agent, MiB", footprint.residentKib().get(standby + " agent") / KIB);
         long startNanos = System.nanoTime();
         try (Workload workload = new Workload(lab.mount("client1"), lab.mount("client2"), "sizes", 1)) {
             workload.awaitProgress(startNanos, 500, TIMEOUT);
             measureVerification(lab, standby, workload);
-            addMeasurement("disk usage on the leader, MiB", diskUsageMebibytes(lab.host(leader)));
-            addMeasurement("disk usage on a standby, MiB", diskUsageMebibytes(lab.host(standby)));
+            measured.put("disk usage on the leader, MiB", diskUsageMebibytes(lab.host(leader)));
+            measured.put("disk usage on a standby, MiB", diskUsageMebibytes(lab.host(standby)));
             measureTakeover(lab, leader, standby, workload);
         }
+        return measured;
     }
 
     private void measureStandbyRestart(Lab lab, String standby)
@@ -122,7 +68,7 @@ public final class Sizes extends Experiment {
         long startNanos = System.nanoTime();
         lab.start(standby);
         lab.awaitHot(standby, TIMEOUT);
-        addMeasurement("time until a restarted standby is hot, s", secondsSince(startNanos));
+        measured.put("time until a restarted standby is hot, s", secondsSince(startNanos));
     }
 
     /**
@@ -134,7 +80,7 @@ public final class Sizes extends Experiment {
         long startNanos = System.nanoTime();
         long requestedAtMillis = System.currentTimeMillis();
         Host host = lab.host(standby);
-        Path outputFile = Files.createDirectories(output()).resolve("verification.log");
+        Path outputFile = host.logDirectory().resolve("verification.log");
         long pid = Commands.start(
                 host.namespace()
                         .inside(List.of(
@@ -145,12 +91,11 @@ public final class Sizes extends Experiment {
                                 host.etc("mfsha.cfg").toString())),
                 outputFile);
         Await.until("the verification", TIMEOUT, () -> HostProcess.read(pid).isEmpty());
-        print("  %s", Files.readString(outputFile).strip());
-        addMeasurement("duration of a verification, s", secondsSince(startNanos));
-        addMeasurement(
+        measured.put("duration of a verification, s", secondsSince(startNanos));
+        measured.put(
                 "slowest operation during the verification, ms",
                 workload.metadataStats(startNanos, System.nanoTime()).slowestMillis());
-        addMeasurement(
+        measured.put(
                 "duration of the leader's background save, s",
                 secondsUntilSaved(lab.host(lab.otherCandidate(standby)), requestedAtMillis));
     }
@@ -175,14 +120,14 @@ public final class Sizes extends Experiment {
         lab.powerOff(leader);
         lab.awaitLeader(epoch, TIMEOUT);
         long registered = RecoveryWait.awaitRegistration(lab, TIMEOUT).getLast().nanos();
-        addMeasurement("time from a host loss until all chunks are registered, s", (registered - fault) / 1e9);
+        measured.put("time from a host loss until all chunks are registered, s", (registered - fault) / 1e9);
         workload.awaitProgress(System.nanoTime(), 50, TIMEOUT);
-        addMeasurement(
+        measured.put(
                 "metadata stall after a host loss, ms",
                 workload.metadataStats(fault, System.nanoTime()).stallMillis());
         TakeoverInfo takeover = Await.value(
                 "the takeover record", TIMEOUT, () -> lab.agent(standby).takeoverSince(epoch));
-        addMeasurement(
+        measured.put(
                 "time from opening the gate until mfsmaster listens, ms",
                 takeover.phaseMicros().get("open-gate-to-listening") / 1e3);
     }

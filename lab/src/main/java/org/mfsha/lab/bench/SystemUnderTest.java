@@ -10,8 +10,8 @@ import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.ProcessSelector;
-import org.mfsha.lab.bench.Plan.Case;
-import org.mfsha.lab.bench.Plan.Tool;
+import org.mfsha.lab.bench.Trial.Case;
+import org.mfsha.lab.bench.Trial.Tool;
 import org.mfsha.lab.load.DualTimestamp;
 import org.mfsha.lab.system.Await;
 
@@ -43,8 +43,7 @@ interface SystemUnderTest {
         return switch (tool) {
             case HOW_TO -> ScriptedSystem.howTo(Lab.prepare(withoutWitness.asBare()));
             case KEEPALIVED -> ScriptedSystem.keepalived(Lab.prepare(withoutWitness.asBare()));
-            case MFSHA_UCARP -> new MfshaSystem(withoutWitness, true);
-            case MFSHA -> new MfshaSystem(spec, false);
+            case MFSHA -> new MfshaSystem(spec);
         };
     }
 
@@ -53,10 +52,8 @@ interface SystemUnderTest {
         ProcessSelector master = ProcessSelector.MFSMASTER;
         switch (fault) {
             case HOST_LOSS -> lab().powerOff(leader);
-            case MASTER_KILLED -> Lab.requireMatch(lab().kill(leader, master), master, leader);
-            case MASTER_HUNG -> Lab.requireMatch(lab().freeze(leader, master), master, leader);
-            case HANDOVER -> switchOver(leader);
-            case COSTS -> throw new IllegalArgumentException("not a fault: " + fault);
+            case PROCESS_KILL -> Lab.requireMatch(lab().kill(leader, master), master, leader);
+            case SWITCHOVER -> switchOver(leader);
         }
     }
 

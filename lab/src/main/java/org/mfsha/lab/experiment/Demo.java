@@ -73,9 +73,6 @@ public final class Demo extends Experiment {
                     Fault.kill(Role.LEADER, ProcessSelector.MFSMASTER).inject(),
                     "The mfsmaster process on the leader, LEADER, is killed (kill -9). The host keeps running."));
 
-    @Option(names = "--runs", defaultValue = "1", description = "number of runs (default: ${DEFAULT-VALUE})")
-    private int runs;
-
     @Option(
             names = "--files",
             defaultValue = "1000000",
@@ -92,38 +89,27 @@ public final class Demo extends Experiment {
     @Override
     public Integer call() throws IOException, InterruptedException {
         List<String> failures = new ArrayList<>();
-        for (int run = 1; run <= runs; run++) {
-            if (runs > 1) {
-                print("%n#### run %d of %d", run, runs);
-            }
-            print("Creating a cluster: two master candidates, a witness, four chunkservers and two clients.");
-            print(
-                    "The file system has %,d files. After each takeover, the chunkservers must register %,d chunk copies.",
-                    files, files * Installation.COPIES);
-            int number = run;
-            LabSpec spec = nextCluster().withHosts(2, 1, CHUNKSERVERS, 2).withFiles(files);
-            withCluster(spec, _ -> {}, output().resolve("logs"), lab -> run(lab, number))
-                    .ifPresent(failures::add);
-        }
-        Summary summary = new Summary(Map.of(), results, failures);
-        if (runs > 1) {
-            print("%n%s", summary.table());
-        }
-        return finish(summary);
+        print("Creating a cluster: two master candidates, a witness, four chunkservers and two clients.");
+        print(
+                "The file system has %,d files. After each takeover, the chunkservers must register %,d chunk copies.",
+                files, files * Installation.COPIES);
+        LabSpec spec = nextCluster().withHosts(2, 1, CHUNKSERVERS, 2).withFiles(files);
+        withCluster(spec, _ -> {}, output().resolve("logs"), this::run).ifPresent(failures::add);
+        return finish(new Summary(Map.of(), results, failures));
     }
 
-    private void run(Lab lab, int number) throws IOException, InterruptedException, TimeoutException {
+    private void run(Lab lab) throws IOException, InterruptedException, TimeoutException {
         Topology topology = Topology.awaitHotStandby(lab, TIMEOUT);
         print(
                 "%s is the leader and %s is its hot standby. Starting three client workloads:",
                 topology.leader(), topology.standby());
         print("- metadata: creates, renames and removes files%n- data: writes, fsyncs and reads file contents");
-        try (Workload workload = Workload.standard(lab, "run" + number, number, Duration.ZERO)) {
+        try (Workload workload = Workload.standard(lab, "run1", 1, Duration.ZERO)) {
             workload.awaitProgress(System.nanoTime(), WARM_UP_OPERATIONS, TIMEOUT);
             print("- cold files: reads, overwrites and creates uncached files at a fixed rate");
             ColdFiles cold = new ColdFiles(lab.spec().installation());
             for (Step step : STEPS) {
-                results.add(run(step, lab, workload, cold, SECOND_MILLIS * number / runs));
+                results.add(run(step, lab, workload, cold));
             }
         }
         String row = "%-14s %12s %12s %9s %11s %14s %7s %8s";
@@ -137,7 +123,7 @@ public final class Demo extends Experiment {
                 "cold file ms",
                 "errors",
                 "missing");
-        for (RoundResult result : results.subList(results.size() - STEPS.size(), results.size())) {
+        for (RoundResult result : results) {
             print(
                     row,
                     result.steps().getFirst(),
@@ -156,11 +142,8 @@ public final class Demo extends Experiment {
 
     /**
      * Runs a step and returns its result. The cluster must have a leader afterwards.
-     *
-     * @param offsetMillis the offset of the event within the wall-clock second. Chunkservers reconnect on whole
-     *     seconds (masterconn.c), so the stall that clients see depends on this offset
      */
-    private RoundResult run(Step step, Lab lab, Workload workload, ColdFiles files, long offsetMillis)
+    private RoundResult run(Step step, Lab lab, Workload workload, ColdFiles files)
             throws IOException, InterruptedException, TimeoutException {
         Topology topology = Topology.of(lab, lab.awaitLeader(0, TIMEOUT));
         if (step.changesLeader()) {
@@ -173,7 +156,8 @@ public final class Demo extends Experiment {
         long registered;
         ColdReport cold;
         try (ColdLoad load = ColdLoad.start(lab, files)) {
-            TimeUnit.MILLISECONDS.sleep(Math.floorMod(offsetMillis - System.currentTimeMillis(), SECOND_MILLIS));
+            // Chunkservers reconnect on whole seconds (masterconn.c), so a fixed offset makes runs comparable.
+            TimeUnit.MILLISECONDS.sleep(Math.floorMod(-System.currentTimeMillis(), SECOND_MILLIS));
             fault = DualTimestamp.now();
             step.action().apply(topology);
             after = lab.awaitLeader(step.changesLeader() ? topology.epoch() : 0, TIMEOUT);

@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Lab;
@@ -25,15 +26,17 @@ import tools.jackson.jr.ob.JSON;
  * package documentation. The exit status is 0 only if no guarantee was violated.
  */
 public abstract class Experiment implements Callable<Integer> {
+    /** The system property that replaces the first letter of the names of all labs. */
+    public static final String LAB_PREFIX_PROPERTY = "mfsha.lab.prefix";
+
     private static final int LOG_TAIL_LINES = 15;
+    private static final AtomicInteger CLUSTER_COUNT = new AtomicInteger();
 
     @Option(
             names = "--output",
             defaultValue = "build/${COMMAND-NAME}",
             description = "directory for the results and logs (default: ${DEFAULT-VALUE})")
     private Path output;
-
-    private int clusterCount;
 
     /** Runs the command and exits. If an option is given twice, the later value applies. */
     protected static void run(CommandLine command, String... arguments) {
@@ -61,7 +64,8 @@ public abstract class Experiment implements Callable<Integer> {
 
     /** Returns a cluster specification with a name that no other experiment uses. */
     protected final LabSpec nextCluster() {
-        return LabSpec.named("x" + ProcessHandle.current().pid() + "n" + ++clusterCount);
+        return LabSpec.named(System.getProperty(LAB_PREFIX_PROPERTY, "x")
+                + ProcessHandle.current().pid() + "n" + CLUSTER_COUNT.incrementAndGet());
     }
 
     /** A task that uses a running cluster. */

@@ -14,7 +14,7 @@ import org.mfsha.lab.load.ErrnoNames;
 import tools.jackson.jr.ob.JSON;
 
 /**
- * Writes the raw data of {@code make losses} as JSON Lines. Each record is appended when it is known, so the file of an
+ * Writes the raw data of {@link Losses} as JSON Lines. Each record is appended when it is known, so the file of an
  * interrupted run is valid. Not thread-safe.
  */
 final class TakeoverLog {

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.Host;
@@ -59,7 +60,7 @@ public final class LegacyUcarpSetup {
      */
     public static Path startUcarpWithMfshaHooks(Host host, int skew, String... extraOptions) throws IOException {
         Path root = Path.of(System.getProperty("mfsha.root", "")).toAbsolutePath();
-        MfshaSystem.startUcarp(host, root.resolve("bin").resolve("mfsha"), skew, extraOptions);
+        launchUcarp(host, root.resolve("bin").resolve("mfsha"), skew, extraOptions);
         return host.logDirectory().resolve("ucarp-mfsha.log");
     }
 
@@ -73,5 +74,22 @@ public final class LegacyUcarpSetup {
     /** Returns the host that holds the virtual IP and has a listening mfsmaster, or an empty list if there is none. */
     public List<String> leader() throws IOException, InterruptedException {
         return howTo.leader().stream().toList();
+    }
+
+    /**
+     * Starts ucarp with mfsha's hooks.
+     *
+     * @param program {@code bin/mfsha} of the checkout that contains the hooks
+     * @param skew the extra delay before this host claims the virtual IP, in 1/256 s
+     * @param extraOptions additional options for ucarp
+     * @return the process id of ucarp, whose output is written to {@code ucarp-mfsha.log}
+     */
+    private static long launchUcarp(Host host, Path program, int skew, String... extraOptions) throws IOException {
+        Path hooks = program.getParent().resolveSibling("packaging").resolve("ucarp");
+        List<String> command = new ArrayList<>(List.of("env", "MFSHA=" + program));
+        command.addAll(ScriptedSystem.ucarpCommand(host, skew, hooks, host.etc("mfsha.cfg")));
+        command.addAll(List.of(extraOptions));
+        return Commands.start(
+                host.namespace().inside(command), host.logDirectory().resolve("ucarp-mfsha.log"));
     }
 }

@@ -5,7 +5,6 @@
  * the shipped compose file. {@code LxcCluster} replaces its three nodes with LXC containers that run systemd and the
  * Debian package. {@code ContainerScenarios} contains the tests that apply to both.
  *
- * <p>The names of the test classes end in {@code IT}, so Surefire runs them only on request: {@code make containers} and
- * {@code make containers-bench}.
+ * <p>The names of the test classes end in {@code IT}, so Surefire runs them only on request: {@code make containers}.
  */
 package org.mfsha.lab.containers;

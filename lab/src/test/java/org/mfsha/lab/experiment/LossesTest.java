@@ -17,7 +17,7 @@ import org.mfsha.lab.load.LoadStats;
 import org.mfsha.lab.load.VerificationOutcome;
 import tools.jackson.jr.ob.JSON;
 
-/** Tests how the {@code make losses} experiment plans faults and evaluates their results. */
+/** Tests how the {@link Losses} experiment plans faults and evaluates their results. */
 class LossesTest {
     private static final long FAULT_NANOS = TimeUnit.SECONDS.toNanos(100);
     private static final FileOperation CREATE = FileOperation.on(FileOperation.Kind.CREATE, "d/f");

@@ -1,0 +1,128 @@
+package org.mfsha.lab.bench;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.mfsha.lab.LabException;
+import org.mfsha.lab.bench.Trial.Case;
+import org.mfsha.lab.bench.Trial.Tool;
+
+/** Lists all cells, most important first. A new cell needs a line here; a new kind also needs a method of {@link TrialRunner}. */
+final class Cells {
+    private static final int TRIALS = 5;
+    private static final long MILLION = 1_000_000;
+    private static final int LOSS_TRIALS = 10;
+    private static final int FAULTS_PER_TRIAL = 10;
+    private static final long OVERHEAD_FILES = 10_000;
+
+    /** The cells that the report compares with each other. They must come from one machine. */
+    static final List<Cell> COMPARISON = Stream.of(10 * MILLION, MILLION, 20_000L)
+            .flatMap(files -> Stream.of(Tool.values()).map(tool -> stall(tool, Case.HOST_LOSS, files, 4, 2, "")))
+            .toList();
+
+    private static final List<Cell> DEFAULT =
+            Stream.concat(COMPARISON.stream(), Stream.of(demo(MILLION))).toList();
+
+    private static final List<Cell> OPTIONAL = List.of(
+            stall(Tool.MFSHA, Case.SWITCHOVER, 10 * MILLION, 4, 2, ""),
+            stall(Tool.MFSHA, Case.HOST_LOSS, 10 * MILLION, 16, 2, "-16-chunkservers"),
+            stall(Tool.MFSHA, Case.HOST_LOSS, 10 * MILLION, 4, 50, "-50-mounts"),
+            losses(Case.HOST_LOSS, true),
+            losses(Case.HOST_LOSS, false),
+            new Cell(
+                    "overhead",
+                    "overhead",
+                    TRIALS,
+                    330,
+                    Map.of("files", OVERHEAD_FILES),
+                    (runner, _) -> runner.overhead(OVERHEAD_FILES)),
+            sizes(2 * MILLION),
+            sizes(5 * MILLION),
+            sizes(10 * MILLION),
+            losses(Case.PROCESS_KILL, false),
+            losses(Case.SWITCHOVER, false));
+
+    static final List<Cell> ALL =
+            Stream.concat(DEFAULT.stream(), OPTIONAL.stream()).toList();
+
+    private static final Map<String, List<Cell>> SUITES =
+            Map.of("default", DEFAULT, "optional", OPTIONAL, "comparison", COMPARISON);
+
+    private Cells() {}
+
+    /**
+     * Returns the selected cells, most important first.
+     *
+     * @param selection suites, names, or patterns with {@code *}, separated by commas or spaces
+     * @throws LabException if one of them matches no cell
+     */
+    static List<Cell> select(String selection) throws LabException {
+        List<Cell> selected = new ArrayList<>();
+        for (String word : selection.strip().split("[,\\s]+", -1)) {
+            Pattern glob = Pattern.compile(Pattern.quote(word).replace("*", "\\E.*\\Q"));
+            List<Cell> matching = SUITES.getOrDefault(
+                    word,
+                    ALL.stream()
+                            .filter(cell -> glob.matcher(cell.name()).matches())
+                            .toList());
+            if (matching.isEmpty()) {
+                throw new LabException("no cell matches \"" + word + "\"; set CELLS to a suite "
+                        + new TreeSet<>(SUITES.keySet()) + " or to some of "
+                        + ALL.stream().map(Cell::name).toList());
+            }
+            selected.addAll(matching);
+        }
+        return ALL.stream().filter(selected::contains).toList();
+    }
+
+    private static Cell stall(Tool tool, Case fault, long files, int chunkservers, int mounts, String suffix) {
+        return new Cell(
+                Trial.id(tool) + "-" + Trial.id(fault) + "-" + size(files) + suffix,
+                "stall",
+                TRIALS,
+                (int) (45 + 11 * files / MILLION),
+                Map.of(
+                        "tool",
+                        Trial.id(tool),
+                        "fault",
+                        Trial.id(fault),
+                        "files",
+                        files,
+                        "chunkservers",
+                        chunkservers,
+                        "mounts",
+                        mounts),
+                (runner, trial) -> runner.stall(new Trial(trial, tool, fault, files, chunkservers, mounts)));
+    }
+
+    private static Cell demo(long files) {
+        return new Cell("demo", "demo", 1, 150, Map.of("files", files), (runner, _) -> runner.demo(files));
+    }
+
+    private static Cell sizes(long files) {
+        return new Cell(
+                "sizes-" + size(files),
+                "sizes",
+                TRIALS,
+                (int) (60 + 25 * files / MILLION),
+                Map.of("files", files),
+                (runner, _) -> runner.sizes(files));
+    }
+
+    private static Cell losses(Case fault, boolean synchronous) {
+        return new Cell(
+                "losses-" + Trial.id(fault) + (synchronous ? "-synchronous" : "-asynchronous"),
+                Cell.LOSSES,
+                LOSS_TRIALS,
+                150,
+                Map.of("fault", Trial.id(fault), "synchronous", synchronous, "faults", FAULTS_PER_TRIAL),
+                (runner, _) -> runner.losses(fault, synchronous, FAULTS_PER_TRIAL));
+    }
+
+    private static String size(long files) {
+        return files >= MILLION ? files / MILLION + "m" : files / 1000 + "k";
+    }
+}

@@ -1,0 +1,77 @@
+package org.mfsha.lab.bench;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.mfsha.lab.LabException;
+import org.mfsha.lab.MooseFs;
+import org.mfsha.lab.control.JsonFields;
+import org.mfsha.lab.system.Commands;
+
+/**
+ * Identifies the sources, machine and software of a trial.
+ *
+ * @param product a hash of the committed product sources, without the lab, documents and tests
+ */
+record Origin(String commit, String product, String processors, long memoryGib, String kernel, Map<?, ?> versions) {
+    private static final String PRODUCT = "core/src/main moosefs/src/main linux/src/main agent/src/main guard bin/mfsha"
+            + " pom.xml core/pom.xml moosefs/pom.xml linux/pom.xml agent/pom.xml packaging/mfsha.cfg.dist";
+
+    /**
+     * Describes this machine and checkout.
+     *
+     * @throws LabException if the sources of the product or the lab differ from the commit
+     */
+    static Origin current(Path root) throws IOException, InterruptedException {
+        String changes =
+                shell(root, "git status --porcelain --untracked-files=all -- lab/src/main lab/pom.xml " + PRODUCT);
+        if (!changes.isEmpty()) {
+            throw new LabException(
+                    "each result names its commit, so commit or remove these changes first:\n" + changes);
+        }
+        Map<String, String> versions = new LinkedHashMap<>();
+        versions.put("moosefs", MooseFs.selected().version().toString());
+        versions.put("java", System.getProperty("java.vendor.version", System.getProperty("java.version")));
+        for (String name : List.of("ucarp", "keepalived")) {
+            versions.put(name, shell(root, "dpkg-query -W -f '${Version}' " + name + " 2>/dev/null || echo unknown"));
+        }
+        return new Origin(
+                shell(root, "git rev-parse HEAD | cut -c 1-12"),
+                shell(root, "git ls-tree -r HEAD -- " + PRODUCT + " | grep -Ev '/tests?/' | sha256sum | cut -c 1-12"),
+                shell(root, "echo $(nproc) x $(sed -n 's/^model name.*: //p' /proc/cpuinfo | head -n 1)"),
+                MachineInfo.totalMebibytes() / 1024,
+                shell(root, "uname -r"),
+                versions);
+    }
+
+    private static String shell(Path root, String script) throws IOException, InterruptedException {
+        return Commands.run("env", "-C", root.toString(), "bash", "-o", "pipefail", "-c", script);
+    }
+
+    static Origin of(JsonFields json) {
+        JsonFields machine = json.object("machine");
+        return new Origin(
+                json.text("commit").orElse(""),
+                json.text("product").orElse(""),
+                machine.text("processors").orElse(""),
+                machine.number("memory_gib"),
+                machine.text("kernel").orElse(""),
+                json.object("versions").map());
+    }
+
+    /** Describes what must be equal within a series and between compared cells. */
+    String platform() {
+        return processors + ", " + memoryGib + " GiB, MooseFS " + versions.get("moosefs");
+    }
+
+    Map<String, Object> toJson() {
+        Map<String, Object> json = new LinkedHashMap<>();
+        json.put("commit", commit);
+        json.put("product", product);
+        json.put("machine", Map.of("processors", processors, "memory_gib", memoryGib, "kernel", kernel));
+        json.put("versions", versions);
+        return json;
+    }
+}

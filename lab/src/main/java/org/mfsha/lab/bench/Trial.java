@@ -1,0 +1,38 @@
+package org.mfsha.lab.bench;
+
+import java.util.Locale;
+
+/**
+ * Describes one measurement of the stall that a fault causes.
+ *
+ * @param run the number within the series, starting at 1
+ */
+record Trial(int run, Tool tool, Case fault, long files, int chunkservers, int mounts) {
+    /** A failover tool to compare. */
+    enum Tool {
+        /** mfsha with its built-in election. */
+        MFSHA,
+        /** ucarp with metaloggers and scripts. */
+        HOW_TO,
+        /** keepalived with metaloggers and scripts. */
+        KEEPALIVED
+    }
+
+    /** The fault that a trial injects on the leader. */
+    enum Case {
+        HOST_LOSS,
+        PROCESS_KILL,
+        SWITCHOVER
+    }
+
+    /** Returns the name of a constant in cell names and records. */
+    static String id(Enum<?> constant) {
+        return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    /** Returns the name of the trial's log directory. */
+    @Override
+    public String toString() {
+        return id(tool) + "-" + id(fault) + "-" + files + "-" + chunkservers + "cs-" + mounts + "mnt-" + run;
+    }
+}

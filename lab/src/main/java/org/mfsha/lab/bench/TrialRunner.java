@@ -1,0 +1,179 @@
+package org.mfsha.lab.bench;
+
+import java.io.BufferedReader;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeoutException;
+import org.mfsha.lab.Lab;
+import org.mfsha.lab.LabCleanup;
+import org.mfsha.lab.LabSpec;
+import org.mfsha.lab.bench.Trial.Case;
+import org.mfsha.lab.experiment.Demo;
+import org.mfsha.lab.experiment.Experiment;
+import org.mfsha.lab.experiment.Losses;
+import org.mfsha.lab.system.Commands;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import tools.jackson.jr.ob.JSON;
+
+/**
+ * Measures the trials that {@link TrialProcess} requests. Reads one line {@code CELL TRIAL} for each, and answers with a
+ * {@link Result} as one line of JSON. Exits at the end of its input, even during a trial; shutdown hooks then remove the labs.
+ */
+@Command(name = "trials")
+public final class TrialRunner extends Experiment {
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(4);
+
+    /** The numbers of concurrent client threads for measuring the overhead of replication. */
+    private static final List<Integer> REPLICATION_THREAD_COUNTS = List.of(1, 4, 16);
+
+    /** The numbers of concurrent client threads for measuring the overhead of synchronous replication. */
+    private static final List<Integer> SYNCHRONOUS_THREAD_COUNTS = List.of(1, 4, 16, 64);
+
+    private RecoverySeries series;
+
+    /** Serves requests until the input ends. */
+    public static void main(String[] arguments) {
+        run(new CommandLine(new TrialRunner()), arguments);
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        PrintStream replies = System.out;
+        System.setOut(System.err);
+        Commands.prepare();
+        series = new RecoverySeries(
+                trial -> nextCluster()
+                        .withHosts(2, 1, trial.chunkservers(), trial.mounts())
+                        .withFiles(trial.files()),
+                output());
+        BlockingQueue<String> requests = new LinkedBlockingQueue<>();
+        Thread.ofPlatform().daemon().name("requests").start(() -> {
+            try {
+                new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))
+                        .lines()
+                        .forEach(requests::add);
+            } finally {
+                System.exit(0);
+            }
+        });
+        while (true) {
+            String[] words = requests.take().split(" ", 2);
+            Result result;
+            try {
+                result = Cells.select(words[0]).getFirst().measurement().run(this, Integer.parseInt(words[1]));
+            } catch (IOException | TimeoutException failure) {
+                result = Result.failed(failure.toString());
+            }
+            replies.println(JSON.std.asString(result.toJson()));
+            replies.flush();
+        }
+    }
+
+    Result stall(Trial trial) throws IOException, InterruptedException, TimeoutException {
+        return series.run(trial);
+    }
+
+    Result demo(long files) {
+        ByteArrayOutputStream buffer = new ByteArrayOutputStream();
+        System.setOut(new PrintStream(buffer, true, StandardCharsets.UTF_8));
+        int status;
+        try {
+            status = new CommandLine(new Demo()).execute("--files=" + files);
+        } finally {
+            System.setOut(System.err);
+        }
+        String transcript = buffer.toString(StandardCharsets.UTF_8);
+        return status == 0
+                ? Result.ok(Map.of("transcript", transcript))
+                : Result.failed("the demo did not pass:\n" + transcript);
+    }
+
+    /** Violations and clusters that did not recover are part of the result. */
+    Result losses(Case fault, boolean synchronous, int faults) throws IOException {
+        Path directory = output().resolve("losses-" + nextCluster().name());
+        new CommandLine(new Losses())
+                .execute(
+                        "--output=" + directory,
+                        "--synchronous=" + synchronous,
+                        "--hosts=" + (fault == Case.HOST_LOSS ? faults : 0),
+                        "--kills=" + (fault == Case.PROCESS_KILL ? faults : 0),
+                        "--switchovers=" + (fault == Case.SWITCHOVER ? faults : 0));
+        List<Map<String, Object>> records = new ArrayList<>();
+        for (String line : Files.readAllLines(directory.resolve("takeovers.jsonl"))) {
+            records.add(JSON.std.mapFrom(line));
+        }
+        records.removeIf(record -> record.get("record").equals("settings"));
+        boolean finished = !records.isEmpty()
+                && !records.getLast().get("record").equals("takeover")
+                && records.stream().anyMatch(record -> record.get("record").equals("takeover"));
+        return finished
+                ? Result.ok(Map.of("records", records))
+                : Result.failed("the faults could not be completed: " + records);
+    }
+
+    Result sizes(long files) throws IOException, InterruptedException, TimeoutException {
+        try (LabCleanup cluster =
+                guard(Lab.up(nextCluster().withHosts(2, 1, 4, 2).withFiles(files)), "sizes-" + files)) {
+            return Result.ok(Map.of("measured", new Sizes().measure(cluster.lab())));
+        }
+    }
+
+    Result overhead(long files) throws IOException, InterruptedException, TimeoutException {
+        Map<String, List<Map<String, Object>>> replicas = new LinkedHashMap<>(measureSynchronous(files));
+        replicas.putAll(measureReplication(files));
+        return Result.ok(Map.of("replicas", replicas));
+    }
+
+    private LabCleanup guard(Lab lab, String name) {
+        return LabCleanup.register(lab, output().resolve(name));
+    }
+
+    private Map<String, List<Map<String, Object>>> measureSynchronous(long files)
+            throws IOException, InterruptedException, TimeoutException {
+        try (LabCleanup asyncCluster =
+                        guard(Lab.up(nextCluster().withFiles(files)), "overhead-" + OverheadTrial.ASYNCHRONOUS);
+                LabCleanup syncCluster = guard(
+                        Lab.up(nextCluster().withFiles(files), lab -> enableSynchronousReplication(lab)),
+                        "overhead-" + OverheadTrial.SYNCHRONOUS)) {
+            asyncCluster.lab().awaitHot(asyncCluster.lab().otherCandidate(SystemUnderTest.FIRST_LEADER), START_TIMEOUT);
+            syncCluster.lab().awaitSynchronous(START_TIMEOUT);
+            Map<String, Lab> clusters = new LinkedHashMap<>();
+            clusters.put(OverheadTrial.ASYNCHRONOUS, asyncCluster.lab());
+            clusters.put(OverheadTrial.SYNCHRONOUS, syncCluster.lab());
+            return new OverheadTrial(clusters, SYNCHRONOUS_THREAD_COUNTS).run();
+        }
+    }
+
+    private Map<String, List<Map<String, Object>>> measureReplication(long files)
+            throws IOException, InterruptedException, TimeoutException {
+        LabSpec stock = nextCluster().withFiles(files).asBare().withHosts(1, 0, 2, 2);
+        LabSpec withMetalogger =
+                nextCluster().withFiles(files).asBare().withHosts(1, 0, 2, 2).withMetaloggers(1);
+        Lab.Preparation setSaveMode = lab -> ScriptedSystem.setSaveMode(lab.host(SystemUnderTest.FIRST_LEADER));
+        try (LabCleanup standalone = guard(Lab.up(stock, setSaveMode), "overhead-" + OverheadTrial.NO_REPLICA);
+                LabCleanup metalogger =
+                        guard(Lab.up(withMetalogger, setSaveMode), "overhead-" + OverheadTrial.METALOGGER);
+                LabCleanup standby =
+                        guard(Lab.up(nextCluster().withFiles(files), setSaveMode), "overhead-" + OverheadTrial.MFSHA)) {
+            standby.lab().awaitHot(standby.lab().otherCandidate(SystemUnderTest.FIRST_LEADER), START_TIMEOUT);
+            Map<String, Lab> clusters = new LinkedHashMap<>();
+            clusters.put(OverheadTrial.NO_REPLICA, standalone.lab());
+            clusters.put(OverheadTrial.METALOGGER, metalogger.lab());
+            clusters.put(OverheadTrial.MFSHA, standby.lab());
+            return new OverheadTrial(clusters, REPLICATION_THREAD_COUNTS).run();
+        }
+    }
+}
