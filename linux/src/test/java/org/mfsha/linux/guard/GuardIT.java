@@ -72,7 +72,7 @@ class GuardIT extends GuardFixture {
     void shortenIsAcknowledgedAndLeaseExpiresEarlier() throws Exception {
         try (Guard guard = Guard.start(network, SLEEP)) {
             guard.serve(LONG_LEASE_MILLIS);
-            guard.sendLease("shorten", 400);
+            guard.sendLease("shorten", SHORT_LEASE_MILLIS);
             assertThat(guard.nextEvent()).startsWith("shortened ");
             assertThat(guard.nextEvent()).startsWith("suspended lease ");
             guard.awaitChildStopped();
@@ -107,8 +107,10 @@ class GuardIT extends GuardFixture {
     @Test
     void leaseCommandDoesNotResumeChildAfterLeaseExpiry() throws Exception {
         try (Guard guard = Guard.start(network, SLEEP)) {
-            guard.serve(200);
+            guard.serve(LONG_LEASE_MILLIS);
+            guard.sendLease("shorten", -100);
             assertThat(guard.nextEvent()).startsWith("suspended lease ");
+            assertThat(guard.nextEvent()).startsWith("shortened ");
             guard.sendLease("lease", LONG_LEASE_MILLIS);
             assertThat(guard.isQuietFor(300)).isTrue();
             guard.awaitChildStopped();
