@@ -18,4 +18,12 @@
     <mfsha.coverage.lines>0.70</mfsha.coverage.lines>
     <mfsha.coverage.branches>0.51</mfsha.coverage.branches>
   </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>org.awaitility</groupId>
+      <artifactId>awaitility</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
 </project>

@@ -1,27 +1,25 @@
 package org.mfsha.linux;
 
+import java.time.Duration;
 import java.util.concurrent.Callable;
-import org.junit.jupiter.api.Assertions;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
 
-/** Polls for a condition that is not signalled by any event. */
+/** Awaitility with this module's settings. A wait fails after 15 seconds, or when its condition throws. */
 public final class Await {
-    private static final long TIMEOUT_NANOS = 15_000_000_000L;
-
     private Await() {}
 
-    public static void until(String description, Callable<Boolean> condition) throws InterruptedException {
-        long deadline = System.nanoTime() + TIMEOUT_NANOS;
-        while (!holds(condition)) {
-            Assertions.assertTrue(System.nanoTime() < deadline, "timed out waiting until " + description);
-            Thread.sleep(5);
-        }
+    public static void until(String description, Callable<Boolean> condition) {
+        polling(description).until(condition);
     }
 
-    private static boolean holds(Callable<Boolean> condition) {
-        try {
-            return condition.call();
-        } catch (Exception e) {
-            throw new AssertionError(e);
-        }
+    private static ConditionFactory polling(String description) {
+        // Conditions may read state of the test's thread, and the JVM's handler of uncaught exceptions must stay.
+        return Awaitility.await(description)
+                .pollInSameThread()
+                .dontCatchUncaughtExceptions()
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(5))
+                .atMost(Duration.ofSeconds(15));
     }
 }

@@ -10,6 +10,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.linux.ProcessExit;
 
 /**
@@ -108,10 +109,9 @@ class GuardedMasterTest {
         }
     }
 
-    private static void awaitProblem(GuardedMaster master, boolean expected) throws InterruptedException {
-        while (master.problem().isPresent() != expected) { // Bounded by the class-level timeout.
-            TimeUnit.MILLISECONDS.sleep(10);
-        }
+    private static void awaitProblem(GuardedMaster master, boolean expected) {
+        Await.until(
+                expected ? "a problem" : "no problem", () -> master.problem().isPresent() == expected);
     }
 
     private GuardedMaster start(String script) throws Exception {

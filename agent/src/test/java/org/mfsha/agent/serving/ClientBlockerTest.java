@@ -10,6 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.mfsha.agent.cluster.transport.Await;
 
 @Timeout(60)
 final class ClientBlockerTest {
@@ -45,15 +46,11 @@ final class ClientBlockerTest {
     void blockCancelsPendingUnblockRetry() throws Exception {
         blocker.unblock();
         assertThat(next()).isEqualTo("refused");
-        while (retries.problems().isEmpty()) {
-            Thread.onSpinWait();
-        }
+        Await.until("the failure to be reported", () -> !retries.problems().isEmpty());
         blocker.block();
         firewallBusy.set(false);
 
-        while (!retries.problems().isEmpty()) { // Wait until the last retry has finished.
-            Thread.onSpinWait();
-        }
+        Await.until("the last retry to finish", () -> retries.problems().isEmpty());
         assertThat(calls).endsWith("blocked").doesNotContain("unblocked");
     }
 }

@@ -1,6 +1,7 @@
 package org.mfsha.lab.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
@@ -9,6 +10,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.mfsha.lab.system.Await;
 
 @Timeout(30)
 class LoadBarrierTest {
@@ -26,9 +28,9 @@ class LoadBarrierTest {
 
         int iterationsDuringPause = barrier.runPaused(LONG_TIMEOUT, () -> {
             late[0] = Thread.ofPlatform().daemon().start(() -> barrier.runIteration(iterations::incrementAndGet));
-            while (late[0].getState() != Thread.State.WAITING) {
-                Thread.onSpinWait();
-            }
+            assertThatNoException()
+                    .isThrownBy(() -> Await.until(
+                            "the iteration to block", LONG_TIMEOUT, () -> late[0].getState() == Thread.State.WAITING));
             return iterations.get();
         });
 

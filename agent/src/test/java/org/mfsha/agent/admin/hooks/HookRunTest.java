@@ -15,6 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.linux.ProcessExit;
 
 @Timeout(60)
@@ -87,9 +88,7 @@ final class HookRunTest {
                 .start(() -> assertThatThrownBy(
                                 () -> run("echo $$ >$here/tmp; mv $here/tmp $here/child; exec sleep 50", TIMEOUT))
                         .isInstanceOf(InterruptedException.class));
-        while (!Files.exists(root.resolve("child"))) {
-            Thread.onSpinWait();
-        }
+        Await.until("the hook to start", () -> Files.exists(root.resolve("child")));
         runner.interrupt();
 
         assertThat(ProcessExit.await(child(), Duration.ofSeconds(20))).isTrue();

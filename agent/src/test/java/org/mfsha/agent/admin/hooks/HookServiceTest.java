@@ -2,11 +2,9 @@ package org.mfsha.agent.admin.hooks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
@@ -15,6 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.core.election.Coordinator.LeaderStage;
 import org.mfsha.linux.ProcessProtection;
 
@@ -44,12 +43,9 @@ final class HookServiceTest {
      * Waits until the hooks have written exactly these lines. Lines are never partial, because each is written by one
      * command.
      */
-    private void awaitLines(String... lines) throws IOException {
-        long deadline = System.nanoTime() + Duration.ofSeconds(20).toNanos();
-        while (!scripts.lines("output").equals(List.of(lines)) && System.nanoTime() - deadline < 0) {
-            Thread.onSpinWait();
-        }
-        assertThat(scripts.lines("output")).containsExactly(lines);
+    private void awaitLines(String... lines) {
+        Await.asserted(
+                "the hooks' output", () -> assertThat(scripts.lines("output")).containsExactly(lines));
     }
 
     @Test
@@ -93,9 +89,7 @@ final class HookServiceTest {
         service.start();
         awaitLines("stop");
         service.observe(Views.leading(LeaderStage.SERVING));
-        while (scripts.lines("started").isEmpty()) {
-            Thread.onSpinWait();
-        }
+        Await.until("the hook to start", () -> !scripts.lines("started").isEmpty());
         service.observe(Views.leading(LeaderStage.SUSPENDED));
         service.observe(Views.following());
 
@@ -117,9 +111,7 @@ final class HookServiceTest {
         service.observe(Views.leading(LeaderStage.SERVING));
         awaitLines("stop", "start", "start");
         Files.createFile(root.resolve("go"));
-        while (context.starts.get() == 0) {
-            Thread.onSpinWait();
-        }
+        Await.until("the start hooks to finish", () -> context.starts.get() > 0);
         assertThat(service.problems()).isEmpty();
     }
 
@@ -131,9 +123,7 @@ final class HookServiceTest {
         assertThat(context.starts).hasValue(0);
         service.observe(Views.leading(LeaderStage.SERVING));
 
-        while (context.starts.get() == 0) {
-            Thread.onSpinWait();
-        }
+        Await.until("the start hooks to finish", () -> context.starts.get() > 0);
         awaitLines("stop", "start");
     }
 

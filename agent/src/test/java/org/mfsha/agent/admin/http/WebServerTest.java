@@ -18,10 +18,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ArchiveConfig;
 import org.mfsha.agent.config.ClusterConfig;
@@ -40,7 +39,6 @@ import org.mfsha.moosefs.config.MasterPorts;
 final class WebServerTest {
     private static final Inet4Address LOOPBACK = Inet4Address.ofLiteral("127.0.0.1");
     private static final Path NOWHERE = Path.of("/nonexistent");
-    private static final long TIMEOUT_NANOS = Duration.ofSeconds(20).toNanos();
 
     private Optional<WebServer> server = Optional.empty();
 
@@ -82,14 +80,6 @@ final class WebServerTest {
         server.ifPresent(WebServer::close);
     }
 
-    private static void await(BooleanSupplier condition) {
-        long deadline = System.nanoTime() + TIMEOUT_NANOS;
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime()).isLessThan(deadline);
-            LockSupport.parkNanos(1_000_000);
-        }
-    }
-
     private static int freePort() throws IOException {
         try (ServerSocket socket = new ServerSocket(0, 1, LOOPBACK)) {
             return socket.getLocalPort();
@@ -111,7 +101,7 @@ final class WebServerTest {
     void healthCheckReturnsSameStatusForGetHeadAndOptions() throws Exception {
         int port = freePort();
         WebServer started = start(port);
-        await(() -> started.address().isPresent());
+        Await.until("the server to listen", () -> started.address().isPresent());
 
         for (String method : new String[] {"GET", "HEAD", "OPTIONS"}) {
             assertThat(send(port, method, "/leader").statusCode()).as(method).isEqualTo(200);
@@ -131,7 +121,7 @@ final class WebServerTest {
     void closesStalledConnectionsAndServesNewClients() throws Exception {
         int port = freePort();
         WebServer started = start(port);
-        await(() -> started.address().isPresent());
+        Await.until("the server to listen", () -> started.address().isPresent());
         List<Socket> stalled = new ArrayList<>();
         try {
             for (String prefix : new String[] {"", "GET / HTTP/1.1\r\nHost: m1\r\nX: ", "\u0016\u0003\u0001\r\n\r\n"}) {
@@ -141,7 +131,7 @@ final class WebServerTest {
                     socket.getOutputStream().write(prefix.getBytes(StandardCharsets.US_ASCII));
                 }
             }
-            await(() -> isHealthy(port));
+            Await.until("a healthy reply", () -> isHealthy(port));
         } finally {
             for (Socket socket : stalled) {
                 socket.close();
@@ -153,7 +143,7 @@ final class WebServerTest {
     void clientThatDoesNotReadResponsesCannotStarveOthers() throws Exception {
         int port = freePort();
         WebServer started = start(port);
-        await(() -> started.address().isPresent());
+        Await.until("the server to listen", () -> started.address().isPresent());
         byte[] requests = "GET / HTTP/1.1\r\nHost: m1\r\n\r\n".repeat(400).getBytes(StandardCharsets.US_ASCII);
         List<Socket> nonReading = new ArrayList<>();
         try {
@@ -169,7 +159,7 @@ final class WebServerTest {
                     // The server closed the connection because this address has too many.
                 }
             }
-            await(() -> isHealthy(port));
+            Await.until("a healthy reply", () -> isHealthy(port));
         } finally {
             for (Socket socket : nonReading) {
                 socket.close();
@@ -181,7 +171,7 @@ final class WebServerTest {
     void answersImmediatelyWhileOtherPeersHoldManyIdleConnections() throws Exception {
         int port = freePort();
         WebServer started = start(port);
-        await(() -> started.address().isPresent());
+        Await.until("the server to listen", () -> started.address().isPresent());
         List<Socket> idle = new ArrayList<>();
         try {
             for (int i = 0; i < 200; i++) {
@@ -217,10 +207,10 @@ final class WebServerTest {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port = taken.getLocalPort();
             started = start(port);
-            await(() -> !started.problems().isEmpty());
+            Await.until("a problem", () -> !started.problems().isEmpty());
             assertThat(started.problems()).singleElement().asString().contains(":" + port, "HTTP_PORT");
         }
-        await(() -> started.address().isPresent());
+        Await.until("the server to listen", () -> started.address().isPresent());
         assertThat(started.problems()).isEmpty();
         assertThat(send(port, "GET", "/healthz").statusCode()).isEqualTo(200);
     }

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.cluster.status.Verification;
 import org.mfsha.agent.cluster.status.Verification.Result;
+import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.agent.storage.progress.Progress;
 import org.mfsha.moosefs.wire.Route;
 
@@ -126,10 +127,7 @@ class VerifyServiceTest {
                     .as("no verification has been attempted yet")
                     .isEmpty();
             service.await(service.trigger(), TIMEOUT);
-            long deadline = System.nanoTime() + TIMEOUT.toNanos();
-            while (service.problems().isEmpty() && System.nanoTime() < deadline) {
-                Thread.onSpinWait();
-            }
+            Await.until("a problem", () -> !service.problems().isEmpty());
             assertThat(service.problems())
                     .singleElement()
                     .asString()

@@ -2,28 +2,36 @@ package org.mfsha.agent.cluster.transport;
 
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
+import java.util.concurrent.Callable;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
+import org.awaitility.core.ThrowingRunnable;
 
-/** Polls for a condition that another thread fulfills, with a timeout of ten seconds. */
+/** Awaitility with this module's settings. A wait fails after 20 seconds, or when its condition throws. */
 public final class Await {
-    private static final Duration TIMEOUT = Duration.ofSeconds(10);
-
     private Await() {}
 
-    public static void until(String description, BooleanSupplier condition) {
-        long deadline = System.nanoTime() + TIMEOUT.toNanos();
-        while (!condition.getAsBoolean()) {
-            if (System.nanoTime() > deadline) {
-                throw new AssertionError("timed out after " + TIMEOUT + " waiting for " + description);
-            }
-            LockSupport.parkNanos(1_000_000);
-        }
+    public static void until(String description, Callable<Boolean> condition) {
+        polling(description).until(condition);
     }
 
-    public static <T> T present(String description, Supplier<Optional<T>> source) {
-        until(description, () -> source.get().isPresent());
-        return source.get().orElseThrow();
+    /** Returns the first value that the source yields, and does not call the source again. */
+    public static <T> T present(String description, Callable<Optional<T>> source) {
+        return polling(description).until(source, Optional::isPresent).orElseThrow();
+    }
+
+    /** Waits until the assertion holds. After a timeout, the error includes its last failure. */
+    public static void asserted(String description, ThrowingRunnable assertion) {
+        polling(description).untilAsserted(assertion);
+    }
+
+    private static ConditionFactory polling(String description) {
+        // Conditions may read state of the test's thread, and the JVM's handler of uncaught exceptions must stay.
+        return Awaitility.await(description)
+                .pollInSameThread()
+                .dontCatchUncaughtExceptions()
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(1))
+                .atMost(Duration.ofSeconds(20));
     }
 }

@@ -14,9 +14,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -26,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.core.NodeId;
@@ -194,10 +193,10 @@ final class StandbyIT {
             assertThat(standby.isStopped()).isFalse();
 
             signal(standby, "STOP");
-            await("mfsmaster is stopped", standby::isStopped);
+            Await.until("mfsmaster is stopped", standby::isStopped);
 
             signal(standby, "CONT");
-            await("mfsmaster is running again", () -> !standby.isStopped());
+            Await.until("mfsmaster is running again", () -> !standby.isStopped());
             assertThat(standby.append(new ChangelogEntry(standby.nextVersion(), VALID_ENTRY)))
                     .isEqualTo(new ChangelogFile.AppendResult.Appended());
         });
@@ -295,7 +294,7 @@ final class StandbyIT {
                     Gate gate = host.launcher().openGate(replica, changelog);
                     GuardedMaster master = host.launcher().launchStandby(replica.directory())) {
                 long pid = master.awaitPid(Duration.ofSeconds(20));
-                await("mfsmaster has replayed the changelog", () -> gate.poll(pid));
+                Await.until("mfsmaster has replayed the changelog", () -> gate.poll(pid));
 
                 gate.release();
                 gate.finished().get(10, TimeUnit.SECONDS);
@@ -392,15 +391,6 @@ final class StandbyIT {
                         .start()
                         .waitFor())
                 .isZero();
-    }
-
-    /** Polls the condition, because the kernel delivers a signal only when the process is next scheduled. */
-    private static void await(String description, Callable<Boolean> condition) throws Exception {
-        long deadline = System.nanoTime() + 10_000_000_000L;
-        while (!condition.call()) {
-            assertThat(System.nanoTime()).as(description).isLessThan(deadline);
-            LockSupport.parkNanos(1_000_000);
-        }
     }
 
     private static boolean isListening(int port) {
