@@ -92,7 +92,8 @@ final class InvariantChecker {
         checkOutage("data", observation.data(), dataMillis, violations);
         for (SlowOperation slow : observation.slowDataOperations()) {
             long boundMillis = dataMillis + (slow.hasOrphanedLock() ? OutageBounds.CHUNK_LOCK_MILLIS : 0);
-            checkBound(slow.completion().operation() + " took ", slow.completion().nanos(), boundMillis, violations);
+            checkBound(
+                    slow.completion().operation() + " took ", slow.completion().nanos(), boundMillis, violations);
         }
         checkSlowestOperation(observation.locks(), metadataMillis, violations);
         return violations.stream().distinct().toList(); // A slow operation may also be the slowest of its load.

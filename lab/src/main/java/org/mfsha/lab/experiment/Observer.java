@@ -138,7 +138,8 @@ final class Observer implements AutoCloseable {
         List<SlowOperation> slow = new ArrayList<>();
         for (Completion completion : workload.dataOperations(startNanos, now)) {
             if (TimeUnit.NANOSECONDS.toMillis(completion.nanos()) > OutageBounds.MACHINE_SLACK_MILLIS) {
-                slow.add(new SlowOperation(completion, hasInodeIn(completion.operation().path(), orphaned)));
+                slow.add(new SlowOperation(
+                        completion, hasInodeIn(completion.operation().path(), orphaned)));
             }
         }
         return slow;
@@ -146,7 +147,8 @@ final class Observer implements AutoCloseable {
 
     private boolean hasInodeIn(String path, Set<Long> inodes) throws IOException, InterruptedException {
         try {
-            return inodes.contains((Long) Files.getAttribute(lab.mount("client1").resolve(path), "unix:ino"));
+            return inodes.contains(
+                    (Long) Files.getAttribute(lab.mount("client1").resolve(path), "unix:ino"));
         } catch (NoSuchFileException _) {
             return false; // The workload has removed the file, so the ordinary bound applies.
         }
