@@ -69,14 +69,23 @@ public final class ProcessProtection {
             // On Linux the nice value is a per-thread attribute (setpriority(2), "C library/kernel differences").
             try (var threads = Files.newDirectoryStream(Path.of("/proc/self/task"))) {
                 for (Path thread : threads) {
-                    SETPRIORITY.call(
-                            PRIO_PROCESS, Integer.parseInt(thread.getFileName().toString()), NICE);
+                    raiseThreadPriority(thread);
                 }
             }
             if (Files.exists(AUTOGROUP) && isSessionLeader()) {
                 setAutogroupPriority();
             }
         });
+    }
+
+    private static void raiseThreadPriority(Path thread) throws LinuxException {
+        try {
+            SETPRIORITY.call(PRIO_PROCESS, Integer.parseInt(thread.getFileName().toString()), NICE);
+        } catch (LinuxException e) {
+            if (Files.exists(thread)) { // A thread may exit after it was listed, as the JVM's compiler threads do.
+                throw e;
+            }
+        }
     }
 
     /**
