@@ -40,10 +40,12 @@ public final class ControlClient {
      * @throws ControlException if the agent does not respond or the operation fails
      */
     public <Q extends Record, R> R request(OperationType<Q, R> type, Q request, Caller caller) throws ControlException {
+        // Encoded first: in a new JVM on a busy host, this can take longer than the agent waits for the request.
+        byte[] line = Wire.request(type, request, caller);
         try (SocketChannel channel = connect()) {
             Thread timeoutThread = Workers.startVirtual("control-timeout", () -> closeAfterTimeout(channel));
             try {
-                Channels.newOutputStream(channel).write(Wire.request(type, request, caller));
+                Channels.newOutputStream(channel).write(line);
                 return Wire.readReply(type, Channels.newInputStream(channel), caller);
             } finally {
                 timeoutThread.interrupt();
