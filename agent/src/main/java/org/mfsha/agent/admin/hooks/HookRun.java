@@ -43,6 +43,11 @@ final class HookRun {
      * indefinitely.
      */
     private static final Duration OUTPUT_TIMEOUT = Duration.ofMillis(500);
+    /**
+     * The same wait if the hook has failed. Its last line is the reason that the operator sees, and on a busy host the
+     * reading thread can fall behind by more than {@link #OUTPUT_TIMEOUT}.
+     */
+    private static final Duration REASON_TIMEOUT = Duration.ofSeconds(5);
 
     private HookRun() {}
 
@@ -72,7 +77,7 @@ final class HookRun {
             Process process = start(hook, argument, variables);
             Thread reader = Workers.start("hook-output", () -> output.read(process.getInputStream()));
             boolean inTime = await(process, timeout, cancelled);
-            reader.join(OUTPUT_TIMEOUT);
+            reader.join(inTime && process.exitValue() != 0 ? REASON_TIMEOUT : OUTPUT_TIMEOUT);
             if (!inTime && cancelled.isDone()) {
                 return Optional.of(CANCELLED_MESSAGE);
             }

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -84,15 +85,13 @@ final class HookRunTest {
 
     @Test
     void killsHookWhenRunningThreadIsInterrupted() throws Exception {
-        Thread runner = Thread.ofPlatform()
-                .start(() -> assertThatThrownBy(
-                                () -> run("echo $$ >$here/tmp; mv $here/tmp $here/child; exec sleep 50", TIMEOUT))
-                        .isInstanceOf(InterruptedException.class));
+        var hook = new FutureTask<>(() -> run("echo $$ >$here/tmp; mv $here/tmp $here/child; exec sleep 50", TIMEOUT));
+        Thread runner = Thread.ofPlatform().start(hook);
         Await.until("the hook to start", () -> Files.exists(root.resolve("child")));
         runner.interrupt();
 
         assertThat(ProcessExit.await(child(), Duration.ofSeconds(20))).isTrue();
-        runner.join();
+        assertThatThrownBy(hook::get).hasCauseInstanceOf(InterruptedException.class);
     }
 
     @Test
