@@ -28,13 +28,6 @@ class ProcessIT {
     }
 
     @Test
-    void raisePriorityAppliesToCallingThread() throws Exception {
-        assertThat(ProcessProtection.raisePriority()).isEmpty();
-        String stat = Files.readString(Path.of("/proc/thread-self/stat")).replaceFirst(".*\\) ", "");
-        assertThat(stat.split(" ", -1)[16]).isEqualTo("-19");
-    }
-
-    @Test
     void raisePriorityAppliesToAutogroupOnlyForSessionLeader() throws Exception {
         assertThat(autogroupAfterRaisingPriority("setsid")).contains("nice -19");
         assertThat(autogroupAfterRaisingPriority("env")).isEqualTo(Files.readString(Path.of("/proc/self/autogroup")));
@@ -62,7 +55,10 @@ class ProcessIT {
         return new String(raised.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
     }
 
-    /** Raises its own priority and prints the autogroup settings of its session. */
+    /**
+     * Raises its own priority and prints the autogroup settings of its session. It needs its own JVM, because a test
+     * JVM at nice -19 would starve the tests that run beside it.
+     */
     static final class RaisePriorityMain {
         private RaisePriorityMain() {}
 
@@ -70,6 +66,7 @@ class ProcessIT {
             // The first call starts the interval in which the kernel refuses the second.
             var _ = ProcessProtection.raisePriority();
             assertThat(ProcessProtection.raisePriority()).isEmpty();
+            assertThat(niceOfThisThread()).isEqualTo("-19");
             System.out.print(Files.readString(Path.of("/proc/self/autogroup")));
         }
     }
