@@ -22,6 +22,7 @@ final class Guard implements AutoCloseable {
     private final OutputStream commands;
     private final BlockingQueue<Optional<String>> events = new LinkedBlockingQueue<>();
     private final long childPid;
+    private Optional<ProcessHandle> tracer = Optional.empty();
 
     private Guard(Process process) throws Exception {
         this.process = process;
@@ -97,14 +98,32 @@ final class Guard implements AutoCloseable {
 
     /**
      * Starts a guard whose main loop blocks in the kernel during one address operation, as it does when another process
-     * holds a kernel lock.
+     * holds a kernel lock, until {@link #unblockKernel} is called.
      *
      * @param requestNumber the number of the netlink request to delay; 1 is the removal of the virtual IP at startup
      */
-    static Guard startWithSlowKernel(Network network, int requestNumber, long millis, List<String> command)
-            throws Exception {
-        String delay = "inject=sendto:delay_enter=" + millis * 1000 + ":when=" + requestNumber;
-        return start(network, List.of("strace", "-o", "/dev/null", "-e", "trace=sendto", "-e", delay, "--"), command);
+    static Guard startWithBlockedKernel(Network network, int requestNumber, List<String> command) throws Exception {
+        String delay = "inject=sendto:delay_enter=600000000:when=" + requestNumber;
+        // With -D, the started process is the guard, which outlives its tracer.
+        Guard guard = start(
+                network, List.of("strace", "-D", "-o", "/dev/null", "-e", "trace=sendto", "-e", delay, "--"), command);
+        guard.tracer = guard.findTracer();
+        return guard;
+    }
+
+    /** Lets the blocked request of {@link #startWithBlockedKernel} proceed, by killing the tracer that holds it. */
+    void unblockKernel() {
+        tracer.orElseThrow().destroyForcibly();
+    }
+
+    private Optional<ProcessHandle> findTracer() throws IOException {
+        return Files.readAllLines(Path.of("/proc/" + process.pid() + "/status")).stream()
+                .filter(line -> line.startsWith("TracerPid:"))
+                .map(line ->
+                        Long.parseLong(line.substring("TracerPid:".length()).strip()))
+                .filter(pid -> pid != 0)
+                .findFirst()
+                .flatMap(ProcessHandle::of);
     }
 
     private static Guard start(Network network, List<String> wrapper, List<String> command) throws Exception {
@@ -124,14 +143,28 @@ final class Guard implements AutoCloseable {
         return binary;
     }
 
-    void send(String line) throws IOException {
-        commands.write((line + "\n").getBytes(StandardCharsets.UTF_8));
+    /** Sends the lines in one write, so that the guard executes them without a pause. */
+    void send(String... lines) throws IOException {
+        commands.write((String.join("\n", lines) + "\n").getBytes(StandardCharsets.UTF_8));
         commands.flush();
     }
 
-    /** Sends a command whose argument is a lease expiry time {@code millis} milliseconds from now. */
+    /** Returns a command whose argument is a lease expiry time {@code millis} milliseconds from now. */
+    static String leaseCommand(String command, long millis) {
+        return command + " " + (org.mfsha.linux.BootClock.nanos() + millis * 1_000_000);
+    }
+
     void sendLease(String command, long millis) throws IOException {
-        send(command + " " + (org.mfsha.linux.BootClock.nanos() + millis * 1_000_000));
+        send(leaseCommand(command, millis));
+    }
+
+    /** Makes the current lease expire shortly, and waits until the guard has suspended its child. */
+    void expireLease() throws Exception {
+        sendLease("shorten", 100);
+        // The suspension comes first if the time has passed when the guard reads the command.
+        assertThat(List.of(nextEvent(), nextEvent()))
+                .anyMatch(event -> event.startsWith("shortened "))
+                .anyMatch(event -> event.startsWith("suspended lease "));
     }
 
     void serve(long leaseMillis) throws Exception {
@@ -198,5 +231,6 @@ final class Guard implements AutoCloseable {
     @Override
     public void close() {
         process.destroyForcibly();
+        tracer.ifPresent(ProcessHandle::destroyForcibly); // A blocked guard cannot exit before its tracer.
     }
 }

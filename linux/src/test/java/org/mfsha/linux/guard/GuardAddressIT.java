@@ -76,12 +76,12 @@ class GuardAddressIT extends GuardFixture {
                 "--address",
                 "10.2.0.100/32");
         try (Guard guard = Guard.startWithMoreAddresses(network, more, SLEEP)) {
-            guard.serve(SHORT_LEASE_MILLIS);
+            guard.serve(LONG_LEASE_MILLIS);
             network.ip(network.server(), "addr", "del", "10.2.0.100/32", "dev", "lo");
             assertThat(guard.nextEvent()).isEqualTo("address-restored");
             assertThat(network.hasAddress(network.server(), "10.2.0.100")).isTrue();
 
-            assertThat(guard.nextEvent()).startsWith("suspended lease ");
+            guard.expireLease();
             assertThat(hasVirtualIp()).isFalse();
             assertThat(network.hasAddress(network.server(), "10.2.0.100")).isFalse();
         }
@@ -104,10 +104,10 @@ class GuardAddressIT extends GuardFixture {
     @Test
     void leaseExpiresAndResumeFailsWhileNodeAddressIsMissing() throws Exception {
         try (Guard guard = Guard.startWithNodeAddress(network, NODE_ADDRESS, SLEEP)) {
-            guard.serve(SHORT_LEASE_MILLIS);
+            guard.serve(LONG_LEASE_MILLIS);
             network.ip(network.server(), "addr", "flush", "dev", "e0");
             assertThat(guard.nextEvent()).isEqualTo("address-missing");
-            assertThat(guard.nextEvent()).startsWith("suspended lease ");
+            guard.expireLease();
             guard.sendLease("resume", LONG_LEASE_MILLIS);
             assertThat(guard.nextEvent()).startsWith("error cannot add the address");
 
@@ -184,9 +184,9 @@ class GuardAddressIT extends GuardFixture {
     void removesInheritedVirtualIpAtLeaseExpiryOnceServing() throws Exception {
         network.ip(network.server(), "addr", "add", Network.VIRTUAL_IP + "/24", "dev", "e0");
         try (Guard guard = Guard.startWithInheritedVirtualIp(network, SLEEP)) {
-            guard.serve(SHORT_LEASE_MILLIS);
+            guard.serve(LONG_LEASE_MILLIS);
             assertThat(hasVirtualIp()).isTrue();
-            assertThat(guard.nextEvent()).startsWith("suspended lease ");
+            guard.expireLease();
             assertThat(hasVirtualIp()).isFalse();
             guard.awaitChildStopped();
         }

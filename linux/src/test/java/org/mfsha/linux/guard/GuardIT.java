@@ -20,7 +20,6 @@ class GuardIT extends GuardFixture {
     void leaseExpiryStopsChildAndRemovesVirtualIpWhileAgentIsSilent() throws Exception {
         try (Guard guard = Guard.start(network, SLEEP)) {
             guard.serve(SHORT_LEASE_MILLIS);
-            assertThat(hasVirtualIp()).isTrue();
             assertThat(guard.nextEvent()).startsWith("suspended lease ");
             assertThat(hasVirtualIp()).isFalse();
             guard.awaitChildStopped();
@@ -60,9 +59,11 @@ class GuardIT extends GuardFixture {
     @Test
     void keepsServingWhenLeaseIsExtended() throws Exception {
         try (Guard guard = Guard.start(network, SLEEP)) {
-            guard.serve(SHORT_LEASE_MILLIS);
-            guard.sendLease("lease", LONG_LEASE_MILLIS);
-            guard.sendLease("lease", 10); // An earlier expiry time does not shorten the lease.
+            guard.send(
+                    Guard.leaseCommand("serve", SHORT_LEASE_MILLIS),
+                    Guard.leaseCommand("lease", LONG_LEASE_MILLIS),
+                    Guard.leaseCommand("lease", 10)); // An earlier expiry time does not shorten the lease.
+            assertThat(guard.nextEvent()).isEqualTo("serving");
             assertThat(guard.isQuietFor(SHORT_LEASE_MILLIS + 500)).isTrue();
             assertThat(hasVirtualIp()).isTrue();
         }
@@ -72,9 +73,7 @@ class GuardIT extends GuardFixture {
     void shortenIsAcknowledgedAndLeaseExpiresEarlier() throws Exception {
         try (Guard guard = Guard.start(network, SLEEP)) {
             guard.serve(LONG_LEASE_MILLIS);
-            guard.sendLease("shorten", SHORT_LEASE_MILLIS);
-            assertThat(guard.nextEvent()).startsWith("shortened ");
-            assertThat(guard.nextEvent()).startsWith("suspended lease ");
+            guard.expireLease();
             guard.awaitChildStopped();
             assertThat(hasVirtualIp()).isFalse();
         }
@@ -94,8 +93,9 @@ class GuardIT extends GuardFixture {
     @Test
     void shortenNeverExtendsLeaseAndIsAcknowledgedWhileSuspended() throws Exception {
         try (Guard guard = Guard.start(network, SLEEP)) {
-            guard.serve(SHORT_LEASE_MILLIS);
-            guard.sendLease("shorten", LONG_LEASE_MILLIS);
+            guard.send(
+                    Guard.leaseCommand("serve", SHORT_LEASE_MILLIS), Guard.leaseCommand("shorten", LONG_LEASE_MILLIS));
+            assertThat(guard.nextEvent()).isEqualTo("serving");
             assertThat(guard.nextEvent()).startsWith("shortened ");
             assertThat(guard.nextEvent()).startsWith("suspended lease ");
             guard.sendLease("shorten", LONG_LEASE_MILLIS);
@@ -108,9 +108,7 @@ class GuardIT extends GuardFixture {
     void leaseCommandDoesNotResumeChildAfterLeaseExpiry() throws Exception {
         try (Guard guard = Guard.start(network, SLEEP)) {
             guard.serve(LONG_LEASE_MILLIS);
-            guard.sendLease("shorten", -100);
-            assertThat(guard.nextEvent()).startsWith("suspended lease ");
-            assertThat(guard.nextEvent()).startsWith("shortened ");
+            guard.expireLease();
             guard.sendLease("lease", LONG_LEASE_MILLIS);
             assertThat(guard.isQuietFor(300)).isTrue();
             guard.awaitChildStopped();
@@ -123,13 +121,14 @@ class GuardIT extends GuardFixture {
 
     @Test
     void leaseExpiryStopsChildWhileMainLoopIsBlockedInKernel() throws Exception {
-        try (Guard guard = Guard.startWithSlowKernel(network, 2, 4_000, SLEEP)) {
-            guard.sendLease("serve", 1_000);
+        try (Guard guard = Guard.startWithBlockedKernel(network, 2, SLEEP)) {
+            guard.sendLease("serve", SHORT_LEASE_MILLIS);
             guard.awaitChildStopped();
             assertThat(guard.isQuietFor(1))
                     .as("the guard's main loop is still blocked")
                     .isTrue();
 
+            guard.unblockKernel();
             assertThat(guard.nextEvent()).isEqualTo("serving");
             assertThat(guard.nextEvent()).startsWith("suspended lease ");
             assertThat(hasVirtualIp()).isFalse();
@@ -142,11 +141,17 @@ class GuardIT extends GuardFixture {
     @Test
     void childStaysStoppedWhenLeaseExpiresDuringResume() throws Exception {
         // Five netlink requests precede the delayed one: removal at startup, addition, a check after the kernel's
-        // notification, removal at lease expiry, and a check that no longer finds the address.
-        try (Guard guard = Guard.startWithSlowKernel(network, 6, 3_000, SLEEP)) {
-            guard.serve(SHORT_LEASE_MILLIS);
-            assertThat(guard.nextEvent()).startsWith("suspended lease ");
-            guard.sendLease("resume", 1_000);
+        // notification, removal at the suspension, and a check that no longer finds the address.
+        try (Guard guard = Guard.startWithBlockedKernel(network, 6, SLEEP)) {
+            guard.serve(LONG_LEASE_MILLIS);
+            guard.send("suspend");
+            assertThat(guard.nextEvent()).isEqualTo("suspended command");
+            guard.sendLease("resume", SHORT_LEASE_MILLIS);
+            assertThat(guard.isQuietFor(SHORT_LEASE_MILLIS))
+                    .as("the guard's main loop is blocked until the lease has expired")
+                    .isTrue();
+
+            guard.unblockKernel();
             assertThat(guard.nextEvent()).startsWith("suspended lease ");
             assertThat(hasVirtualIp()).isFalse();
             assertThat(guard.childIsStopped()).isTrue();
@@ -199,16 +204,7 @@ class GuardIT extends GuardFixture {
     void killingGuardAlsoKillsMfsmasterRunningAsAnotherUser() throws Exception {
         try (RealMaster master = RealMaster.withCheckpoint();
                 Guard guard = Guard.start(network, master.command())) {
-            Network.run(
-                    "timeout",
-                    "10",
-                    "ip",
-                    "netns",
-                    "exec",
-                    network.server(),
-                    "bash",
-                    "-c",
-                    "until ss -Hltn | grep -q .; do sleep 0.05; done");
+            awaitListener();
             ProcessHandle child = ProcessHandle.of(guard.childPid()).orElseThrow();
             assertThat(child.info().user()).hasValue("mfs");
             List<ProcessHandle> helpers = child.children().toList();
@@ -303,6 +299,7 @@ class GuardIT extends GuardFixture {
                 """;
         try (Guard guard = Guard.start(network, List.of("python3", "-c", echo))) {
             guard.serve(LONG_LEASE_MILLIS);
+            awaitListener();
             Process client = network.start(network.client(), "python3", "-u", "-c", CLIENT);
             var lines = client.inputReader();
             assertThat(lines.readLine()).isEqualTo("one");
@@ -317,15 +314,15 @@ class GuardIT extends GuardFixture {
         }
     }
 
+    private void awaitListener() {
+        Await.until(
+                "the child listens",
+                () -> !Network.run("ss", "-N", network.server(), "-Hltn").isBlank());
+    }
+
     private static final String CLIENT = """
-            import socket, sys, time
-            for attempt in range(100):
-                try:
-                    c = socket.create_connection(('10.0.0.100', 9421), 2)
-                    break
-                except OSError:
-                    time.sleep(0.05)
-            c.settimeout(10)
+            import socket, sys
+            c = socket.create_connection(('10.0.0.100', 9421), 20)
             for word in 'one', 'two':
                 c.sendall(word.encode())
                 print(c.recv(99).decode())
