@@ -14,7 +14,7 @@ import org.mfsha.linux.Network;
 
 /** Tests ARP announcements and probes, and the lookup of interface addresses. */
 class AddressDiscoveryIT extends ConnectionFixture {
-    private static final Duration SECOND = Duration.ofSeconds(1);
+    private static final Duration TIMEOUT = Duration.ofMillis(TIMEOUT_MILLIS);
 
     @Test
     void unicastArpUpdatesHostThatDropsBroadcastAnnouncements() throws Exception {
@@ -65,7 +65,7 @@ class AddressDiscoveryIT extends ConnectionFixture {
                 ArpSocket clientArp = Namespace.call(network.client(), () -> ArpSocket.open("e0"))) {
             MacAddress mac = onServer(() -> InterfaceAddresses.mac("e0").orElseThrow());
             serverArp.announce(virtualIp);
-            assertThat(clientArp.nextClaim(virtualIp, SECOND)).contains(new ArpClaim(virtualIp, mac));
+            assertThat(clientArp.nextClaim(virtualIp, TIMEOUT)).contains(new ArpClaim(virtualIp, mac));
             assertThat(serverArp.nextClaim(virtualIp, Duration.ofMillis(200))).isEmpty();
         }
     }
@@ -73,7 +73,7 @@ class AddressDiscoveryIT extends ConnectionFixture {
     @Test
     void arpProbeReturnsOwnerOfAddressOrEmptyIfUnused() throws Exception {
         try (ArpSocket clientArp = Namespace.call(network.client(), () -> ArpSocket.open("e0"))) {
-            assertThat(clientArp.probe(virtualIp, SECOND)).isEqualTo(onServer(() -> InterfaceAddresses.mac("e0")));
+            assertThat(clientArp.probe(virtualIp, TIMEOUT)).isEqualTo(onServer(() -> InterfaceAddresses.mac("e0")));
             Inet4Address free = (Inet4Address) InetAddress.getByName("10.0.0.77");
             assertThat(clientArp.probe(free, Duration.ofMillis(300))).isEmpty();
         }

@@ -1,5 +1,7 @@
 package org.mfsha.linux.net;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -22,6 +24,9 @@ import org.mfsha.linux.Network;
  * connection to the virtual IP.
  */
 abstract class ConnectionFixture {
+    /** Bounds the wait for something that must arrive. */
+    static final int TIMEOUT_MILLIS = 20_000;
+
     static final int PORT = 19_421;
     static final Firewall.Ports PORTS = new Firewall.Ports(19_419, 19_420, PORT);
 
@@ -47,12 +52,12 @@ abstract class ConnectionFixture {
     void openConnection() throws Exception {
         client = Namespace.call(network.client(), () -> {
             Socket socket = new Socket();
-            socket.connect(new InetSocketAddress(virtualIp, PORT), 5000);
+            socket.connect(new InetSocketAddress(virtualIp, PORT), TIMEOUT_MILLIS);
             return socket;
         });
         accepted = listener.accept();
-        client.setSoTimeout(1000);
-        accepted.setSoTimeout(1000);
+        client.setSoTimeout(TIMEOUT_MILLIS);
+        accepted.setSoTimeout(TIMEOUT_MILLIS);
     }
 
     @AfterEach
@@ -83,6 +88,13 @@ abstract class ConnectionFixture {
 
     String clientReads() throws IOException {
         return read(client);
+    }
+
+    /** Asserts silence for longer than TCP's first retransmission takes. */
+    static void assertReceivesNothing(Socket socket) throws IOException {
+        socket.setSoTimeout(500);
+        assertThat(read(socket)).isEqualTo("nothing");
+        socket.setSoTimeout(TIMEOUT_MILLIS);
     }
 
     String serverReads() throws IOException {

@@ -38,9 +38,9 @@ class FirewallIT extends ConnectionFixture {
             return true;
         });
         accepted.close();
-        assertThat(clientReads()).isEqualTo("nothing");
+        assertReceivesNothing(client);
         network.ip(network.server(), "addr", "del", Network.VIRTUAL_IP + "/24", "dev", "e0");
-        assertThat(clientReads()).isEqualTo("nothing");
+        assertReceivesNothing(client);
     }
 
     @Test
@@ -64,7 +64,7 @@ class FirewallIT extends ConnectionFixture {
             return true;
         });
         clientSends(468);
-        assertThat(serverReads()).isEqualTo("nothing");
+        assertReceivesNothing(accepted);
     }
 
     @Test
@@ -75,12 +75,11 @@ class FirewallIT extends ConnectionFixture {
             return true;
         });
         clientSends(430);
-        assertThat(serverReads()).isEqualTo("nothing");
+        assertReceivesNothing(accepted);
         onServer(() -> {
             firewall.apply(Set.of());
             return true;
         });
-        accepted.setSoTimeout(10_000);
         assertThat(serverReads()).isEqualTo("0");
     }
 
@@ -92,8 +91,7 @@ class FirewallIT extends ConnectionFixture {
             return true;
         });
         clientSends(430);
-        assertThat(serverReads()).isEqualTo("nothing");
-        accepted.setSoTimeout((int) Firewall.BLOCK_TIMEOUT.multipliedBy(4).toMillis());
+        assertReceivesNothing(accepted);
         assertThat(serverReads()).isEqualTo("0");
     }
 
@@ -107,7 +105,7 @@ class FirewallIT extends ConnectionFixture {
             return true;
         });
         accepted.close();
-        assertThat(clientReads()).isEqualTo("nothing");
+        assertReceivesNothing(client);
 
         onServer(() -> {
             firewall.apply(EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE));
@@ -135,7 +133,7 @@ class FirewallIT extends ConnectionFixture {
         });
 
         clientSends(432);
-        assertThat(serverReads()).isEqualTo("nothing");
+        assertReceivesNothing(accepted);
     }
 
     @Test

@@ -32,12 +32,11 @@ class HostedConnectionsIT extends ConnectionFixture {
         routeVirtualIpThroughServer(Set.of(peer()), EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE));
         abortServerSide();
         clientSends(430);
-        client.setSoTimeout(300);
-        assertThat(clientReads()).isEqualTo("nothing");
+        assertReceivesNothing(client);
 
         network.ip(network.server(), "addr", "del", Network.VIRTUAL_IP + "/24", "dev", "e0");
 
-        client.setSoTimeout(10_000); // The next retransmission is rejected.
+        // The next retransmission is rejected.
         assertThat(clientReads()).isEqualTo("reset");
     }
 
@@ -56,8 +55,7 @@ class HostedConnectionsIT extends ConnectionFixture {
 
         removeVirtualIpAndTickle();
 
-        client.setSoTimeout(300);
-        assertThat(clientReads()).isEqualTo("nothing");
+        assertReceivesNothing(client);
     }
 
     @Test

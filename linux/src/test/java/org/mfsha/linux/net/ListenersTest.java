@@ -6,6 +6,7 @@ import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.Test;
 
 class ListenersTest {
@@ -13,15 +14,15 @@ class ListenersTest {
 
     @Test
     void identifiesProcessThatOwnsTcpListenerOrUdpSocket() throws Exception {
-        int releasedPort;
-        try (ServerSocket stream = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                DatagramSocket datagrams = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
-            releasedPort = stream.getLocalPort();
+        // Below the ephemeral ports, which any other process may be given at any time.
+        int port = ThreadLocalRandom.current().nextInt(20_000, 30_000);
+        try (ServerSocket stream = new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
+                DatagramSocket datagrams = new DatagramSocket(port + 1, InetAddress.getLoopbackAddress())) {
             assertThat(Listeners.on(Set.of(stream.getLocalPort(), datagrams.getLocalPort())))
                     .hasSize(2)
                     .allSatisfy(listener -> assertThat(listener.pid()).isEqualTo(SELF))
                     .allSatisfy(listener -> assertThat(listener).hasToString("java " + SELF));
         }
-        assertThat(Listeners.on(Set.of(releasedPort))).isEmpty();
+        assertThat(Listeners.on(Set.of(port))).isEmpty();
     }
 }

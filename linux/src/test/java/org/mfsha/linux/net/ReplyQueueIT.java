@@ -57,7 +57,7 @@ class ReplyQueueIT extends ConnectionFixture {
     private void assertClientReceivesNothing() throws IOException {
         client.setSoTimeout(50);
         assertThatThrownBy(() -> client.getInputStream().read()).isInstanceOf(SocketTimeoutException.class);
-        client.setSoTimeout(5_000);
+        client.setSoTimeout(TIMEOUT_MILLIS);
     }
 
     @Test

@@ -12,7 +12,7 @@ class TcpTickleIT extends ConnectionFixture {
     @Test
     void tickleResetsIdleConnectionWhoseServerSideIsLost() throws Exception {
         destroyServerSideSilently();
-        assertThat(clientReads()).isEqualTo("nothing");
+        assertReceivesNothing(client);
         onServer(() -> {
             TcpTickle.send(new InetSocketAddress(virtualIp, PORT), peer());
             return true;
