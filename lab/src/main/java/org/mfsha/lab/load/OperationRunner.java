@@ -8,6 +8,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * Executes operations on a mount, classifies their outcomes, and records them with their timing in a {@link Ledger}.
@@ -28,10 +29,17 @@ final class OperationRunner {
 
     private final Path mount;
     private final Ledger ledger;
+    private final LongSupplier clock;
 
     OperationRunner(Path mount, Ledger ledger) {
+        this(mount, ledger, System::nanoTime);
+    }
+
+    /** @param clock a monotonic clock in nanoseconds */
+    OperationRunner(Path mount, Ledger ledger, LongSupplier clock) {
         this.mount = mount;
         this.ledger = ledger;
+        this.clock = clock;
     }
 
     /** The system calls of an operation. */
@@ -45,7 +53,7 @@ final class OperationRunner {
 
     /** Executes an operation. Returns true if it succeeded, either directly or when mfsmount retried it. */
     boolean run(FileOperation operation, SystemCalls systemCalls) {
-        long start = System.nanoTime();
+        long start = clock.getAsLong();
         ledger.markStarted(operation);
         try {
             systemCalls.run();
@@ -61,7 +69,7 @@ final class OperationRunner {
     }
 
     private boolean classifyError(FileOperation operation, long start, IOException problem) {
-        boolean waited = System.nanoTime() - start >= MIN_RETRY_NANOS;
+        boolean waited = clock.getAsLong() - start >= MIN_RETRY_NANOS;
         try {
             if (waited && hasTakenEffect(operation)) {
                 return recordOutcome(operation, start, Completion.Outcome.REPEATED, problem.toString());
@@ -125,7 +133,7 @@ final class OperationRunner {
     }
 
     private boolean recordOutcome(FileOperation operation, long start, Completion.Outcome outcome, String detail) {
-        ledger.recordCompletion(new Completion(operation, start, System.nanoTime(), outcome, detail));
+        ledger.recordCompletion(new Completion(operation, start, clock.getAsLong(), outcome, detail));
         return outcome != Completion.Outcome.FAILED;
     }
 }

@@ -13,7 +13,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.lab.Installation;
-import org.mfsha.lab.load.ColdOperation.Kind;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
@@ -35,12 +34,12 @@ class ColdLoadTest {
         }
     }
 
-    private ColdReport runThreeRounds(Duration stopTimeout) throws Exception {
+    private ColdReport runThreeRounds() throws Exception {
         ColdFiles files = new ColdFiles(INSTALLATION);
         int all = files.remaining();
         try (ColdLoad load = ColdLoad.start(List.of(mount), files)) {
             Await.until("three rounds of the load to start", TIMEOUT, () -> files.remaining() <= all - 6);
-            return load.stop(stopTimeout);
+            return load.stop(TIMEOUT);
         }
     }
 
@@ -52,7 +51,7 @@ class ColdLoadTest {
         Files.delete(mount.resolve(Installation.path(first.getLast())));
         Files.createFile(mount.resolve(Installation.path(first.getLast()) + ".new"));
 
-        ColdReport report = runThreeRounds(TIMEOUT);
+        ColdReport report = runThreeRounds();
 
         assertThat(report.operations()).extracting(ColdOperation::path).doesNotHaveDuplicates();
         assertThat(report.errors())
@@ -66,17 +65,27 @@ class ColdLoadTest {
     @Test
     void reportsBlockedOperationAsUnfinishedWithoutDelayingOthers() throws Exception {
         createFiles();
-        String blocked = Installation.path(new ColdFiles(INSTALLATION).take(1).getFirst());
-        Path fifo = mount.resolve(blocked);
-        Files.delete(fifo);
-        Commands.run("mkfifo", fifo.toString());
+        List<Long> samples = new ColdFiles(INSTALLATION).take(4); // Each round reads the first of its two samples.
+        String blocked = Installation.path(samples.get(0));
+        String next = Installation.path(samples.get(2));
+        for (String path : List.of(blocked, next)) {
+            Files.delete(mount.resolve(path));
+            Commands.run("mkfifo", mount.resolve(path).toString());
+        }
 
-        ColdReport report = runThreeRounds(Duration.ofMillis(500));
-        Files.newOutputStream(fifo).close(); // Releases the blocked reader.
+        try (ColdLoad load = ColdLoad.start(List.of(mount), new ColdFiles(INSTALLATION))) {
+            releaseReader(next);
+            ColdReport report = load.stop(Duration.ZERO);
+            releaseReader(blocked);
 
-        assertThat(report.operations())
-                .anyMatch(each -> each.path().equals(blocked) && !each.finished())
-                .anyMatch(each -> each.kind() == Kind.READ && each.finished());
+            assertThat(report.operations()).anyMatch(each -> each.path().equals(blocked) && !each.finished());
+            assertThat(load.stop(TIMEOUT).unfinished()).isZero();
+        }
+    }
+
+    /** Waits until the load has opened a FIFO for reading, and ends that read. */
+    private void releaseReader(String path) throws Exception {
+        Await.within("a read of " + path, TIMEOUT, () -> Files.write(mount.resolve(path), new byte[0]));
     }
 
     @Test

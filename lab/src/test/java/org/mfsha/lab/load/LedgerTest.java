@@ -21,11 +21,12 @@ class LedgerTest {
 
     private final Ledger ledger = new Ledger();
     private OperationRunner runner;
+    private long nanos;
 
     @BeforeEach
     void createDirectory() throws IOException {
         Files.createDirectory(mount.resolve("d"));
-        runner = new OperationRunner(mount, ledger);
+        runner = new OperationRunner(mount, ledger, () -> nanos);
     }
 
     @Test
@@ -69,6 +70,7 @@ class LedgerTest {
 
     @Test
     void classifiesFastCreateOfExistingFileAsError() throws IOException {
+        Files.createFile(mount.resolve("d/f"));
         runner.run(FileOperation.on(Kind.CREATE, "d/f"), () -> {
             throw new FileAlreadyExistsException("d/f");
         });
@@ -137,7 +139,7 @@ class LedgerTest {
         create("d/f");
         Files.delete(mount.resolve("d/f"));
 
-        ledger.discardBefore(System.nanoTime());
+        ledger.discardBefore(nanos + 1);
 
         assertThat(stats().acknowledged()).isZero();
         assertThat(verify()).singleElement().asString().contains("d/f does not exist");
@@ -279,14 +281,10 @@ class LedgerTest {
     }
 
     private LoadStats stats() {
-        return ledger.stats(Long.MIN_VALUE / 2, System.nanoTime());
+        return ledger.stats(Long.MIN_VALUE / 2, nanos + 1);
     }
 
-    private static void simulateTakeoverDelay() throws IOException {
-        try {
-            TimeUnit.MILLISECONDS.sleep(30); // The duration of an operation that spans a takeover.
-        } catch (InterruptedException interrupted) {
-            throw new IOException(interrupted);
-        }
+    private void simulateTakeoverDelay() {
+        nanos += TimeUnit.MILLISECONDS.toNanos(30);
     }
 }
