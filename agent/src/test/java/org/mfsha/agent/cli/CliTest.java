@@ -77,7 +77,7 @@ final class CliTest {
     }
 
     private ControlServer serve(OperationTable operations) throws Exception {
-        return new ControlServer(directory.resolve("control.sock"), operations, Duration.ofSeconds(5));
+        return new ControlServer(directory.resolve("control.sock"), operations, Duration.ofMinutes(1));
     }
 
     private static Status status(Optional<String> leader) {

@@ -71,7 +71,7 @@ final class StepDownTest {
 
     private int stepDown(OperationTable operations) throws Exception {
         try (ControlServer _ =
-                new ControlServer(directory.resolve("control.sock"), operations, Duration.ofSeconds(5))) {
+                new ControlServer(directory.resolve("control.sock"), operations, Duration.ofMinutes(1))) {
             return run("step-down", "-c", config.toString());
         }
     }

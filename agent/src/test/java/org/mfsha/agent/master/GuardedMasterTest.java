@@ -27,9 +27,12 @@ class GuardedMasterTest {
     @Test
     void waitsForMfsmasterAndRemovesVirtualIpWhenGuardIsKilled() throws Exception {
         Path exitMarker = directory.resolve("gone");
-        // Only the guard keeps stdout open. It is killed after it has reported its child process.
-        GuardedMaster master =
-                start("(sleep 5; touch '" + exitMarker + "') >/dev/null & echo started 2; sleep 3; kill -9 $$");
+        // Only the guard keeps stdout open. Its child outlives it for a moment.
+        GuardedMaster master = start("(while kill -0 $$; do sleep 0.05; done; sleep 0.3; touch '" + exitMarker
+                + "') >/dev/null 2>&1 & echo started 2; read command; kill -9 $$");
+        master.awaitPid(Duration.ofSeconds(30));
+
+        master.reload(); // Any command lets the script continue.
 
         assertThat(master.exited().get(30, TimeUnit.SECONDS)).isEqualTo("the guard exited without reporting a reason");
 

@@ -243,9 +243,10 @@ final class CoreLoopTest {
                 events,
                 new Coordinator(
                         new Membership(SELF, candidates, List.of()),
-                        Timing.ofMillis(300, 100, 300, 30),
+                        // No lease or election times out in a test, and the wait after a start is already over.
+                        Timing.ofMillis(600_000, 100, 600_000, 30),
                         Action.VoterState.INITIAL,
-                        BootClock.nanos()),
+                        BootClock.nanos() - TimeUnit.DAYS.toNanos(1)),
                 () -> {
                     reports.incrementAndGet();
                     return report;

@@ -3,7 +3,7 @@ package org.mfsha.agent.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.nio.file.Files;
+import java.io.RandomAccessFile;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -37,11 +37,13 @@ final class InSyncWriterTest {
         writer.observe(Views.following("a", new InSyncSet(1, 1, new Position(1, 1), List.of(Views.SELF))));
         Await.until("the blocked write is reported", () -> writer.problem().isPresent());
         assertThat(writer.problems()).singleElement().asString().contains("has been blocked for", "DATA_PATH");
-        Files.newInputStream(pipe).close(); // Opening the pipe for reading unblocks the writer.
-        Await.until(
-                "the blocked write is no longer reported",
-                () -> writer.problem()
-                        .filter(problem -> problem.message().contains("has been blocked"))
-                        .isEmpty());
+        // The open pipe unblocks this write and the following ones.
+        try (var _ = new RandomAccessFile(pipe.toFile(), "rw")) {
+            Await.until(
+                    "the blocked write is no longer reported",
+                    () -> writer.problem()
+                            .filter(problem -> problem.message().contains("has been blocked"))
+                            .isEmpty());
+        }
     }
 }

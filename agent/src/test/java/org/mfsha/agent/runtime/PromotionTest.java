@@ -165,7 +165,7 @@ final class PromotionTest {
     @Test
     void failsIfStandbyHasExited() throws Exception {
         start();
-        node.calls.failNext("create gate"); // Delays the replacement of the standby.
+        Runnable replace = node.calls.blockNext("create gate"); // Holds back the replacement of the standby.
         node.guard.exit("signal 9");
         node.calls.await("create gate");
 
@@ -173,6 +173,7 @@ final class PromotionTest {
 
         assertFailed("no longer has a hot standby");
         assertThat(node.calls.guardCommands()).isEmpty();
+        replace.run();
     }
 
     @Test

@@ -38,8 +38,7 @@ final class ClientBlockerTest {
         assertThat(next()).isEqualTo("refused");
         firewallBusy.set(false);
 
-        String last = next();
-        assertThat(last.equals("refused") ? next() : last).isEqualTo("unblocked");
+        Await.until("the clients to be unblocked", () -> calls.contains("unblocked"));
     }
 
     @Test

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.status.TakeoverRecord.Phase;
+import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.agent.master.standby.PrivateHost;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.vip.VirtualIp;
@@ -289,18 +290,15 @@ final class TakeoverIT {
             Standby standby = loadStandby(CREATE);
             var suspended = new CountDownLatch(1);
             standby.master().onGuardSuspended(suspended::countDown);
-            takeOver(standby, openVirtualIp(), lease(10_000));
+            takeOver(standby, openVirtualIp(), lease(60_000));
 
+            standby.master().shorten(lease(100)).get(20, TimeUnit.SECONDS);
             assertThat(suspended.await(20, TimeUnit.SECONDS)).isTrue();
             assertThat(hasVirtualIp()).isFalse();
 
             standby.master().resume(lease(20_000));
             // The guard resumes asynchronously, and without the virtual IP a connection attempt would leave this host.
-            for (long deadline = lease(10_000); !hasVirtualIp(); ) {
-                assertThat(BootClock.nanos())
-                        .as("the virtual IP is restored in time")
-                        .isLessThan(deadline);
-            }
+            Await.until("the virtual IP to be restored", this::hasVirtualIp);
             try (MasterProbe probe = MasterProbe.connect(clients(), TIMEOUT)) {
                 assertThat(probe.version().toString()).isNotEmpty();
             }

@@ -33,8 +33,9 @@ final class ChangelogFollowerTest {
 
     @Test
     void losesNoEntryAtAnyReadBoundary() throws IOException {
+        String rest = lines(2, 6_000);
         for (int shift = 0; shift < 110; shift++) {
-            write("changelog.0.mfs", "1: FIRST(" + "y".repeat(shift) + ")\n" + lines(2, 6_000));
+            write("changelog.0.mfs", "1: FIRST(" + "y".repeat(shift) + ")\n" + rest);
 
             assertThat(versionsFrom(1)).as("shift %d", shift).hasSize(6_000);
             assertThat(versionsFrom(2_900)).as("shift %d", shift).isEqualTo(range(2_900, 6_000));

@@ -41,7 +41,7 @@ public final class ChangelogStream implements AutoCloseable {
 
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(3);
     /** Processing the entries that have already arrived takes a few milliseconds at most, unless the disk hangs. */
-    private static final long FINAL_BATCH_TIMEOUT_MILLIS = 100;
+    private static final Duration FINAL_BATCH_TIMEOUT = Duration.ofMillis(100);
 
     private final InetSocketAddress master;
     private final Connector connector;
@@ -230,11 +230,16 @@ public final class ChangelogStream implements AutoCloseable {
      */
     @Override
     public void close() throws IOException {
+        close(FINAL_BATCH_TIMEOUT);
+    }
+
+    /** Like {@link #close()}, with the time that the stream's thread gets to finish its current batch. */
+    void close(Duration finalBatchTimeout) throws IOException {
         running = false;
         closed.complete(null);
         LockSupport.unpark(thread);
         try {
-            disconnect();
+            disconnect(finalBatchTimeout);
             if (!thread.join(CLOSE_TIMEOUT)) {
                 throw new IOException("the changelog stream from " + master + " did not stop in time");
             }
@@ -248,8 +253,8 @@ public final class ChangelogStream implements AutoCloseable {
      * Closes the connection, unless it has unread entries, which would be lost. In that case the stream's thread reads
      * them and then closes it.
      */
-    private void disconnect() throws IOException, InterruptedException {
-        boolean idle = processingLock.tryLock(FINAL_BATCH_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+    private void disconnect(Duration timeout) throws IOException, InterruptedException {
+        boolean idle = processingLock.tryLock(timeout.toNanos(), TimeUnit.NANOSECONDS);
         try {
             Optional<MetaloggerClient> current = client;
             if (current.isPresent() && !(idle && current.get().hasInput())) {

@@ -12,6 +12,10 @@ import org.junit.jupiter.api.Test;
 
 final class SnapshotCacheTest {
     private final ExecutorService collector = Executors.newSingleThreadExecutor();
+
+    /** Built in advance, because the first one loads many classes and the cache waits only two seconds. */
+    private final Snapshot snapshot = Snapshots.seenBy("m1");
+
     private final AtomicLong nanos = new AtomicLong(7);
 
     @AfterEach
@@ -25,7 +29,7 @@ final class SnapshotCacheTest {
         var cache = new SnapshotCache(
                 () -> {
                     collections.incrementAndGet();
-                    return Snapshots.seenBy("m1");
+                    return snapshot;
                 },
                 collector,
                 nanos::get);
@@ -44,7 +48,7 @@ final class SnapshotCacheTest {
         var cache = new SnapshotCache(
                 () -> {
                     never.await();
-                    return Snapshots.seenBy("m1");
+                    return snapshot;
                 },
                 collector,
                 nanos::get);

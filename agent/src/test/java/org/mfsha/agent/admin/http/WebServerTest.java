@@ -21,6 +21,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.transport.Await;
+import org.mfsha.agent.cluster.transport.Loopback;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ArchiveConfig;
 import org.mfsha.agent.config.ClusterConfig;
@@ -38,8 +39,10 @@ import org.mfsha.moosefs.config.MasterPorts;
 
 final class WebServerTest {
     private static final Inet4Address LOOPBACK = Inet4Address.ofLiteral("127.0.0.1");
+    private static final int PORT = 19_425;
     private static final Path NOWHERE = Path.of("/nonexistent");
 
+    private final Inet4Address host = new Loopback().host(1);
     private Optional<WebServer> server = Optional.empty();
 
     private WebServer start(int port) {
@@ -65,11 +68,13 @@ final class WebServerTest {
                         0,
                         List.of()),
                 new LocalConfig(NOWHERE, NOWHERE, NOWHERE, NOWHERE, System.Logger.Level.INFO),
-                new HttpConfig(LOOPBACK, port),
+                new HttpConfig(host, port),
                 new ArchiveConfig(1, 1, 1, 1),
                 new HooksConfig(NOWHERE, 1),
                 List.of());
-        var created = new WebServer(config, () -> Snapshots.seenBy("m1"));
+        // Built here, because the first one loads many classes and the server waits only two seconds for a snapshot.
+        Snapshot snapshot = Snapshots.seenBy("m1");
+        var created = new WebServer(config, () -> snapshot);
         server = Optional.of(created);
         created.start();
         return created;
@@ -80,16 +85,10 @@ final class WebServerTest {
         server.ifPresent(WebServer::close);
     }
 
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, LOOPBACK)) {
-            return socket.getLocalPort();
-        }
-    }
-
-    private static HttpResponse<String> send(int port, String method, String path)
-            throws IOException, InterruptedException {
+    private HttpResponse<String> send(String method, String path) throws IOException, InterruptedException {
         try (HttpClient client = HttpClient.newHttpClient()) {
-            HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
+            URI uri = URI.create("http://" + host.getHostAddress() + ":" + PORT + path);
+            HttpRequest request = HttpRequest.newBuilder(uri)
                     .method(method, HttpRequest.BodyPublishers.noBody())
                     .timeout(Duration.ofSeconds(20))
                     .build();
@@ -99,17 +98,16 @@ final class WebServerTest {
 
     @Test
     void healthCheckReturnsSameStatusForGetHeadAndOptions() throws Exception {
-        int port = freePort();
-        WebServer started = start(port);
+        WebServer started = start(PORT);
         Await.until("the server to listen", () -> started.address().isPresent());
 
         for (String method : new String[] {"GET", "HEAD", "OPTIONS"}) {
-            assertThat(send(port, method, "/leader").statusCode()).as(method).isEqualTo(200);
-            assertThat(send(port, method, "/standby").statusCode()).as(method).isEqualTo(503);
+            assertThat(send(method, "/leader").statusCode()).as(method).isEqualTo(200);
+            assertThat(send(method, "/standby").statusCode()).as(method).isEqualTo(503);
         }
-        assertThat(send(port, "GET", "/leader").body()).isEqualTo("m1 is the leader and is serving, epoch 4\n");
-        assertThat(send(port, "HEAD", "/leader").body()).isEmpty();
-        assertThat(send(port, "GET", "/").headers().firstValue("Content-Security-Policy"))
+        assertThat(send("GET", "/leader").body()).isEqualTo("m1 is the leader and is serving, epoch 4\n");
+        assertThat(send("HEAD", "/leader").body()).isEmpty();
+        assertThat(send("GET", "/").headers().firstValue("Content-Security-Policy"))
                 .isPresent();
     }
 
@@ -119,19 +117,18 @@ final class WebServerTest {
      */
     @Test
     void closesStalledConnectionsAndServesNewClients() throws Exception {
-        int port = freePort();
-        WebServer started = start(port);
+        WebServer started = start(PORT);
         Await.until("the server to listen", () -> started.address().isPresent());
         List<Socket> stalled = new ArrayList<>();
         try {
             for (String prefix : new String[] {"", "GET / HTTP/1.1\r\nHost: m1\r\nX: ", "\u0016\u0003\u0001\r\n\r\n"}) {
                 for (int i = 0; i < 20; i++) {
-                    var socket = new Socket(LOOPBACK, port);
+                    var socket = new Socket(host, PORT);
                     stalled.add(socket);
                     socket.getOutputStream().write(prefix.getBytes(StandardCharsets.US_ASCII));
                 }
             }
-            Await.until("a healthy reply", () -> isHealthy(port));
+            Await.until("a healthy reply", this::isHealthy);
         } finally {
             for (Socket socket : stalled) {
                 socket.close();
@@ -141,8 +138,7 @@ final class WebServerTest {
 
     @Test
     void clientThatDoesNotReadResponsesCannotStarveOthers() throws Exception {
-        int port = freePort();
-        WebServer started = start(port);
+        WebServer started = start(PORT);
         Await.until("the server to listen", () -> started.address().isPresent());
         byte[] requests = "GET / HTTP/1.1\r\nHost: m1\r\n\r\n".repeat(400).getBytes(StandardCharsets.US_ASCII);
         List<Socket> nonReading = new ArrayList<>();
@@ -152,14 +148,14 @@ final class WebServerTest {
                 nonReading.add(socket);
                 socket.setReceiveBufferSize(4_096);
                 socket.bind(new InetSocketAddress("127.0.0.2", 0)); // Not the address of a node.
-                socket.connect(new InetSocketAddress(LOOPBACK, port));
+                socket.connect(new InetSocketAddress(host, PORT));
                 try {
                     socket.getOutputStream().write(requests);
                 } catch (IOException _) {
                     // The server closed the connection because this address has too many.
                 }
             }
-            Await.until("a healthy reply", () -> isHealthy(port));
+            Await.until("a healthy reply", this::isHealthy);
         } finally {
             for (Socket socket : nonReading) {
                 socket.close();
@@ -169,16 +165,15 @@ final class WebServerTest {
 
     @Test
     void answersImmediatelyWhileOtherPeersHoldManyIdleConnections() throws Exception {
-        int port = freePort();
-        WebServer started = start(port);
+        WebServer started = start(PORT);
         Await.until("the server to listen", () -> started.address().isPresent());
         List<Socket> idle = new ArrayList<>();
         try {
             for (int i = 0; i < 200; i++) {
-                idle.add(new Socket(LOOPBACK, port, InetAddress.getByName("127.0.0." + (2 + i % 10)), 0));
+                idle.add(new Socket(host, PORT, InetAddress.getByName("127.0.0." + (2 + i % 10)), 0));
             }
 
-            try (var monitor = new Socket(LOOPBACK, port, InetAddress.getByName("127.0.0.99"), 0)) {
+            try (var monitor = new Socket(host, PORT, InetAddress.getByName("127.0.0.99"), 0)) {
                 monitor.getOutputStream().write("GET /leader HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
                 assertThat(new String(monitor.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
                         .startsWith("HTTP/1.1 200");
@@ -190,9 +185,9 @@ final class WebServerTest {
         }
     }
 
-    private static boolean isHealthy(int port) {
+    private boolean isHealthy() {
         try {
-            return send(port, "GET", "/healthz").statusCode() == 200;
+            return send("GET", "/healthz").statusCode() == 200;
         } catch (IOException e) {
             return false; // The connection limit is reached.
         } catch (InterruptedException e) {
@@ -202,17 +197,15 @@ final class WebServerTest {
 
     @Test
     void reportsPortInUseAndListensOnceItIsFree() throws Exception {
-        int port;
         WebServer started;
-        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = taken.getLocalPort();
-            started = start(port);
+        try (ServerSocket _ = new ServerSocket(PORT, 1, host)) {
+            started = start(PORT);
             Await.until("a problem", () -> !started.problems().isEmpty());
-            assertThat(started.problems()).singleElement().asString().contains(":" + port, "HTTP_PORT");
+            assertThat(started.problems()).singleElement().asString().contains(":" + PORT, "HTTP_PORT");
         }
         Await.until("the server to listen", () -> started.address().isPresent());
         assertThat(started.problems()).isEmpty();
-        assertThat(send(port, "GET", "/healthz").statusCode()).isEqualTo(200);
+        assertThat(send("GET", "/healthz").statusCode()).isEqualTo(200);
     }
 
     @Test

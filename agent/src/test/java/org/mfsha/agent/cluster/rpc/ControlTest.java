@@ -39,7 +39,7 @@ final class ControlTest {
     @BeforeEach
     void startServer() throws IOException {
         path = directory.resolve("control.sock");
-        server = new ControlServer(path, operations(), Duration.ofSeconds(2));
+        server = new ControlServer(path, operations(), TIMEOUT);
     }
 
     @AfterEach
@@ -132,7 +132,10 @@ final class ControlTest {
     }
 
     @Test
-    void closesConnectionWhenOperationTimesOut() {
+    void closesConnectionWhenOperationTimesOut() throws IOException {
+        server.close();
+        server = new ControlServer(path, operations(), Duration.ofMillis(100));
+
         assertThatThrownBy(() -> request("slow"))
                 .isInstanceOfSatisfying(
                         ControlException.class, e -> assertThat(e.kind()).isEqualTo(Kind.BAD_REPLY));

@@ -57,11 +57,16 @@ final class HookClientIT {
     }
 
     private ControlServer serve(String name, Operation<Api.Empty, String> operation) throws IOException {
+        return serve(name, operation, Duration.ofMinutes(1));
+    }
+
+    private ControlServer serve(String name, Operation<Api.Empty, String> operation, Duration timeout)
+            throws IOException {
         OperationType<Api.Empty, String> type = Stream.of(Api.PROMOTE, Api.DEMOTE, Api.EXTERNAL_CHECK)
                 .filter(each -> each.name().equals(name))
                 .findFirst()
                 .orElseThrow();
-        return new ControlServer(socket, new OperationTable().add(type, operation), Duration.ofSeconds(2));
+        return new ControlServer(socket, new OperationTable().add(type, operation), timeout);
     }
 
     @ParameterizedTest
@@ -69,6 +74,11 @@ final class HookClientIT {
     void eachCommandInvokesItsOperationAndPrintsReply(String operation) throws Exception {
         String reply = "\"m1\" \\ führt\tEpoche 3\u0001\n/ 𝄞";
         try (ControlServer _ = serve(operation, (_, _) -> reply)) {
+            // A JVM's first reply loads many classes, which can take longer than external-check waits.
+            assertThat(new ControlClient(socket, Duration.ofMinutes(1))
+                            .request(OperationType.ofText(operation, Api.Empty.class), Api.EMPTY))
+                    .isEqualTo(reply);
+
             assertThat(run(operation, "-c", config.toString()))
                     .isEqualTo(new ProcessResult(ExitStatus.OK, reply + "\n", ""));
         }
@@ -122,7 +132,7 @@ final class HookClientIT {
             }
             return "late";
         };
-        try (ControlServer _ = serve("demote", slow)) {
+        try (ControlServer _ = serve("demote", slow, Duration.ofMillis(100))) {
             assertThat(run("demote", "-c", config.toString()))
                     .returns(ExitStatus.FAILED, ProcessResult::status)
                     .satisfies(result -> assertThat(result.err()).contains("truncated or invalid"));

@@ -4,10 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
@@ -20,7 +18,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.crypto.ClusterKey;
 import org.mfsha.agent.cluster.crypto.DatagramSecurity;
@@ -34,18 +31,9 @@ final class DatagramTransportTest {
     private final BlockingQueue<Received> inboxA = new LinkedBlockingQueue<>();
     private final BlockingQueue<Received> inboxB = new LinkedBlockingQueue<>();
     private final List<DatagramTransport> opened = new ArrayList<>();
-    private InetSocketAddress addressA;
-    private InetSocketAddress addressB;
-
-    @BeforeEach
-    void choosePorts() throws IOException {
-        InetAddress loopback = InetAddress.getLoopbackAddress();
-        try (DatagramSocket one = new DatagramSocket(0, loopback);
-                DatagramSocket other = new DatagramSocket(0, loopback)) {
-            addressA = new InetSocketAddress(loopback, one.getLocalPort());
-            addressB = new InetSocketAddress(loopback, other.getLocalPort());
-        }
-    }
+    private final Loopback loopback = new Loopback();
+    private final InetSocketAddress addressA = new InetSocketAddress(loopback.host(1), 19_430);
+    private final InetSocketAddress addressB = new InetSocketAddress(loopback.host(1), 19_431);
 
     @AfterEach
     void closeAll() {
@@ -268,7 +256,7 @@ final class DatagramTransportTest {
         assertThat(inboxB).allMatch(message -> Arrays.equals(message.payload(), HELLO));
     }
 
-    private static List<InetSocketAddress> withSecondAddress(InetSocketAddress first) {
-        return List.of(first, new InetSocketAddress("127.0.0.2", first.getPort()));
+    private List<InetSocketAddress> withSecondAddress(InetSocketAddress first) {
+        return List.of(first, new InetSocketAddress(loopback.host(2), first.getPort()));
     }
 }

@@ -178,12 +178,14 @@ final class StreamTest {
 
     @Test
     void readFromStalledServerFailsAfterIdleTimeout() throws Exception {
-        limits = new StreamLimits(
-                LONG_TIMEOUT, Duration.ofMillis(600), LONG_TIMEOUT, MAX_CONNECTIONS, MAX_UNAUTHENTICATED);
         CountDownLatch never = new CountDownLatch(1);
         InetSocketAddress address = serve((_, _, _) -> await(never));
-        try (InputStream reply = client(key).request("server", linkTo(address), "tail", new byte[0])) {
-            assertThatThrownBy(reply::read).isInstanceOfAny(SocketTimeoutException.class, IOException.class);
+        // Only for the client. The server must not be the one that gives up.
+        limits = new StreamLimits(
+                LONG_TIMEOUT, Duration.ofMillis(100), Duration.ofHours(1), MAX_CONNECTIONS, MAX_UNAUTHENTICATED);
+        try {
+            assertThatThrownBy(() -> sendRequest(address, "tail", new byte[0]))
+                    .isInstanceOf(SocketTimeoutException.class);
         } finally {
             never.countDown();
         }

@@ -79,7 +79,7 @@ final class ChangelogStreamTest {
                 connection.getOutputStream().write(entryPacket(2));
                 connection.getOutputStream().write(entryPacket(3));
 
-                stream.close();
+                stream.close(Duration.ofSeconds(10));
             }
         }
         assertThat(sink.versions).containsExactly(2L, 3L);

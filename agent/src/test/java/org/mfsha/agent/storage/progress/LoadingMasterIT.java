@@ -6,17 +6,21 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.io.BufferedWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.transport.Await;
 
 /** Tests progress tracking with a real mfsmaster, which prints nothing while it replays a changelog. */
 final class LoadingMasterIT {
     private static final Path MFSMASTER =
             Path.of(System.getenv().getOrDefault("MFSHA_MOOSEFS", "/"), "usr/sbin/mfsmaster");
-    private static final int FILES = 400_000;
+    private static final int FILES = 20_000;
+
+    /** A read in the middle of the replay. mfsmaster reads the changelog in about 275 blocks. */
+    private static final int BLOCKED_READ = 100;
 
     @Test
     void tracksReadOffsetOfMfsmaster(@TempDir Path directory) throws Exception {
@@ -33,20 +37,24 @@ final class LoadingMasterIT {
         Path configuration = Files.writeString(
                 directory.resolve("mfsmaster.cfg"), "WORKING_USER = root\nWORKING_GROUP = root\nDATA_PATH = " + data);
         var files = FileReadTracker.byChild(List.of(changelog));
+        Path reads = Files.createFile(directory.resolve("reads"));
 
-        Process master = new ProcessBuilder(MFSMASTER.toString(), "-f", "-c", configuration.toString(), "restore")
+        var command = new ArrayList<>(List.of("strace", "-o", reads.toString(), "-P", changelog.toString()));
+        command.addAll(List.of("-e", "trace=read", "-e", "inject=read:delay_enter=600000000:when=" + BLOCKED_READ));
+        command.addAll(List.of(MFSMASTER.toString(), "-f", "-c", configuration.toString(), "restore"));
+        Process strace = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("log").toFile())
                 .start();
-        var offsets = new TreeSet<Long>();
-        while (!master.waitFor(1, TimeUnit.MILLISECONDS)) {
-            offsets.add(files.getAsLong());
-        }
+        try {
+            Await.until(
+                    "mfsmaster to reach the blocked read",
+                    () -> Files.readAllLines(reads).size() >= BLOCKED_READ - 1);
 
-        assertThat(master.exitValue())
-                .as(Files.readString(directory.resolve("log")))
-                .isZero();
-        assertThat(offsets).hasSizeGreaterThan(2);
-        assertThat(offsets.last()).isLessThanOrEqualTo(files.total());
+            assertThat(files.getAsLong()).isStrictlyBetween(0L, files.total() / 2);
+        } finally {
+            strace.descendants().forEach(ProcessHandle::destroyForcibly);
+            assertThat(strace.destroyForcibly().waitFor(1, TimeUnit.MINUTES)).isTrue();
+        }
     }
 }
