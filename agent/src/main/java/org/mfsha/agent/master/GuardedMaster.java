@@ -325,10 +325,9 @@ public final class GuardedMaster implements AutoCloseable {
                         pid.complete(Long.parseLong(fields[1]));
                     }
                     case "serving" -> {
+                        guardedProcesses = guard.descendants().toList();
                         addressMissing = false;
                         virtualIpAdded.complete(null);
-                        // Afterwards, because it scans every process of the host, and the takeover is waiting.
-                        guardedProcesses = guard.descendants().toList();
                     }
                     case "killed" -> stopped.complete(null);
                     case "shortened" ->
