@@ -40,8 +40,8 @@ public final class ChangelogStream implements AutoCloseable {
     private static final Duration NOTIFY_INTERVAL = Duration.ofMillis(25);
 
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(3);
-    /** Processing the entries that have already arrived takes a few milliseconds at most, unless the disk hangs. */
-    private static final Duration FINAL_BATCH_TIMEOUT = Duration.ofMillis(100);
+    /** The time that the stream's thread gets to exit after its connection was closed. */
+    private static final Duration ABORT_TIMEOUT = Duration.ofMillis(500);
 
     private final InetSocketAddress master;
     private final Connector connector;
@@ -227,20 +227,22 @@ public final class ChangelogStream implements AutoCloseable {
     /**
      * Stops the stream. When this returns, all entries that had arrived are in the sink, and no further entries are
      * appended.
+     *
+     * @throws IOException if the entries could not be appended within three seconds; the remaining ones are discarded
      */
     @Override
     public void close() throws IOException {
-        close(FINAL_BATCH_TIMEOUT);
-    }
-
-    /** Like {@link #close()}, with the time that the stream's thread gets to finish its current batch. */
-    void close(Duration finalBatchTimeout) throws IOException {
         running = false;
         closed.complete(null);
         LockSupport.unpark(thread);
         try {
-            disconnect(finalBatchTimeout);
+            disconnectIfIdle();
             if (!thread.join(CLOSE_TIMEOUT)) {
+                Optional<MetaloggerClient> current = client;
+                if (current.isPresent()) {
+                    current.get().close();
+                }
+                thread.join(ABORT_TIMEOUT);
                 throw new IOException("the changelog stream from " + master + " did not stop in time");
             }
         } catch (InterruptedException e) {
@@ -250,18 +252,17 @@ public final class ChangelogStream implements AutoCloseable {
     }
 
     /**
-     * Closes the connection, unless it has unread entries, which would be lost. In that case the stream's thread reads
-     * them and then closes it.
+     * Ends the wait of the stream's thread for the next entry. If that thread is busy or has unread entries, it closes
+     * the connection itself after it has read them: they may already have been acknowledged to the leader.
      */
-    private void disconnect(Duration timeout) throws IOException, InterruptedException {
-        boolean idle = processingLock.tryLock(timeout.toNanos(), TimeUnit.NANOSECONDS);
-        try {
-            Optional<MetaloggerClient> current = client;
-            if (current.isPresent() && !(idle && current.get().hasInput())) {
-                current.get().close();
-            }
-        } finally {
-            if (idle) {
+    private void disconnectIfIdle() throws IOException {
+        if (processingLock.tryLock()) {
+            try {
+                Optional<MetaloggerClient> current = client;
+                if (current.isPresent() && !current.get().hasInput()) {
+                    current.get().close();
+                }
+            } finally {
                 processingLock.unlock();
             }
         }

@@ -1,6 +1,7 @@
 package org.mfsha.agent.master.standby;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -18,6 +19,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.wire.MetaloggerClient;
@@ -60,9 +63,10 @@ final class ChangelogStreamTest {
     }
 
     /** The batching delay is longer than the test timeout, so only {@code close} can deliver the later entries. */
-    @Test
-    void closeDeliversReceivedEntriesToSink() throws Exception {
-        var sink = new RecordingSink();
+    @ParameterizedTest
+    @ValueSource(longs = {0, 500})
+    void closeDeliversReceivedEntriesEvenIfDiskIsSlow(long firstAppendMillis) throws Exception {
+        var sink = new RecordingSink(firstAppendMillis);
         try (var master = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             var address = new InetSocketAddress(master.getInetAddress(), master.getLocalPort());
             ChangelogStream stream = ChangelogStream.start(
@@ -79,7 +83,7 @@ final class ChangelogStreamTest {
                 connection.getOutputStream().write(entryPacket(2));
                 connection.getOutputStream().write(entryPacket(3));
 
-                stream.close(Duration.ofSeconds(10));
+                stream.close();
             }
         }
         assertThat(sink.versions).containsExactly(2L, 3L);
@@ -108,7 +112,12 @@ final class ChangelogStreamTest {
 
     private static final class RecordingSink implements ChangelogSink {
         private final BlockingQueue<Long> versions = new LinkedBlockingQueue<>();
+        private final long firstAppendMillis;
         private long next = 1;
+
+        RecordingSink(long firstAppendMillis) {
+            this.firstAppendMillis = firstAppendMillis;
+        }
 
         @Override
         public long nextVersion() {
@@ -124,6 +133,9 @@ final class ChangelogStreamTest {
         public void appendNext(List<ChangelogEntry> entries) {
             next += entries.size();
             entries.forEach(entry -> versions.add(entry.version()));
+            if (next == 2) {
+                assertThatNoException().isThrownBy(() -> Thread.sleep(firstAppendMillis));
+            }
         }
     }
 
