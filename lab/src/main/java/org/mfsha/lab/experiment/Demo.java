@@ -112,24 +112,13 @@ public final class Demo extends Experiment {
                 results.add(run(step, lab, workload, cold));
             }
         }
-        String row = "%-14s %12s %12s %9s %11s %14s %7s %8s";
-        print(
-                "%n" + row,
-                "step",
-                "takeover ms",
-                "metadata ms",
-                "data ms",
-                "slowest ms",
-                "cold file ms",
-                "errors",
-                "missing");
+        String row = "%-14s %12s %9s %19s %7s %8s";
+        print("%n" + row, "step", "takeover ms", "stall ms", "cold file stall ms", "errors", "missing");
         for (RoundResult result : results) {
             print(
                     row,
                     result.steps().getFirst(),
                     result.number("takeover_ms") == 0 ? "-" : result.number("takeover_ms"),
-                    result.number("metadata_stall_ms"),
-                    result.number("data_stall_ms"),
                     result.number("worst_operation_ms"),
                     result.number("slowest_cold_operation_ms"),
                     result.number("errors"),
@@ -253,15 +242,11 @@ public final class Demo extends Experiment {
 
     private void printStepResult(RoundResult result) {
         print(
-                "   Metadata operations stalled for %d ms and data operations for %d ms; the slowest operation took %d ms.",
-                result.number("metadata_stall_ms"),
-                result.number("data_stall_ms"),
-                result.number("worst_operation_ms"));
+                "   The stall (the slowest operation) was %d ms for metadata and data, and %d ms for cold files.",
+                result.number("worst_operation_ms"), result.number("slowest_cold_operation_ms"));
         print(
-                "   Cold files: the slowest operation took %d ms; %d of %d written chunks have both copies.",
-                result.number("slowest_cold_operation_ms"),
-                result.number("cold_chunks_with_all_copies"),
-                result.number("cold_chunks_written"));
+                "   %d of %d chunks that were written to cold files have both copies.",
+                result.number("cold_chunks_with_all_copies"), result.number("cold_chunks_written"));
         print(
                 "   %d operations were acknowledged. The workloads saw %d errors, including those from retried requests.",
                 result.number("acknowledged"), result.number("errors"));
