@@ -13,6 +13,9 @@ final class Planner {
     private static final int MAX_FAILURES_PER_CELL = 2;
     private static final double MARGIN = 1.2;
 
+    /** An invocation has at least this much time for trials unless it had to build or install something. */
+    private static final double FULL_INVOCATION_SECONDS = 500;
+
     private final List<Cell> selected;
     private final Map<String, List<TrialRecord>> records = new HashMap<>();
     private final Origin origin;
@@ -52,14 +55,14 @@ final class Planner {
     }
 
     /**
-     * Returns the most important missing trial that is likely to fit. The first trial of an invocation starts
+     * Returns the most important missing trial that is likely to fit. The first trial of a full invocation starts
      * regardless of its estimate; otherwise one slow trial could exclude its cell forever.
      */
     Optional<Next> next(double secondsLeft) {
+        boolean full = previous.isEmpty() && secondsLeft >= FULL_INVOCATION_SECONDS;
         return remaining().stream()
                 .filter(cell -> obstacle(cell).isEmpty())
-                .filter(cell ->
-                        secondsLeft > 0 && (previous.isEmpty() || MARGIN * estimateSeconds(cell) <= secondsLeft))
+                .filter(cell -> full || MARGIN * estimateSeconds(cell) <= secondsLeft)
                 .findFirst()
                 .map(cell -> new Next(
                         cell,

@@ -53,9 +53,19 @@ class PlannerTest {
     }
 
     @Test
-    void onlyFirstTrialMayExceedItsEstimate() throws IOException {
+    void firstTrialMayExceedItsEstimateOnlyInFullInvocation() throws IOException {
+        records.put("overhead", List.of(new TrialRecord(1, 1, "", Instant.EPOCH, HERE, 900, OK)));
+        Planner planner = planner("overhead", HERE, false);
+        assertThat(planner.next(20)).isEmpty();
+        Cell cell = planner.next(540).orElseThrow().cell();
+        planner.add(cell, new TrialRecord(1, 2, "", Instant.EPOCH, HERE, 900, OK));
+        assertThat(planner.next(540)).isEmpty();
+    }
+
+    @Test
+    void shorterTrialsUseTheRemainingTime() throws IOException {
         Planner planner = planner("default", HERE, false);
-        Cell first = planner.next(10).orElseThrow().cell();
+        Cell first = planner.next(500).orElseThrow().cell();
         planner.add(first, new TrialRecord(1, 1, "", Instant.EPOCH, HERE, 100, OK));
         assertThat(planner.next(130).orElseThrow().cell()).isEqualTo(first);
         assertThat(planner.next(100).orElseThrow().cell().name()).isEqualTo("mfsha-host-loss-1m");
