@@ -92,18 +92,26 @@ final class Planner {
     /** A series that replaces a complete one needs all its results from the same product sources. */
     private int missing(Cell cell, int series) {
         List<TrialRecord> results = results(cell, series);
+        int planned = planned(cell, series);
         boolean replaces = !cell.kind().equals(Cell.LOSSES)
                 && all(cell)
-                        .anyMatch(record -> record.series() < series
-                                && results(cell, record.series()).size() >= cell.planned());
+                        .map(TrialRecord::series)
+                        .anyMatch(
+                                older -> older < series && results(cell, older).size() >= planned(cell, older));
         if (!replaces) {
-            return Math.max(0, cell.planned() - results.size());
+            return Math.max(0, planned - results.size());
         }
         Map<String, Long> byProduct = results.stream()
                 .collect(Collectors.groupingBy(record -> record.origin().product(), Collectors.counting()));
-        return byProduct.values().stream().anyMatch(count -> count >= cell.planned())
+        return byProduct.values().stream().anyMatch(count -> count >= planned)
                 ? 0
-                : cell.planned() - byProduct.getOrDefault(origin.product(), 0L).intValue();
+                : planned - byProduct.getOrDefault(origin.product(), 0L).intValue();
+    }
+
+    /** Like bin/bench-report, this trusts the series' newest result, so both agree on whether it is complete. */
+    private int planned(Cell cell, int series) {
+        List<TrialRecord> results = results(cell, series);
+        return results.isEmpty() ? cell.planned() : results.getLast().planned();
     }
 
     /** Returns why this invocation must not measure the cell, with the remedy. */

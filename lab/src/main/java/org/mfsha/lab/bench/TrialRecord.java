@@ -9,18 +9,21 @@ import org.mfsha.lab.control.JsonFields;
 /**
  * Holds one line of a cell's file.
  *
+ * @param planned the number of results that complete the series; an imported series may differ from its cell
  * @param renewal the selection of cells for which {@code NEW=1} started the series; otherwise empty
  * @param seconds the duration of the trial, including the set-up that it needed
  */
-record TrialRecord(int series, int trial, String renewal, Instant at, Origin origin, double seconds, Result result) {
-    /** Reads a record. Throws {@link IllegalArgumentException} if it has no valid series, trial or outcome. */
+record TrialRecord(
+        int series, int trial, int planned, String renewal, Instant at, Origin origin, double seconds, Result result) {
+    /** Reads a record. Throws {@link IllegalArgumentException} if it lacks a number or a valid outcome. */
     static TrialRecord of(JsonFields json) {
-        if (json.number("series") < 1 || json.number("trial") < 1) {
-            throw new IllegalArgumentException("the series or the trial is missing");
+        if (json.number("series") < 1 || json.number("trial") < 1 || json.number("planned") < 1) {
+            throw new IllegalArgumentException("series, trial and planned must be at least 1");
         }
         return new TrialRecord(
                 (int) json.number("series"),
                 (int) json.number("trial"),
+                (int) json.number("planned"),
                 json.text("renewal").orElse(""),
                 Instant.ofEpochMilli(json.instant("at")),
                 Origin.of(json),
@@ -34,7 +37,7 @@ record TrialRecord(int series, int trial, String renewal, Instant at, Origin ori
         json.put("kind", cell.kind());
         json.put("series", series);
         json.put("trial", trial);
-        json.put("planned", cell.planned());
+        json.put("planned", planned);
         if (!renewal.isEmpty()) {
             json.put("renewal", renewal);
         }

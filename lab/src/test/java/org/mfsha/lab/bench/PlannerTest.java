@@ -35,8 +35,8 @@ class PlannerTest {
         List<Integer> series = new ArrayList<>();
         while (series.size() < trials && planner.next(500).isPresent()) {
             Planner.Next next = planner.next(500).orElseThrow();
-            TrialRecord record =
-                    new TrialRecord(next.series(), next.trial(), next.renewal(), Instant.EPOCH, origin, 100, result);
+            TrialRecord record = new TrialRecord(
+                    next.series(), next.trial(), next.cell().planned(), next.renewal(), Instant.EPOCH, origin, 100, result);
             planner.add(next.cell(), record);
             records.computeIfAbsent(next.cell().name(), _ -> new ArrayList<>()).add(record);
             series.add(next.series());
@@ -54,11 +54,11 @@ class PlannerTest {
 
     @Test
     void firstTrialMayExceedItsEstimateOnlyInFullInvocation() throws IOException {
-        records.put("overhead", List.of(new TrialRecord(1, 1, "", Instant.EPOCH, HERE, 900, OK)));
+        records.put("overhead", List.of(new TrialRecord(1, 1, 5, "", Instant.EPOCH, HERE, 900, OK)));
         Planner planner = planner("overhead", HERE, false);
         assertThat(planner.next(20)).isEmpty();
         Cell cell = planner.next(540).orElseThrow().cell();
-        planner.add(cell, new TrialRecord(1, 2, "", Instant.EPOCH, HERE, 900, OK));
+        planner.add(cell, new TrialRecord(1, 2, 5, "", Instant.EPOCH, HERE, 900, OK));
         assertThat(planner.next(540)).isEmpty();
     }
 
@@ -66,7 +66,7 @@ class PlannerTest {
     void shorterTrialsUseTheRemainingTime() throws IOException {
         Planner planner = planner("default", HERE, false);
         Cell first = planner.next(500).orElseThrow().cell();
-        planner.add(first, new TrialRecord(1, 1, "", Instant.EPOCH, HERE, 100, OK));
+        planner.add(first, new TrialRecord(1, 1, 5, "", Instant.EPOCH, HERE, 100, OK));
         assertThat(planner.next(130).orElseThrow().cell()).isEqualTo(first);
         assertThat(planner.next(100).orElseThrow().cell().name()).isEqualTo("mfsha-host-loss-1m");
         assertThat(planner.next(10)).isEmpty();
@@ -94,6 +94,24 @@ class PlannerTest {
     }
 
     @Test
+    void importedSeriesIsCompleteByItsOwnPlan() throws IOException {
+        TrialRecord imported = new TrialRecord(1, 1, 1, "", Instant.EPOCH, origin("old", 0), 0, OK);
+        records.put("overhead", new ArrayList<>(List.of(imported)));
+        assertThat(planner("overhead", HERE, false).remaining()).isEmpty();
+        invoke("overhead", HERE, true, 3, OK);
+        assertThat(invoke("overhead", origin("b", 23), true, 99, OK)).hasSize(5).containsOnly(2);
+    }
+
+    @Test
+    void renewingSuiteIncludesCellsThatWereRenewedAlone() throws IOException {
+        invoke("default", HERE, false, 99, OK);
+        assertThat(invoke("mfsha-host-loss-1m", HERE, true, 99, OK)).hasSize(5).containsOnly(2);
+        assertThat(planner("default", HERE, false).remaining()).isEmpty();
+        invoke("default", HERE, true, 7, OK);
+        assertThat(invoke("default", HERE, true, 99, OK)).hasSize(46 - 7).containsOnly(3);
+    }
+
+    @Test
     void comparedCellsComeFromOneMachine() throws IOException {
         invoke("how-to-host-loss-1m", HERE, false, 99, OK);
         Origin other = origin("a", 64);
@@ -108,7 +126,7 @@ class PlannerTest {
     void tornLineLosesOnlyItsTrial(@TempDir Path directory) throws IOException {
         CellFiles files = new CellFiles(directory);
         Cell cell = Cells.select("demo").getFirst();
-        TrialRecord record = new TrialRecord(2, 1, "r", Instant.EPOCH, HERE, 1.5, OK);
+        TrialRecord record = new TrialRecord(2, 1, 5, "r", Instant.EPOCH, HERE, 1.5, OK);
         files.append(cell, record);
         Files.writeString(directory.resolve("demo.jsonl"), "{\"cell", StandardOpenOption.APPEND);
         assertThat(files.read(cell)).containsExactly(record);
