@@ -30,6 +30,8 @@ final class Cells {
             stall(Tool.MFSHA, Case.SWITCHOVER, 10 * MILLION, 4, 2, ""),
             stall(Tool.MFSHA, Case.HOST_LOSS, 10 * MILLION, 16, 2, "-16-chunkservers"),
             stall(Tool.MFSHA, Case.HOST_LOSS, 10 * MILLION, 4, 50, "-50-mounts"),
+            stall(Tool.MFSHA, Case.SWITCHOVER, 10 * MILLION, 16, 2, "-16-chunkservers"),
+            stall(Tool.MFSHA, Case.SWITCHOVER, 10 * MILLION, 4, 50, "-50-mounts"),
             losses(Case.HOST_LOSS, true),
             losses(Case.HOST_LOSS, false),
             new Cell(
