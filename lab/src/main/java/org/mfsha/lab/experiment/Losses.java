@@ -64,12 +64,6 @@ public final class Losses extends Experiment {
     private int kills;
 
     @Option(
-            names = "--agents",
-            defaultValue = "0",
-            description = "number of times to kill the leader's agent with SIGKILL (default: ${DEFAULT-VALUE})")
-    private int agentKills;
-
-    @Option(
             names = "--hosts",
             defaultValue = "200",
             description = "number of times to power off the leader's host (default: ${DEFAULT-VALUE})")
@@ -81,6 +75,7 @@ public final class Losses extends Experiment {
             description = "number of planned switchovers (default: ${DEFAULT-VALUE})")
     private int switchovers;
 
+    /** Reproduces docs/benchmarks/appends-synchronous.jsonl. No cell uses it. */
     @Option(names = "--appends-only", description = "run only the O_APPEND writers: less load and shorter rounds")
     private boolean appendsOnly;
 
@@ -89,13 +84,6 @@ public final class Losses extends Experiment {
             defaultValue = "20",
             description = "number of faults after which a new cluster is created (default: ${DEFAULT-VALUE})")
     private int faultsPerCluster;
-
-    @Option(
-            names = "--candidates",
-            defaultValue = "2",
-            description =
-                    "number of candidates; with three, the next host fails while the previous one is still starting (default: ${DEFAULT-VALUE})")
-    private int candidates;
 
     @Option(
             names = "--synchronous",
@@ -115,19 +103,11 @@ public final class Losses extends Experiment {
     @Override
     public Integer call() throws IOException, InterruptedException {
         List<FaultKind> plan = plan(Map.of(
-                FaultKind.MASTER_KILLED,
-                kills,
-                FaultKind.AGENT_KILLED,
-                agentKills,
-                FaultKind.HOST_LOST,
-                hostLosses,
-                FaultKind.SWITCHOVER,
-                switchovers));
+                FaultKind.MASTER_KILLED, kills, FaultKind.HOST_LOST, hostLosses, FaultKind.SWITCHOVER, switchovers));
         settings.put("processors", Runtime.getRuntime().availableProcessors());
         settings.put("moosefs", MooseFs.selected().version().toString());
         settings.put("synchronous", synchronous);
         settings.put("load", appendsOnly ? "appends-only" : "standard");
-        settings.put("candidates", candidates);
         settings.put("planned", plan.size());
         TakeoverLog log = new TakeoverLog(output().resolve("takeovers.jsonl"), settings);
         long startNanos = System.nanoTime();
@@ -136,8 +116,7 @@ public final class Losses extends Experiment {
             int end = Math.min(plan.size(), results.size() + faultsPerCluster);
             print("# cluster %d, for up to %d faults", cluster, end - results.size());
             Path logs = output().resolve("logs").resolve("cluster-" + cluster);
-            // With this many witnesses, a quorum exists as long as one candidate is running.
-            LabSpec spec = nextCluster().withHosts(candidates, candidates - 1, 2, 2);
+            LabSpec spec = nextCluster().withHosts(2, 1, 2, 2);
             Optional<String> failure = withCluster(spec, this::configure, logs, lab -> {
                 List<Workload> workloads = new ArrayList<>();
                 while (results.size() < end) {
