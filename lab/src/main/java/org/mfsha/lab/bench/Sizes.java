@@ -123,8 +123,8 @@ final class Sizes {
         measured.put("time from a host loss until all chunks are registered, s", (registered - fault) / 1e9);
         workload.awaitProgress(System.nanoTime(), 50, TIMEOUT);
         measured.put(
-                "metadata stall after a host loss, ms",
-                workload.metadataStats(fault, System.nanoTime()).stallMillis());
+                "slowest metadata operation after a host loss, ms",
+                workload.metadataStats(fault, System.nanoTime()).slowestMillis());
         TakeoverInfo takeover = Await.value(
                 "the takeover record", TIMEOUT, () -> lab.agent(standby).takeoverSince(epoch));
         measured.put(
