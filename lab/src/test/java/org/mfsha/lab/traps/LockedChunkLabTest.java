@@ -7,7 +7,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -58,7 +57,9 @@ class LockedChunkLabTest extends TwoMountsTests {
      */
     private void assertCompletesPromptlyAfterLostReply(
             String operation, int replyType, String name, Callable<?> request) throws Exception {
-        int entriesBefore = countEntries(operation);
+        awaitReplication(); // Otherwise an entry of the preparation could be mistaken for that of the request.
+        String entry = "|" + operation + "(";
+        long entriesBefore = countEntries(entry);
         String rules = "add table ip deaf; add chain ip deaf cut { type filter hook input priority -500; };"
                 + " add rule ip deaf cut tcp sport 9421 @ih,0,32 " + replyType + " drop";
         assertThat(cluster.on("client1", "nft", rules)).returns(0, result -> result.exit());
@@ -67,7 +68,7 @@ class LockedChunkLabTest extends TwoMountsTests {
         Await.until(
                 "the changelog entry " + operation + " to reach the standby",
                 Cluster.TIMEOUT,
-                () -> countEntries(operation) > entriesBefore);
+                () -> countEntries(entry) > entriesBefore);
 
         cluster.lab().powerOff(leader);
         assertThat(pending).as("the request whose reply was dropped").isNotDone();
@@ -82,21 +83,6 @@ class LockedChunkLabTest extends TwoMountsTests {
         pending.get(QUEUED_SECONDS - 5, TimeUnit.SECONDS);
         assertThat(second.resolve(name)).hasContent("after");
         assertThat(new ChunkCopies(cluster.lab()).contentMismatches()).isEmpty();
-    }
-
-    /** Returns the number of entries for the given operation in the standby's changelog. */
-    private int countEntries(String operation) throws IOException {
-        Path replicasDirectory = cluster.lab().host(standby).var("mfsha").resolve("replicas");
-        int count = 0;
-        try (var all = Files.list(replicasDirectory)) {
-            for (Path replica : all.toList()) {
-                for (String line :
-                        Files.readAllLines(replica.resolve("changelog.0.mfs"), StandardCharsets.ISO_8859_1)) {
-                    count += line.contains("|" + operation + "(") ? 1 : 0;
-                }
-            }
-        }
-        return count;
     }
 
     /** The recovery proxy transfers the chunk lock to the only session that has the file open. */

@@ -40,8 +40,11 @@ import org.mfsha.lab.system.Mounts;
  */
 @Tag("moosefs")
 class RecoveryLabTest extends TwoMountsTests {
-    /** Shorter than the 10 s for which a mount sleeps after a reply that lists no chunk copies (readdata.c). */
-    private static final int TIMEOUT_SECONDS = 9;
+    /**
+     * Shorter than the 10 s for which a mount sleeps after a reply that lists no chunk copies (readdata.c). Applies
+     * only to reads, for which that sleep is the failure to detect.
+     */
+    private static final int READ_TIMEOUT_SECONDS = 9;
 
     private static final ProcessSelector CHUNKSERVER = new ProcessSelector.Named("mfschunkserver");
     private static final List<String> SERVERS = List.of("cs1", "cs2");
@@ -82,10 +85,8 @@ class RecoveryLabTest extends TwoMountsTests {
         Path lock = Files.createFile(shared.resolve("lock"));
         try (FileChannel holder = FileChannel.open(lock, WRITE)) {
             var held = holder.lock();
-            Future<Commands.Result> waiter = shell(
-                    "client2",
-                    second,
-                    "python3 -c 'import fcntl; fcntl.lockf(open(\"shared/lock\", \"w\"), fcntl.LOCK_EX)'");
+            Future<Commands.Result> waiter = startLockWaiter("shared/lock");
+            awaitReplication();
             freezeChunkservers();
             cluster.lab().powerOff(leader);
             cluster.awaitLeaderAbove(epoch);
@@ -105,8 +106,8 @@ class RecoveryLabTest extends TwoMountsTests {
             assertThat(local.resolve("moved")).isDirectory();
             assertThat(cluster.recovery().proxiedClients()).isEqualTo(3);
 
-            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
             thawChunkservers();
+            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(READ_TIMEOUT_SECONDS);
 
             for (Future<String> read : reads) {
                 assertThat(read.get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS))
@@ -126,6 +127,22 @@ class RecoveryLabTest extends TwoMountsTests {
             held.release();
             assertThat(result(waiter)).isEqualTo(new Commands.Result(0, ""));
         }
+    }
+
+    /** Makes client2 wait for a POSIX lock, and returns when its request has arrived on the leader's host. */
+    private Future<Commands.Result> startLockWaiter(String file) throws Exception {
+        // A waiting request has no changelog entry, so count the packets: CLTOMA_FUSE_POSIX_LOCK with CMD_SET.
+        String rules = "add table ip fault; add chain ip fault in { type filter hook input priority -500; };"
+                + " add rule ip fault in ip saddr "
+                + cluster.lab().host("client2").address()
+                + " tcp dport 9421 @ih,0,32 494 @ih,256,8 1 counter";
+        assertThat(cluster.on(leader, "nft", rules)).isEqualTo(new Commands.Result(0, ""));
+        Future<Commands.Result> waiter = shell(
+                "client2",
+                second,
+                "python3 -c 'import fcntl; fcntl.lockf(open(\"" + file + "\", \"w\"), fcntl.LOCK_EX)'");
+        awaitCountedPacket(leader, "the lock request of client2");
+        return waiter;
     }
 
     @Test
@@ -152,7 +169,7 @@ class RecoveryLabTest extends TwoMountsTests {
             return cluster.awaitLeaderAbove(interim);
         });
 
-        assertThat(result(read.getFirst())).isEqualTo(CONTENT);
+        assertThat(read.getFirst().get(READ_TIMEOUT_SECONDS, TimeUnit.SECONDS)).isEqualTo(CONTENT);
     }
 
     @Tag("long")
@@ -180,12 +197,7 @@ class RecoveryLabTest extends TwoMountsTests {
                 append(file, "1").force(true);
                 return true;
             });
-            Await.until(
-                    "the end of the write to be dropped",
-                    Cluster.TIMEOUT,
-                    () -> !cluster.on("client1", "nft", "list", "table", "ip", "fault")
-                            .output()
-                            .contains("packets 0 "));
+            awaitCountedPacket("client1", "the end of the write to be dropped");
             cluster.lab().switchover(Optional.empty());
             cluster.awaitLeaderAbove(epoch);
             Await.until(
@@ -215,15 +227,16 @@ class RecoveryLabTest extends TwoMountsTests {
                 channels.add(FileChannel.open(first.resolve(second.relativize(file)), APPEND));
                 others.add(FileChannel.open(file, APPEND));
             }
+            awaitReplication();
+            long writes = countEntries("|WRITE(");
             cluster.lab().freeze("cs1", CHUNKSERVER);
-            long version = cluster.leader().node(leader).orElseThrow().positionVersion();
             for (FileChannel channel : channels) {
                 append(channel, "1");
             }
-            cluster.awaitStatus(
-                    leader,
-                    "the chunks to be locked",
-                    status -> status.node(leader).orElseThrow().positionVersion() >= version + files.size());
+            Await.until(
+                    "the chunk locks to reach the standby",
+                    Cluster.TIMEOUT,
+                    () -> countEntries("|WRITE(") >= writes + files.size());
             cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
             cluster.awaitLeaderAbove(epoch);
 
@@ -237,7 +250,7 @@ class RecoveryLabTest extends TwoMountsTests {
                             || cluster.log(standby).contains("stalled on an absent chunkserver"));
             thawChunkservers();
             for (Future<FileChannel> append : later) {
-                append.get(Cluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+                result(append);
             }
         } finally {
             thawChunkservers();
@@ -265,7 +278,7 @@ class RecoveryLabTest extends TwoMountsTests {
                     () -> later.isDone() || cluster.recovery().delayedRequestsTotal() > delayed);
             thawChunkservers();
 
-            later.get(Cluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS).force(true);
+            result(later).force(true);
             one.force(true);
         }
         assertThat(second.resolve(name)).hasContent("0\n1\n2\n");
@@ -281,13 +294,7 @@ class RecoveryLabTest extends TwoMountsTests {
         Future<Commands.Result> creator = shell("client1", first, "set -C; echo mine >exclusive");
         Await.until(
                 "the file to be visible on client2", Cluster.TIMEOUT, () -> Files.exists(second.resolve("exclusive")));
-        // The position in the leader's status may be from before the entry, so look for the entry itself.
-        Path replicas = cluster.lab().host(standby).var("mfsha").resolve("replicas");
-        List<String> search = List.of("grep", "-rqF", ",exclusive,", replicas.toString());
-        Await.until(
-                "the changelog entry to reach the standby",
-                Cluster.TIMEOUT,
-                () -> Commands.tryRun(search).exit() == 0);
+        Await.until("the changelog entry to reach the standby", Cluster.TIMEOUT, () -> countEntries(",exclusive,") > 0);
 
         cluster.lab().powerOff(leader);
         assertThat(creator).isNotDone();
@@ -347,8 +354,7 @@ class RecoveryLabTest extends TwoMountsTests {
             cluster.lab().powerOn(server);
         }
 
-        assertThat(read.get(Cluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS).output())
-                .contains("No such device or address");
+        assertThat(result(read).output()).contains("No such device or address");
     }
 
     /** The first fault makes nft reject the proxy's table; the others block its upstream connections. */
@@ -389,6 +395,14 @@ class RecoveryLabTest extends TwoMountsTests {
         String rules = "add table ip fault; add chain ip fault out { type filter hook output priority 0; };"
                 + " add rule ip fault out " + match + " counter drop";
         assertThat(cluster.on(host, "nft", rules).exit()).isZero();
+    }
+
+    private void awaitCountedPacket(String host, String description) throws Exception {
+        Await.until(description, Cluster.TIMEOUT, () -> {
+            Commands.Result table = cluster.on(host, "nft", "list", "table", "ip", "fault");
+            assertThat(table.output()).contains("counter packets ");
+            return !table.output().contains("packets 0 ");
+        });
     }
 
     private void revertFault(String host) throws Exception {
@@ -478,6 +492,6 @@ class RecoveryLabTest extends TwoMountsTests {
     }
 
     private static <T> T result(Future<T> future) throws Exception {
-        return future.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        return future.get(Cluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 }
