@@ -1,10 +1,10 @@
 package org.mfsha.lab.traps;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.failover.Cluster;
@@ -38,6 +39,9 @@ class InFlightWritesLabTest extends TwoMountsTests {
 
     /** Lasts 67 s on the slow link, which is as long as a mount holds a chunk. */
     private static final int STREAM_BLOCKS = 128;
+
+    /** The time after which the recovery proxy lets a second writer fence the first ({@code InheritedLocks}). */
+    private static final int FENCE_DELAY_SECONDS = 1;
 
     private interface ConcurrentAction {
         /** Starts the action and returns its result, which may not be available until the stream of writes ends. */
@@ -65,9 +69,9 @@ class InFlightWritesLabTest extends TwoMountsTests {
                 }
                 Await.until("the mount to lock the chunk", Cluster.TIMEOUT, () -> holdsLock(inode));
                 cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
-                String successor = cluster.awaitLeaderAbove(epoch).node();
-                assertThat(cluster.lab().agent(successor).status().recovery().active())
-                        .as("the recovery, which lasts while an inherited lock is held")
+                assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
+                assertThat(holdsLock(inode))
+                        .as("a lock in the changelog with which the new leader started")
                         .isTrue();
                 pending = afterTheTakeover.start();
             } finally {
@@ -92,12 +96,9 @@ class InFlightWritesLabTest extends TwoMountsTests {
     /** Returns whether the standby's changelog ends in an unfinished write to the file, other than the one that created it. */
     private boolean holdsLock(Object inode) throws IOException {
         String write = "|WRITE(" + inode + ",";
-        try (var replicas = Files.list(cluster.lab().host(standby).var("mfsha").resolve("replicas"))) {
-            Path newest = replicas.max(Path::compareTo).orElseThrow();
-            String changelog = Files.readString(newest.resolve("changelog.0.mfs"), StandardCharsets.ISO_8859_1);
-            int last = changelog.lastIndexOf(write);
-            return last > changelog.indexOf(write) && last > changelog.lastIndexOf("|UNLOCK(");
-        }
+        String changelog = String.join("\n", changelog());
+        int last = changelog.lastIndexOf(write);
+        return last > changelog.indexOf(write) && last > changelog.lastIndexOf("|UNLOCK(");
     }
 
     /**
@@ -139,7 +140,10 @@ class InFlightWritesLabTest extends TwoMountsTests {
                 assertThat(Files.writeString(Files.createTempFile(mount, "other", ""), "data"))
                         .hasContent("data");
             }
-            assertThat(waiting).isNotDone();
+            // Every second writer is delayed at first, but only that of a shared chunk for longer than the fence delay.
+            assertThatThrownBy(() -> waiting.get(2 * FENCE_DELAY_SECONDS, TimeUnit.SECONDS))
+                    .as("the wait for the second writer")
+                    .isInstanceOf(TimeoutException.class);
             return waiting;
         });
     }
