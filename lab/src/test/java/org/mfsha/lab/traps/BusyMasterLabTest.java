@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.failover.Cluster;
@@ -30,10 +31,6 @@ class BusyMasterLabTest extends SharedClusterTests {
                 mfsmakesnapshot tree$((i-1)) tree$i/a
                 mfsmakesnapshot tree$((i-1)) tree$i/b
             done
-            for i in 1 2; do
-                mfsmakesnapshot tree9 copy
-                mfsrmsnapshot copy
-            done
             """;
 
     @Override
@@ -51,9 +48,25 @@ class BusyMasterLabTest extends SharedClusterTests {
         }
         Path script = Files.writeString(directory.resolve("double"), DOUBLE_NINE_TIMES);
 
-        assertThat(cluster.on("client1", "sh", script.toString(), mount.toString()))
-                .returns(0, Commands.Result::exit);
+        runOnClient("sh", script.toString(), mount.toString());
+
+        // A probe is sent only twice a second, so even a long request may go unnoticed. The leader reports this
+        // problem only when a reply is overdue, which without the CPU time would have counted as a hang.
+        var reported = new FutureTask<>(() -> {
+            cluster.awaitProblem(leader, "has been busy with a single request");
+            return true;
+        });
+        Thread.ofPlatform().daemon().name("status").start(reported);
+        do {
+            runOnClient("sh", "-c", "cd \"$0\" && mfsmakesnapshot tree9 copy && mfsrmsnapshot copy", mount.toString());
+        } while (!reported.isDone());
+        reported.get();
 
         assertThat(cluster.leader()).returns(epoch, AgentStatus::epoch);
+    }
+
+    private void runOnClient(String... command) throws Exception {
+        Commands.Result result = cluster.on("client1", command);
+        assertThat(result.exit()).as(result.output()).isZero();
     }
 }
