@@ -38,6 +38,8 @@ class AgentLabTest {
                 .withHome(home)
                 .withHosts(1, 1, 0, 0)
                 .withAgentProgram(stub));
+        // A lab waits only for its leader.
+        Await.until("both agents to reply", TIMEOUT, () -> lab.agents().size() == 2);
     }
 
     @AfterEach

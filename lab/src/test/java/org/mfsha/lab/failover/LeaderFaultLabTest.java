@@ -157,6 +157,7 @@ class LeaderFaultLabTest extends SharedClusterTests {
         String dropTcp = "add table ip fault; add chain ip fault tcp_in { type filter hook input priority -500; };"
                 + " add rule ip fault tcp_in ip daddr " + Cluster.VIRTUAL_IP + " meta l4proto tcp drop";
         assertThat(cluster.on("client2", "nft", dropTcp)).returns(0, result -> result.exit());
+        long fault = System.nanoTime();
         claimVirtualIp("client2");
         try {
             awaitClientArpEntryForLeader();
@@ -164,7 +165,7 @@ class LeaderFaultLabTest extends SharedClusterTests {
             cluster.on("client2", "ip", "address", "delete", Cluster.VIRTUAL_IP + "/24", "dev", "eth0");
             cluster.on("client2", "nft", "delete", "table", "ip", "fault");
         }
-        workload.assertNothingLostSince(System.nanoTime());
+        workload.assertNothingLostSince(fault);
         assertLeaderUnchanged();
     }
 
@@ -185,8 +186,15 @@ class LeaderFaultLabTest extends SharedClusterTests {
 
     private void claimVirtualIp(String host) throws Exception {
         String virtualIp = Cluster.VIRTUAL_IP;
-        cluster.on(host, "ip", "address", "add", virtualIp + "/24", "dev", "eth0");
+        int logOffset = cluster.log(leader).length();
+        assertThat(cluster.on(host, "ip", "address", "add", virtualIp + "/24", "dev", "eth0"))
+                .returns(0, result -> result.exit());
         cluster.on(host, "arping", "-q", "-U", "-c", "1", "-w", "1", "-S", virtualIp, "-i", "eth0", virtualIp);
+        // The clients' ARP entries are also correct if the claim has not arrived.
+        Await.until(
+                "the leader to receive the claim",
+                Cluster.TIMEOUT,
+                () -> cluster.log(leader).substring(logOffset).contains("claimed virtual IP"));
     }
 
     /**

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.mfsha.lab.ProcessSelector;
@@ -28,9 +29,17 @@ class PauseLabTest extends SharedClusterTests {
      */
     private static final long REACTION_TIME_MILLIS = 2_000;
 
+    /** The length of the leader's log at the start of the test. Another test suspends mfsmaster on purpose. */
+    private int logOffset;
+
     @Override
     protected Cluster startCluster() throws Exception {
         return Cluster.start(Cluster.spec().withHosts(2, 1, 0, 0));
+    }
+
+    @BeforeEach
+    void skipLogOfEarlierTests() throws IOException {
+        logOffset = cluster.log(leader).length();
     }
 
     private void pause(String node, Duration duration) throws IOException {
@@ -50,7 +59,7 @@ class PauseLabTest extends SharedClusterTests {
     private void assertLeaderUnchangedAndNeverSuspended() throws Exception {
         assertThat(cluster.leader()).returns(leader, AgentStatus::node).returns(epoch, AgentStatus::epoch);
         assertThat(ServingHosts.among(cluster.lab(), cluster.candidates())).containsExactly(leader);
-        assertThat(cluster.log(leader))
+        assertThat(cluster.log(leader).substring(logOffset))
                 .doesNotContain("expired because no quorum renewed it; suspending mfsmaster", "guard: suspended");
     }
 

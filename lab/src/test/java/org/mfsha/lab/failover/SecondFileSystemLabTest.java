@@ -131,10 +131,11 @@ class SecondFileSystemLabTest extends SharedClusterTests {
             Files.createDirectory(mount.resolve("after"));
             workload.assertOnlyLastOperationsLostSince(fault);
 
+            long rejoin = System.nanoTime();
             cluster.lab().powerOn(leader);
             startSecondAgent(cluster.lab().host(leader));
             cluster.awaitHot(leader);
-            workload.assertNothingLostSince(System.nanoTime());
+            workload.assertNothingLostSince(rejoin);
         } finally {
             Mounts.detach(mount);
         }

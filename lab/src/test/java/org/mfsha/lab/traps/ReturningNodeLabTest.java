@@ -41,6 +41,11 @@ class ReturningNodeLabTest extends SharedClusterTests {
     void formerLeaderReportsAndQuarantinesLostEntriesAndRejoinsAsStandby() throws Exception {
         standbys.forEach(this::blockReplicationTo);
         Files.createDirectory(mount.resolve("only-here"));
+        // mfsmaster may reply to the client before it sends the entry to its agent.
+        Await.until(
+                "the entry to reach the leader's changelog copy",
+                Cluster.TIMEOUT,
+                () -> hasEntryFor(leader, "leader-log", "only-here"));
 
         cluster.lab().powerOff(leader);
         cluster.awaitLeaderAbove(epoch);
