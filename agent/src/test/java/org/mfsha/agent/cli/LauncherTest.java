@@ -32,8 +32,9 @@ class LauncherTest {
         Path output = home.resolve("output");
         var builder = new ProcessBuilder("nice", "-n", "39", System.getProperty("mfsha.root") + "/bin/mfsha", command);
         builder.environment().put("MFSHA_HOME", home.toString());
-        Process process =
-                builder.redirectErrorStream(true).redirectOutput(output.toFile()).start();
+        Process process = builder.redirectErrorStream(true)
+                .redirectOutput(output.toFile())
+                .start();
         assertThat(process.waitFor(Duration.ofMinutes(2))).isTrue();
         return Files.readString(output).strip();
     }

@@ -147,7 +147,14 @@ public final class Bench implements Callable<Integer> {
         Result result = process.run(next.cell(), next.trial(), timeLeft().minus(RESERVE));
         double seconds = Math.round((System.nanoTime() - trialNanos) / 1e8) / 10.0;
         TrialRecord record = new TrialRecord(
-                next.series(), next.trial(), next.cell().planned(), next.renewal(), Instant.now(), origin, seconds, result);
+                next.series(),
+                next.trial(),
+                next.cell().planned(),
+                next.renewal(),
+                Instant.now(),
+                origin,
+                seconds,
+                result);
         files.append(next.cell(), record);
         Object slowest = result.values().get("slowest_ms");
         System.out.printf(

@@ -36,7 +36,14 @@ class PlannerTest {
         while (series.size() < trials && planner.next(500).isPresent()) {
             Planner.Next next = planner.next(500).orElseThrow();
             TrialRecord record = new TrialRecord(
-                    next.series(), next.trial(), next.cell().planned(), next.renewal(), Instant.EPOCH, origin, 100, result);
+                    next.series(),
+                    next.trial(),
+                    next.cell().planned(),
+                    next.renewal(),
+                    Instant.EPOCH,
+                    origin,
+                    100,
+                    result);
             planner.add(next.cell(), record);
             records.computeIfAbsent(next.cell().name(), _ -> new ArrayList<>()).add(record);
             series.add(next.series());
