@@ -7,7 +7,7 @@ import java.util.concurrent.TimeoutException;
 /**
  * Describes one named measurement, whose trials are stored in one file. {@link Cells} lists them.
  *
- * @param kind tells the report how to read the parameters and results
+ * @param kind determines the format of the parameters and results
  * @param planned the number of results that complete a series
  * @param defaultSeconds the estimated duration of a trial with its set-up, until one has been recorded
  */

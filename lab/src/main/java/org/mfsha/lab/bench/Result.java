@@ -12,12 +12,12 @@ import org.mfsha.lab.control.JsonFields;
  * @param note why the trial failed or timed out; otherwise empty
  */
 record Result(Outcome outcome, Map<?, ?> values, String note) {
-    /** Tells how a trial ended. */
+    /** Classifies the end of a trial. */
     enum Outcome {
         OK,
         /** The tool did not recover. This counts as a result. */
         TIMED_OUT,
-        /** The harness broke. This says nothing about the tool, so the trial is repeated. */
+        /** The harness failed. This is not a result of the tool, so the trial is repeated. */
         FAILED
     }
 
