@@ -80,7 +80,8 @@ class ArchiveLabTest extends SharedClusterTests {
         Commands.run("rm", "-rf", tree.toString());
         assertThat(tree).doesNotExist();
         String firstCandidate = cluster.candidates().getFirst();
-        Path restored = cluster.lab().host(firstCandidate).var("restored");
+        // The lab's var directories belong to mfsmaster's user, so the command would refuse to write there.
+        Path restored = cluster.lab().host(firstCandidate).directory().resolve("restored");
 
         // Restore on the standby while the cluster keeps running, into a directory of the first candidate.
         Commands.Result result = cluster.mfsha(standby, "restore", "--at", before, "--into", restored.toString());
