@@ -190,11 +190,12 @@ class LeaderFaultLabTest extends SharedClusterTests {
         assertThat(cluster.on(host, "ip", "address", "add", virtualIp + "/24", "dev", "eth0"))
                 .returns(0, result -> result.exit());
         cluster.on(host, "arping", "-q", "-U", "-c", "1", "-w", "1", "-S", virtualIp, "-i", "eth0", virtualIp);
-        // The clients' ARP entries are also correct if the claim has not arrived.
-        Await.until(
-                "the leader to receive the claim",
-                Cluster.TIMEOUT,
-                () -> cluster.log(leader).substring(logOffset).contains("claimed virtual IP"));
+        // The clients' ARP entries are also correct if the claim has not arrived. If it arrives during one of the
+        // leader's periodic probes, the probes find the conflict instead, and log the second message.
+        Await.until("the leader to notice the claim", Cluster.TIMEOUT, () -> {
+            String log = cluster.log(leader).substring(logOffset);
+            return log.contains("claimed virtual IP") || log.contains("is in use by");
+        });
     }
 
     /**
