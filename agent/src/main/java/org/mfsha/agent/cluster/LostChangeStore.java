@@ -1,19 +1,24 @@
 package org.mfsha.agent.cluster;
 
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.Reader;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.status.LostChangeList.Change;
 import org.mfsha.agent.cluster.status.RecordJson;
@@ -32,26 +37,47 @@ public final class LostChangeStore {
     }
 
     /**
-     * Adds the entries that are not yet stored.
+     * Adds the entries that are not yet stored, and replaces the file atomically. The file is not read into memory.
      *
      * @return the total number of entries stored for the epoch
      */
     public synchronized long add(long epoch, List<LostChange> changes) throws IOException {
-        Map<Long, Set<String>> byVersion = new TreeMap<>();
-        for (String line : lines(epoch)) {
-            Change known = RecordJson.read(Change.class, JSON.std.mapFrom(line));
-            byVersion
-                    .computeIfAbsent(known.version(), _ -> new LinkedHashSet<>())
-                    .add(line);
+        Deque<LostChange> added = changes.stream()
+                .sorted(Comparator.comparingLong(LostChange::version))
+                .collect(Collectors.toCollection(ArrayDeque::new));
+        Path file = file(epoch);
+        Path temporary = Files.createDirectories(directory).resolve(file.getFileName() + ".new");
+        long count = 0;
+        try (var in = Files.exists(file) ? Files.newBufferedReader(file) : new BufferedReader(Reader.nullReader());
+                var out = Files.newBufferedWriter(temporary)) {
+            Optional<Change> stored = next(in);
+            while (stored.isPresent() || !added.isEmpty()) {
+                long version = Math.min(
+                        stored.map(Change::version).orElse(Long.MAX_VALUE),
+                        added.isEmpty() ? Long.MAX_VALUE : added.getFirst().version());
+                Set<Change> distinct = new LinkedHashSet<>();
+                for (; stored.isPresent() && stored.get().version() == version; stored = next(in)) {
+                    distinct.add(stored.get());
+                }
+                while (!added.isEmpty() && added.getFirst().version() == version) {
+                    distinct.add(Change.of(added.removeFirst()));
+                }
+                for (Change change : distinct) {
+                    out.write(JSON.std.asString(RecordJson.toMap(change)) + "\n");
+                }
+                count += distinct.size();
+            }
         }
-        for (LostChange change : changes) {
-            byVersion
-                    .computeIfAbsent(change.version(), _ -> new LinkedHashSet<>())
-                    .add(JSON.std.asString(RecordJson.toMap(Change.of(change))));
+        try (FileChannel channel = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
+            channel.force(true);
         }
-        List<String> all = byVersion.values().stream().flatMap(Set::stream).toList();
-        write(file(epoch), all);
-        return all.size();
+        Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        return count;
+    }
+
+    private static Optional<Change> next(BufferedReader in) throws IOException {
+        String line = in.readLine();
+        return line == null ? Optional.empty() : Optional.of(RecordJson.read(Change.class, JSON.std.mapFrom(line)));
     }
 
     /**
@@ -72,22 +98,7 @@ public final class LostChangeStore {
         return changes;
     }
 
-    private List<String> lines(long epoch) throws IOException {
-        return Files.exists(file(epoch)) ? Files.readAllLines(file(epoch), StandardCharsets.UTF_8) : List.of();
-    }
-
     private Path file(long epoch) {
         return directory.resolve(String.format(Locale.ROOT, "epoch-%06d.jsonl", epoch));
-    }
-
-    /** Replaces the file atomically. */
-    private static void write(Path file, List<String> lines) throws IOException {
-        Files.createDirectories(file.getParent());
-        Path temporary = file.resolveSibling(file.getFileName() + ".new");
-        Files.write(temporary, lines, StandardCharsets.UTF_8);
-        try (FileChannel channel = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
-            channel.force(true);
-        }
-        Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     }
 }

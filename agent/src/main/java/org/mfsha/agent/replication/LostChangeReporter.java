@@ -27,45 +27,72 @@ final class LostChangeReporter {
     /** Bounds memory use. A leader writes fewer entries than this before its lease expires. */
     private static final int MAX_REPORTED = 100_000;
 
+    /** Bounds the memory for the entries, and again for their descriptions, whose lengths users control. */
+    private static final int MAX_TEXT_BYTES = 4 << 20;
+
+    private static final int ENTRY_OVERHEAD_BYTES = 100;
+
     private LostChangeReporter() {}
 
     /**
      * Returns the entries in the given changelog files from {@code version} on, in order and at most
      * {@link #MAX_REPORTED}. A version that is missing from all files but precedes an existing entry is reported as
-     * unknown.
+     * unknown. A report that has reached a limit ends with {@linkplain LostChange#omitted placeholders}.
      *
      * @param checkpoint the checkpoint that the changelogs continue, used to resolve directory names; need not exist
      */
     static List<LostChange> collect(Path checkpoint, List<Path> changelogs, long version) throws IOException {
-        SortedMap<Long, ChangelogEntry> lines = readEntries(changelogs, version);
-        var changes = new LostChangeDescriber(
-                PathResolver.before(List.copyOf(lines.values()), tryOpen(checkpoint), changelogs));
+        var entries = new FirstEntries();
+        for (Path changelog : changelogs) {
+            entries.read(changelog, version);
+        }
+        var describer = new LostChangeDescriber(
+                PathResolver.before(List.copyOf(entries.lines.values()), tryOpen(checkpoint), changelogs));
         List<LostChange> lost = new ArrayList<>();
-        long next = version;
-        for (ChangelogEntry line : lines.values()) {
-            for (; next < line.version() && lost.size() < MAX_REPORTED; next++) {
-                lost.add(LostChange.unknown(next));
+        long chars = 0;
+        for (long next = version; next <= entries.lastVersion && lost.size() < MAX_REPORTED; next++) {
+            if (next >= entries.omittedFrom || chars * Character.BYTES > MAX_TEXT_BYTES) {
+                lost.add(LostChange.omitted(next));
+            } else {
+                ChangelogEntry line = entries.lines.remove(next);
+                LostChange change = line == null ? LostChange.unknown(next) : describer.describe(line);
+                chars += change.description().length()
+                        + change.path().orElse("").length()
+                        + change.target().orElse("").length();
+                lost.add(change);
             }
-            if (lost.size() < MAX_REPORTED) {
-                lost.add(changes.describe(line));
-            }
-            next = line.version() + 1;
         }
         return lost;
     }
 
-    private static SortedMap<Long, ChangelogEntry> readEntries(List<Path> changelogs, long version) throws IOException {
-        SortedMap<Long, ChangelogEntry> lines = new TreeMap<>();
-        for (Path changelog : changelogs) {
+    /** Keeps the entries with the lowest versions that fit into {@link #MAX_TEXT_BYTES}. */
+    private static final class FirstEntries {
+        final SortedMap<Long, ChangelogEntry> lines = new TreeMap<>();
+        long lastVersion = -1;
+        long omittedFrom = Long.MAX_VALUE;
+        private long bytes;
+
+        void read(Path changelog, long fromVersion) throws IOException {
             try (ChangelogReader reader = ChangelogReader.openWithGaps(changelog)) {
-                for (var line = reader.next(); line.isPresent() && lines.size() < MAX_REPORTED; line = reader.next()) {
-                    if (line.get().version() >= version) {
-                        lines.putIfAbsent(line.get().version(), line.get());
+                for (var line = reader.next(); line.isPresent(); line = reader.next()) {
+                    if (line.get().version() >= fromVersion) {
+                        add(line.get());
                     }
                 }
             }
         }
-        return lines;
+
+        private void add(ChangelogEntry line) {
+            lastVersion = Math.max(lastVersion, line.version());
+            if (line.version() < omittedFrom && lines.putIfAbsent(line.version(), line) == null) {
+                bytes += line.text().length() + ENTRY_OVERHEAD_BYTES;
+            }
+            while (bytes > MAX_TEXT_BYTES) {
+                ChangelogEntry last = lines.pollLastEntry().getValue();
+                bytes -= last.text().length() + ENTRY_OVERHEAD_BYTES;
+                omittedFrom = last.version();
+            }
+        }
     }
 
     private static Optional<MetadataFile> tryOpen(Path checkpoint) {

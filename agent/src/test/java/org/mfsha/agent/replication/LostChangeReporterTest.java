@@ -18,6 +18,19 @@ final class LostChangeReporterTest {
     private Path directory;
 
     @Test
+    void countsButDoesNotDescribeEntriesBeyondMemoryLimit() throws IOException {
+        String longEntries = LongStream.rangeClosed(4, 50)
+                .mapToObj(version -> version + ": 1|ADDATTR(1," + "x".repeat(190_000) + ")\n")
+                .collect(Collectors.joining());
+
+        List<LostChange> lost = lostChanges(List.of(write("a", longEntries), write("b", lines(1, 3))), 1);
+
+        assertThat(lost).extracting(change -> change.description().length()).allMatch(length -> length < 3_000);
+        assertThat(lost).hasSize(50).endsWith(LostChange.omitted(50));
+        assertThat(lost).extracting(LostChange::operation).startsWith("ACCESS", "ACCESS", "ACCESS", "ADDATTR");
+    }
+
+    @Test
     void describesEntriesFromGivenVersion() throws IOException {
         Path file = write("a", "1: 5|UNLINK(1,old):3\n2: 6|UNLINK(1,report.txt):4\n");
 

@@ -71,22 +71,36 @@ final class RecordDifferences {
         BitSet selected = new BitSet();
         long bytes = 0;
         for (int bucket = differing.nextSetBit(0); bucket >= 0; bucket = differing.nextSetBit(bucket + 1)) {
-            bytes += leader.digest().estimatedBytes(bucket) + rebuilt.digest().estimatedBytes(bucket);
-            if (!selected.isEmpty() && bytes > MAX_BUFFERED_BYTES) {
+            long more = leader.digest().estimatedBytes(bucket) + rebuilt.digest().estimatedBytes(bucket);
+            if (!selected.isEmpty() && bytes + more > MAX_BUFFERED_BYTES) {
                 break;
             }
+            bytes += more;
             selected.set(bucket);
         }
         var differences = new RecordDifferences(layout, leader.section().format());
-        differences.collect(leader, selected, 1);
-        differences.collect(rebuilt, selected, -1);
-        return differences.toDivergence(!selected.equals(differing));
+        // A single bucket can exceed the limit. It is then read in parts, in each of which equal records cancel out.
+        long parts = Math.ceilDiv(bytes, MAX_BUFFERED_BYTES);
+        long done = 0;
+        while (done < parts && differences.bufferedBytes() < MAX_BUFFERED_BYTES / 2) {
+            long part = done++;
+            Predicate<Fields> wanted =
+                    record -> selected.get(SectionDigest.bucket(record)) && Math.floorMod(record.hash(), parts) == part;
+            differences.collect(leader, wanted, 1);
+            differences.collect(rebuilt, wanted, -1);
+        }
+        return differences.toDivergence(done < parts || !selected.equals(differing));
     }
 
-    private void collect(Side side, BitSet buckets, int weight) throws IOException {
+    private long bufferedBytes() {
+        return balance.keySet().stream()
+                .mapToLong(record -> record.bytes().capacity() + SectionDigest.RECORD_OVERHEAD_BYTES)
+                .sum();
+    }
+
+    private void collect(Side side, Predicate<Fields> wanted, int weight) throws IOException {
         SectionReader.read(side.file(), side.section(), layout, (record, isHeader) -> {
-            if (buckets.get(SectionDigest.bucket(record))
-                    && (isHeader || !side.ignored().test(record))) {
+            if (wanted.test(record) && (isHeader || !side.ignored().test(record))) {
                 ByteBuffer bytes = ByteBuffer.wrap(record.copy());
                 count(new BufferedRecord(isHeader, record.keyHash(), record.headerValue(), bytes), weight);
             }

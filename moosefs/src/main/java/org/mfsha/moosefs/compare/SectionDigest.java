@@ -15,7 +15,7 @@ import org.mfsha.moosefs.layout.SectionReader;
 final class SectionDigest {
     private static final int BUCKET_BITS = 12;
     /** Memory overhead of a record buffered in a map: map entry, key, buffer and array. */
-    private static final int RECORD_OVERHEAD_BYTES = 200;
+    static final int RECORD_OVERHEAD_BYTES = 200;
 
     private final long[] sums = new long[1 << BUCKET_BITS];
     private final long[] sizes = new long[1 << BUCKET_BITS];

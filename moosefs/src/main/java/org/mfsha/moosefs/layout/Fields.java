@@ -3,6 +3,7 @@ package org.mfsha.moosefs.layout;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -21,8 +22,11 @@ import org.mfsha.moosefs.files.Printable;
 public final class Fields {
     private static final int BLOCK_BYTES = 64 * 1024;
     private static final int INITIAL_RECORD_BYTES = 512;
-    /** A file of maximum length has 2^21 chunks, with 8 bytes for each (MFSCommunication.h, MAX_FILE_SIZE). */
-    private static final long MAX_FIELD_BYTES = 32 << 20;
+    /**
+     * The canonical form of a longer field ends with a hash of its remaining bytes. A sparse file can have 2^31 chunks,
+     * with 8 bytes for each (filesystem.c, MAX_INDEX, 4.59.2).
+     */
+    private static final int MAX_FIELD_BYTES = 128 * 1024;
     /** Exceeds the number of fields in every layout. */
     private static final int MAX_FIELDS = 64;
 
@@ -174,7 +178,7 @@ public final class Fields {
         if (collectsDescriptions && length > start) {
             int end = Math.min(length, start + MAX_SHOWN_BYTES);
             String shown = HexFormat.of().formatHex(bytes, start, end) + (end < length ? "..." : "");
-            descriptions.add(new Field(name, length - start + " bytes " + shown, false));
+            descriptions.add(new Field(name, width + " bytes " + shown, false));
         }
     }
 
@@ -247,27 +251,48 @@ public final class Fields {
     }
 
     private int readBytes(String name, long width) throws IOException {
-        if (width < 0 || width > MAX_FIELD_BYTES) {
+        if (width < 0) {
             throw new MetadataException("metadata record has an invalid field length of " + width + " bytes");
         }
         int start = length;
-        int end = Math.addExact(start, (int) width);
+        int end = start + (int) Math.min(width, MAX_FIELD_BYTES);
         if (end > bytes.length) {
             bytes = Arrays.copyOf(bytes, Math.max(end, bytes.length * 2));
         }
-        while (length < end) {
-            if (blockPosition == blockEnd) {
-                fill();
-            }
-            int part = Math.min(end - length, blockEnd - blockPosition);
-            System.arraycopy(block, blockPosition, bytes, length, part);
-            blockPosition += part;
-            length += part;
+        readInto(bytes, start, end);
+        if (width > MAX_FIELD_BYTES && !collectsDescriptions) { // A copied record is already canonical.
+            ByteBuffer record = ByteBuffer.wrap(bytes);
+            int last = end - Long.BYTES;
+            record.putLong(last, hashInput(record.getLong(last), width - MAX_FIELD_BYTES));
         }
+        length = end;
         names[count] = name;
         ends[count] = end;
         count++;
         return start;
+    }
+
+    private long hashInput(long seed, long width) throws IOException {
+        byte[] part = new byte[BLOCK_BYTES];
+        long hash = seed;
+        for (long remaining = width; remaining > 0; remaining -= part.length) {
+            int end = (int) Math.min(remaining, part.length);
+            readInto(part, 0, end);
+            hash = Hash.mix(hash ^ Hash.of(part, 0, end));
+        }
+        return hash;
+    }
+
+    private void readInto(byte[] target, int start, int end) throws IOException {
+        for (int at = start; at < end; ) {
+            if (blockPosition == blockEnd) {
+                fill();
+            }
+            int part = Math.min(end - at, blockEnd - blockPosition);
+            System.arraycopy(block, blockPosition, target, at, part);
+            blockPosition += part;
+            at += part;
+        }
     }
 
     private void fill() throws IOException {

@@ -21,6 +21,9 @@ final class ChunkLocks {
     /** Covers two handover attempts of the other clients. */
     static final long HANDOVER_GRACE = Client.DRAIN_INTERVAL + 3 * Client.DRAIN_TIMEOUT;
 
+    /** Bounds memory use: further writes wait until a lock is released or expires. */
+    static final int MAX_LOCKS = 16_384;
+
     private record Owner(long session, long chunkId) {}
 
     private record Lock(Owner owner, long expiresAt) {}
@@ -31,10 +34,13 @@ final class ChunkLocks {
     /** The master may process requests of different connections in any order, so a request in flight excludes others too. */
     private final Map<Slot, Set<Request>> inFlight = new HashMap<>();
 
-    /** Returns whether the master would process this request without queueing it. */
+    /** Returns whether the master would process this request without queueing it, and its lock can be tracked. */
     boolean admits(Request request, Slot slot) {
         Lock lock = locks.get(slot);
         if (lock != null && !(request.continuesWrite() && lock.owner.session == request.session())) {
+            return false;
+        }
+        if (locks.size() >= MAX_LOCKS && lock == null && request.type == Messages.WRITE_CHUNK) {
             return false;
         }
         return inFlight.getOrDefault(slot, Set.of()).stream()

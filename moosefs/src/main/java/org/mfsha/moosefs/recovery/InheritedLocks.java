@@ -57,7 +57,7 @@ final class InheritedLocks {
     /** One inherited lock. */
     static final class Lock {
         final OpenWrite write;
-        private final Set<Long> possibleOwners;
+        private Set<Long> possibleOwners;
         private final long expiresAt;
         private final long writeAbortedAt;
         private long writerGoneAt;
@@ -68,7 +68,7 @@ final class InheritedLocks {
 
         private Lock(OpenWrite write, Set<Long> possibleOwners, long writerGoneAt, long now) {
             this.write = write;
-            this.possibleOwners = new HashSet<>(possibleOwners);
+            this.possibleOwners = possibleOwners;
             this.writerGoneAt = writerGoneAt;
             this.expiresAt = now + write.lockTimeout().toNanos();
             this.writeAbortedAt = now + write.writerTimeout().toNanos();
@@ -90,10 +90,13 @@ final class InheritedLocks {
     InheritedLocks(InheritedState inherited, boolean changelogComplete, long now) {
         this.startedAt = now;
         this.stalled = new StalledWriters(now);
+        long[] sessions =
+                inherited.sessions().stream().mapToLong(id -> id).sorted().toArray();
         for (OpenWrite write : inherited.writes()) {
             long writerNanos = Math.min(
                     write.writerTimeout().toNanos(), changelogComplete ? Long.MAX_VALUE : UNCERTAIN_WRITER_TIMEOUT);
-            Set<Long> possibleOwners = write.isLocated() ? inherited.openers(write.inode()) : inherited.sessions();
+            Set<Long> possibleOwners =
+                    new SessionSet(sessions, session -> !write.isLocated() || inherited.isOpen(session, write.inode()));
             var lock = new Lock(write, possibleOwners, now + writerNanos, now);
             byChunk.put(write.chunkId(), lock);
             if (write.isLocated()) {
@@ -206,7 +209,7 @@ final class InheritedLocks {
             lock.possibleOwners.removeIf(session -> sessions.isGone(session, now));
             if (now - lock.writerGoneAt >= 0 && !lock.possibleOwners.isEmpty()) {
                 stalled.add(lock.write, lock.possibleOwners, lock.writeAbortedAt);
-                lock.possibleOwners.clear();
+                lock.possibleOwners = SessionSet.empty();
             }
             boolean needsUnlock = lock.state != State.FENCED && lock.write.isLocated();
             if (now - lock.expiresAt >= 0 || (lock.possibleOwners.isEmpty() && !needsUnlock)) {

@@ -2,7 +2,6 @@ package org.mfsha.moosefs.recovery;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -35,11 +34,11 @@ final class StalledWriters {
     /**
      * Adds a write, which is tracked for as long as a chunkserver is absent.
      *
-     * @param sessions the sessions that may be writing
+     * @param sessions the sessions that may be writing; this object takes ownership of the set
      * @param until when the client has certainly aborted the write
      */
     void add(OpenWrite write, Set<Long> sessions, long until) {
-        writes.add(new Stalled(write, new HashSet<>(sessions), until));
+        writes.add(new Stalled(write, sessions, until));
     }
 
     /**

@@ -5,6 +5,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.mfsha.moosefs.files.ChangelogEntry;
@@ -20,7 +21,8 @@ import org.mfsha.moosefs.takeover.InheritedState.RecentWrite;
  * <p>{@code WRITE} and {@code TRUNC} lock a chunk for 120 s; {@code UNLOCK}, {@code ROLLBACK} and {@code CHUNKDEL}
  * release the lock (chunks.c). {@code CHUNKADD} sets a different kind of lock, which this class never reports. Locks
  * that have expired according to the changelog's timestamps are dropped, so at most two minutes of writes are held in
- * memory.
+ * memory. The oldest locks beyond {@link #MAX_LOCKS} are replaced by a single lock of unknown cause, which may belong to
+ * any file.
  *
  * <p>Unrecognized entries: unlocking a deleted chunk aborts the replay, and unlocking a chunk that another client is
  * writing loses data. An unrecognized entry may have deleted or shared a chunk, opened its file in another session, or
@@ -52,11 +54,20 @@ final class ChunkLockTracker implements Tracker {
 
     private static final int MAX_UNLOCKS = 50_000;
 
-    private final Map<Long, ChunkLock> locks = new LinkedHashMap<>(); // oldest first
+    static final int MAX_LOCKS = 8_192;
+
+    /** No chunk has this id. */
+    private static final long UNTRACKED_CHUNKS = 0;
+
+    private final LinkedHashMap<Long, ChunkLock> locks = new LinkedHashMap<>(); // oldest first
     private final LinkedHashMap<RecentWrite, Long> endedAtSeconds = new LinkedHashMap<>(); // oldest first
     private final LinkedHashMap<Long, Long> unlockedAtSeconds = new LinkedHashMap<>(); // by chunk, oldest first
     private final OpenInodes openInodes = new OpenInodes();
     private boolean openFilesComplete = true;
+    private volatile boolean tooManyOpenFiles;
+
+    /** Represents the locks that were dropped because of {@link #MAX_LOCKS}, until the last of them expires. */
+    private volatile Optional<ChunkLock> untracked = Optional.empty();
 
     private ChunkLockTracker() {}
 
@@ -78,7 +89,7 @@ final class ChunkLockTracker implements Tracker {
             long lockedUntil = record.value("locked until");
             if (lockedUntil >= nowSeconds && lockedUntil < nowSeconds + FAR_FUTURE_SECONDS) {
                 long chunkId = record.value("chunk");
-                tracker.locks.put(chunkId, new ChunkLock(chunkId, ChunkLock.Cause.UNKNOWN, 0, 0, lockedUntil));
+                tracker.add(new ChunkLock(chunkId, ChunkLock.Cause.UNKNOWN, 0, 0, lockedUntil));
             }
         });
         if (!chunksRead) {
@@ -145,7 +156,7 @@ final class ChunkLockTracker implements Tracker {
 
     /** Returns the locks that are still valid at {@code nowSeconds}, oldest first. */
     List<ChunkLock> locksAt(long nowSeconds) {
-        return locks.values().stream()
+        return Stream.concat(untracked.stream(), locks.values().stream())
                 .filter(lock -> lock.lockedUntilSeconds() >= nowSeconds)
                 .toList();
     }
@@ -188,15 +199,38 @@ final class ChunkLockTracker implements Tracker {
         return openInodes.sessionsHolding(inode);
     }
 
+    /** Returns whether an open file was omitted because of the memory limit. Thread-safe. */
+    boolean hasTooManyOpenFiles() {
+        return tooManyOpenFiles;
+    }
+
+    /** Returns whether a lock that was dropped because of the memory limit may still exist. Thread-safe. */
+    boolean hasTooManyLocks() {
+        return untracked.isPresent();
+    }
+
     private void open(long session, long inode) {
-        openFilesComplete &= openInodes.open(session, inode);
+        if (!openInodes.open(session, inode)) {
+            openFilesComplete = false;
+            tooManyOpenFiles = true;
+        }
     }
 
     private void lock(ParsedEntry entry, ChunkLock.Cause cause) throws MetadataException {
         long chunkId = entry.numericResult();
         remove(chunkId); // Moves the chunk to the end of the insertion order.
         long until = entry.timestampSeconds() + LOCK_SECONDS;
-        locks.put(chunkId, new ChunkLock(chunkId, cause, entry.number(0), entry.number(1), until));
+        add(new ChunkLock(chunkId, cause, entry.number(0), entry.number(1), until));
+    }
+
+    private void add(ChunkLock lock) {
+        locks.put(lock.chunkId(), lock);
+        if (locks.size() > MAX_LOCKS) {
+            long until = Math.max(
+                    locks.pollFirstEntry().getValue().lockedUntilSeconds(),
+                    untracked.map(ChunkLock::lockedUntilSeconds).orElse(0L));
+            untracked = Optional.of(new ChunkLock(UNTRACKED_CHUNKS, ChunkLock.Cause.UNKNOWN, 0, 0, until));
+        }
     }
 
     private static ChunkLock markShared(ChunkLock lock) {
@@ -216,6 +250,9 @@ final class ChunkLockTracker implements Tracker {
     }
 
     private void removeExpired(long nowSeconds) {
+        if (untracked.isPresent() && untracked.get().lockedUntilSeconds() < nowSeconds) {
+            untracked = Optional.empty();
+        }
         Iterator<ChunkLock> oldest = locks.values().iterator();
         while (oldest.hasNext() && oldest.next().lockedUntilSeconds() < nowSeconds) {
             oldest.remove();

@@ -14,6 +14,8 @@ import org.mfsha.moosefs.files.MetadataFile;
  * SESSION_SUSTAIN_TIME.
  */
 public final class ClosedSessions {
+    private static final int MAX_SESSIONS = 4 * SessionTracker.MAX_SESSIONS;
+
     private ClosedSessions() {}
 
     /**
@@ -22,6 +24,7 @@ public final class ClosedSessions {
      * difference is known.
      *
      * @return the session ids; empty if a section has an unknown layout
+     * @throws IOException also if there are too many sessions to hold in memory
      */
     public static Set<Long> findUnmatched(MetadataFile leader, MetadataFile replica) throws IOException {
         Set<Long> onLeader = new HashSet<>();
@@ -38,6 +41,11 @@ public final class ClosedSessions {
     }
 
     private static boolean collect(MetadataFile file, String section, Set<Long> sessions) throws IOException {
-        return new TolerantReader().read(file, section, record -> sessions.add(record.value("session")));
+        return new TolerantReader().read(file, section, record -> {
+            if (sessions.add(record.value("session")) && sessions.size() > MAX_SESSIONS) {
+                throw new IOException(file.path() + " has more than " + MAX_SESSIONS
+                        + " sessions, which is too many to compare: remove the inactive sessions");
+            }
+        });
     }
 }

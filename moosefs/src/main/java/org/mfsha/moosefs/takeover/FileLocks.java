@@ -4,11 +4,13 @@ import static java.util.Objects.requireNonNull;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -53,8 +55,11 @@ final class FileLocks {
     /** For POSIX locks, of which each change takes time in proportion to the locks of its file. */
     static final int MAX_LOCKS_PER_FILE = 1_000;
 
-    /** More flocks than this on one file are kept in a hash set. */
+    /** More flocks than this on one file are kept in a sorted set, which shrinks again, unlike a hash set. */
     private static final int FEW_FLOCKS = 16;
+
+    private static final Comparator<Lock> BY_OWNER =
+            Comparator.comparing(Lock::owner, Comparator.comparingLong(Owner::session).thenComparingLong(Owner::id));
 
     private final Kind kind;
     private final Map<Long, Collection<Lock>> replayed = new HashMap<>();
@@ -75,7 +80,7 @@ final class FileLocks {
     /** Adds a lock from a metadata file. */
     void load(long inode, Lock lock) {
         if (isTracked(inode)) {
-            replayed.computeIfAbsent(inode, _ -> new ArrayList<>()).add(lock);
+            replayed.computeIfAbsent(inode, _ -> new ArrayList<>(1)).add(lock);
             size++;
             cleanUp(inode);
         }
@@ -114,15 +119,21 @@ final class FileLocks {
         return replays;
     }
 
-    /** Applies an entry in constant time to a file with several flocks, which are all shared. Returns false if it does not replay. */
+    /** Applies an entry in logarithmic time to a file with several flocks, which are all shared. Returns false if it does not replay. */
     private boolean changeSharedFlock(long inode, Lock lock, boolean unlock) {
         Collection<Lock> holders =
-                replayed.compute(inode, (_, locks) -> locks instanceof HashSet ? locks : new HashSet<>(locks));
+                replayed.compute(inode, (_, locks) -> locks instanceof TreeSet ? locks : sorted(locks));
         var shared = new Lock(lock.owner, false, 0, END_OF_FILE, 0);
         int before = holders.size();
         boolean replays = unlock ? holders.remove(shared) : !lock.exclusive && holders.add(shared);
         size += holders.size() - before;
         return replays;
+    }
+
+    private static Collection<Lock> sorted(Collection<Lock> flocks) {
+        var sorted = new TreeSet<>(BY_OWNER);
+        sorted.addAll(flocks);
+        return sorted;
     }
 
     private boolean replays(Collection<Lock> present, Lock lock, boolean unlock) {
@@ -201,7 +212,7 @@ final class FileLocks {
     }
 
     private void put(Map<Long, Collection<Lock>> table, long inode, List<Lock> locks) {
-        Collection<Lock> previous = table.put(inode, locks);
+        Collection<Lock> previous = table.put(inode, List.copyOf(locks));
         size += locks.size() - (previous == null ? 0 : previous.size());
     }
 

@@ -30,6 +30,17 @@ public record LostChange(
                 "unknown operation: mfsmaster could not write it to the changelog, for example because the disk was full");
     }
 
+    /** Returns a placeholder for an entry that is not described because the report has reached its size limit. */
+    public static LostChange omitted(long version) {
+        return new LostChange(
+                version,
+                0,
+                "",
+                Optional.empty(),
+                Optional.empty(),
+                "not described, because the report is too large; more entries than listed may have been lost");
+    }
+
     /** Returns the description prefixed with the entry's version. */
     public String format() {
         return "entry " + version + ": " + description;

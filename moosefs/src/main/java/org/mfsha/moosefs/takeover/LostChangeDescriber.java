@@ -13,6 +13,9 @@ import org.mfsha.moosefs.takeover.PathResolver.ResolvedPath;
  * lost. Not thread-safe.
  */
 public final class LostChangeDescriber {
+    /** Descriptions are also logged and kept in the takeover history. An entry can be a hundred times as long. */
+    private static final int MAX_DESCRIPTION_CHARS = 2_000;
+
     private final PathResolver paths;
 
     /** @param paths the paths as of before the first entry; updated by each entry that is described */
@@ -30,7 +33,7 @@ public final class LostChangeDescriber {
                     parsed.operation(),
                     path(parsed),
                     target(parsed),
-                    Printable.of(description(parsed)));
+                    forDisplay(description(parsed)));
             paths.apply(parsed);
             return change;
         } catch (MetadataException | IndexOutOfBoundsException _) {
@@ -40,8 +43,15 @@ public final class LostChangeDescriber {
                     entry.operation().orElse(""),
                     Optional.empty(),
                     Optional.empty(),
-                    Printable.of(entry.text()));
+                    forDisplay(entry.text()));
         }
+    }
+
+    private static String forDisplay(String text) {
+        return Printable.of(
+                text.codePointCount(0, text.length()) > MAX_DESCRIPTION_CHARS
+                        ? text.substring(0, text.offsetByCodePoints(0, MAX_DESCRIPTION_CHARS)) + "..."
+                        : text);
     }
 
     private Optional<String> path(ParsedEntry entry) throws MetadataException {

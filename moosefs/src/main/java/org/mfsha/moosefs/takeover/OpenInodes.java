@@ -1,138 +1,186 @@
 package org.mfsha.moosefs.takeover;
 
-import java.util.HashSet;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Set;
 
 /**
- * A compact set of (session, inode) pairs that records which files are open. It mirrors the master's table
- * (openfiles.c), which may hold millions of pairs, and uses 16 to 32 bytes per pair.
+ * Records which files each session has open. It mirrors the master's table (openfiles.c), which may hold millions of
+ * pairs, and uses 5 to 6 bytes per pair while it grows. Not thread-safe.
  */
 final class OpenInodes {
-    private static final int MIN_SLOTS = 1 << 10;
+    /** Sufficient for five million open files; see the memory budget in docs/design/safety.md. */
+    private static final long MAX_BYTES = 32 << 20;
 
-    /** A larger table would need 128 MB, and an agent that runs out of memory cannot vote. */
-    private static final int MAX_PAIRS = 4_000_000;
+    /** A session has several tables, because a table exists twice while it is resized. A power of two. */
+    private static final int TABLES = 16;
 
-    private final Set<Long> sessions = new HashSet<>();
-    /**
-     * A hash table with linear probing. Each element holds an inode and a session id, 32 bits each. 0 marks a free
-     * slot, because there is no inode 0.
-     */
-    private long[] pairs = new long[MIN_SLOTS];
+    /** The size of a session with empty tables. */
+    private static final int SESSION_BYTES = 256;
 
-    private int size;
+    private static final int ARRAY_HEADER_BYTES = 16;
+    private static final int MAX_LOAD_PERCENT = 85;
+    private static final int RESIZED_LOAD_PERCENT = 68;
+    private static final int MIN_LOAD_PERCENT = 50;
+
+    /** Keeps a small table from being resized at every change. */
+    private static final int SPARE_SLOTS = 4;
+
+    private final Map<Long, Session> sessions = new HashMap<>();
+    private long sizeBytes;
+
+    /** Hash tables of inodes with linear probing, each created at its first use. There is no inode 0: it marks a free slot. */
+    private static final class Session {
+        final int[][] tables = new int[TABLES][];
+        final int[] counts = new int[TABLES];
+
+        boolean contains(long inode) {
+            int[] table = tables[tableOf(inode)];
+            return table != null && table[slot(table, (int) inode)] != 0;
+        }
+    }
 
     /**
      * Records that a session has opened an inode.
      *
-     * @return false if the capacity was exceeded, in which case all pairs recorded so far have been discarded
+     * @return false if the pair was not recorded because a memory limit has been reached
      */
     boolean open(long session, long inode) {
-        sessions.add(session);
-        add(pair(session, inode));
-        if (size > pairs.length / 2) {
-            rebuild();
+        Session files = sessions.get(session);
+        if (files == null) {
+            if (sessions.size() >= SessionTracker.MAX_SESSIONS || sizeBytes >= MAX_BYTES) {
+                return false;
+            }
+            files = new Session();
+            sessions.put(session, files);
+            sizeBytes += SESSION_BYTES;
         }
-        boolean fits = size <= MAX_PAIRS;
-        if (!fits) {
-            clear();
+        int index = tableOf(inode);
+        int[] table = files.tables[index];
+        if (table == null || (files.counts[index] + 1L) * 100 > (long) table.length * MAX_LOAD_PERCENT) {
+            if (!resize(files, index)) {
+                return files.contains(inode);
+            }
+            table = files.tables[index];
         }
-        return fits;
+        int slot = slot(table, (int) inode);
+        if (table[slot] != (int) inode) {
+            table[slot] = (int) inode;
+            files.counts[index]++;
+        }
+        return true;
     }
 
     void close(long session, long inode) {
-        int hole = slot(pair(session, inode));
-        if (pairs[hole] == 0) {
+        Session files = sessions.get(session);
+        if (files == null || !files.contains(inode)) {
             return;
         }
-        size--;
-        // Backward-shift deletion: move up the pairs that collisions had displaced beyond the removed one.
-        for (int next = nextSlot(hole); pairs[next] != 0; next = nextSlot(next)) {
-            int home = homeSlot(pairs[next]);
-            if (distance(home, next) >= distance(hole, next)) {
-                pairs[hole] = pairs[next];
+        int index = tableOf(inode);
+        int[] table = files.tables[index];
+        int hole = slot(table, (int) inode);
+        // Backward-shift deletion: move up the inodes that collisions had displaced beyond the removed one.
+        for (int next = nextSlot(table, hole); table[next] != 0; next = nextSlot(table, next)) {
+            int home = homeSlot(table, table[next]);
+            if (Math.floorMod(next - home, table.length) >= Math.floorMod(next - hole, table.length)) {
+                table[hole] = table[next];
                 hole = next;
             }
         }
-        pairs[hole] = 0;
+        table[hole] = 0;
+        files.counts[index]--;
+        if ((files.counts[index] + SPARE_SLOTS) * 100L < (long) table.length * MIN_LOAD_PERCENT) {
+            resize(files, index);
+        }
     }
 
-    /**
-     * Removes a session. Its id is never reused (sessions.c, nextsessionid), so its pairs can remain until the table is
-     * rebuilt.
-     */
     void removeSession(long session) {
-        sessions.remove(session);
+        Session files = sessions.remove(session);
+        if (files != null) {
+            sizeBytes -= SESSION_BYTES;
+            for (int[] table : files.tables) {
+                sizeBytes -= table == null ? 0 : tableBytes(table.length);
+            }
+        }
     }
 
     void clear() {
         sessions.clear();
-        pairs = new long[MIN_SLOTS];
-        size = 0;
+        sizeBytes = 0;
     }
 
     int sessionsHolding(long inode) {
-        return (int) sessions.stream().filter(session -> isOpen(session, inode)).count();
+        int count = 0;
+        for (Session files : sessions.values()) {
+            count += files.contains(inode) ? 1 : 0;
+        }
+        return count;
     }
 
-    /** Returns whether the session, which must be one of {@link #sessions}, has the inode open. */
+    /** Returns whether the session has the inode open. */
     boolean isOpen(long session, long inode) {
-        return pairs[slot(pair(session, inode))] != 0;
+        Session files = sessions.get(session);
+        return files != null && files.contains(inode);
     }
 
     /** Returns the existing sessions that have opened a file at some time. */
     Set<Long> sessions() {
-        return Set.copyOf(sessions);
+        return Set.copyOf(sessions.keySet());
     }
 
-    private void rebuild() {
-        long[] oldPairs = pairs;
-        long liveCount = 0;
-        for (long pair : oldPairs) {
-            liveCount += isHeld(pair) ? 1 : 0;
+    /** Returns the estimated memory in use. */
+    long sizeBytes() {
+        return sizeBytes;
+    }
+
+    /** Adapts a table to its number of inodes. Returns false if the old and the new table do not both fit. */
+    private boolean resize(Session files, int index) {
+        int slots = (int) (files.counts[index] * 100L / RESIZED_LOAD_PERCENT) + SPARE_SLOTS;
+        if (sizeBytes + tableBytes(slots) > MAX_BYTES) {
+            return false;
         }
-        pairs = new long[Math.max(MIN_SLOTS, Math.toIntExact(Long.highestOneBit(liveCount) * 4))];
-        size = 0;
-        for (long pair : oldPairs) {
-            if (isHeld(pair)) {
-                add(pair);
+        int[] old = files.tables[index];
+        int[] table = new int[slots];
+        if (old != null) {
+            for (int inode : old) {
+                if (inode != 0) {
+                    table[slot(table, inode)] = inode;
+                }
             }
+            sizeBytes -= tableBytes(old.length);
         }
+        files.tables[index] = table;
+        sizeBytes += tableBytes(slots);
+        return true;
     }
 
-    private boolean isHeld(long pair) {
-        return pair != 0 && sessions.contains(pair & 0xFFFF_FFFFL);
+    private static long tableBytes(int slots) {
+        return ARRAY_HEADER_BYTES + (long) slots * Integer.BYTES;
     }
 
-    private void add(long pair) {
-        int slot = slot(pair);
-        size += pairs[slot] == 0 ? 1 : 0;
-        pairs[slot] = pair;
-    }
-
-    /** Returns the slot that contains a pair, or the free slot in which it would be inserted. */
-    private int slot(long pair) {
-        int slot = homeSlot(pair);
-        while (pairs[slot] != 0 && pairs[slot] != pair) {
-            slot = nextSlot(slot);
+    /** Returns the slot that contains an inode, or the free slot in which it would be inserted. */
+    private static int slot(int[] table, int inode) {
+        int slot = homeSlot(table, inode);
+        while (table[slot] != 0 && table[slot] != inode) {
+            slot = nextSlot(table, slot);
         }
         return slot;
     }
 
-    private int homeSlot(long pair) {
-        long mixed = pair * 0x9E37_79B9_7F4A_7C15L; // Fibonacci hashing: 2^64 / golden ratio
-        return (int) (mixed >>> 32) & (pairs.length - 1);
+    private static int nextSlot(int[] table, int slot) {
+        return slot + 1 == table.length ? 0 : slot + 1;
     }
 
-    private int nextSlot(int slot) {
-        return (slot + 1) & (pairs.length - 1);
+    private static int tableOf(long inode) {
+        return (int) hash((int) inode) & (TABLES - 1);
     }
 
-    private int distance(int from, int to) {
-        return (to - from) & (pairs.length - 1);
+    private static int homeSlot(int[] table, int inode) {
+        return (int) ((hash(inode) * table.length) >>> Integer.SIZE);
     }
 
-    private static long pair(long session, long inode) {
-        return inode << 32 | session;
+    /** Returns 32 bits. */
+    private static long hash(int inode) {
+        return (inode * 0x9E37_79B9_7F4A_7C15L) >>> Integer.SIZE; // Fibonacci hashing: 2^64 / golden ratio
     }
 }

@@ -31,6 +31,9 @@ public final class PathResolver {
     /** The checkpoint is read once per directory level, so a larger section would delay a rejoining node by minutes. */
     private static final long MAX_EDGE_SECTION_BYTES = 256L << 20;
 
+    /** Bounds memory use. A path that needs further names starts at a directory's inode instead of at the root. */
+    private static final int MAX_NAMES = 20_000;
+
     private final Map<Long, DirEntry> entries = new HashMap<>();
 
     private record DirEntry(long parent, String name) {}
@@ -72,6 +75,7 @@ public final class PathResolver {
                 .flatMap(line -> tryParse(line).stream())
                 .flatMap(line -> inodes(line).boxed())
                 .filter(visited::add)
+                .limit(MAX_NAMES / 2)
                 .collect(Collectors.toSet());
         for (int level = 0; level < MAX_LEVELS && !wanted.isEmpty(); level++) {
             Map<Long, DirEntry> found = resolver.find(wanted, untilVersion, checkpoint, changelogs);
@@ -79,6 +83,7 @@ public final class PathResolver {
             wanted = found.values().stream()
                     .map(DirEntry::parent)
                     .filter(visited::add)
+                    .limit(MAX_NAMES - resolver.entries.size())
                     .collect(Collectors.toSet());
         }
         return resolver;

@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -40,6 +39,9 @@ import org.mfsha.moosefs.takeover.FileLocks.Owner;
  * limits of {@link FileLocks}. Not thread-safe, except for {@link #isComplete}.
  */
 public final class ReplayFilter {
+    /** The limit for both kinds of locks together, including those of files with masked entries. */
+    static final int MAX_LOCKS = 60_000;
+
     /** LTYPE_WRITER in flocklocks.c. */
     private static final int SAVED_EXCLUSIVE_FLOCK = 1;
 
@@ -170,7 +172,7 @@ public final class ReplayFilter {
             complete = false;
         }
         // Files with masked entries are exempt from the tables' own limits.
-        if (Math.max(flocks.size(), posixLocks.size()) > 2 * FileLocks.MAX_LOCKS) {
+        if (flocks.size() + posixLocks.size() > MAX_LOCKS) {
             stopTrackingLocks();
         }
     }
@@ -242,34 +244,36 @@ public final class ReplayFilter {
         if (Files.notExists(changelog)) {
             return;
         }
-        var masked = new BitSet(); // By line number.
-        boolean rewrite = false;
         try (ChangelogReader reader = ChangelogReader.open(changelog)) {
-            int number = 0;
             for (var line = reader.next(); line.isPresent(); line = reader.next()) {
-                boolean replays = accept(line.get());
-                observer.replayed(replays ? line.get() : effectOfMasked(line.get()));
-                masked.set(number++, !replays);
-                rewrite |= !replays || line.get().needsRewriteForReplay();
+                boolean replays = acceptAndNotify(line.get(), observer);
+                if (!replays || line.get().needsRewriteForReplay()) {
+                    rewrite(changelog, line.get().version(), replays, observer);
+                    return;
+                }
             }
-        }
-        if (rewrite) {
-            mask(changelog, masked);
         }
     }
 
-    private static void mask(Path changelog, BitSet masked) throws IOException {
+    private boolean acceptAndNotify(ChangelogEntry line, Observer observer) throws MetadataException {
+        boolean replays = accept(line);
+        observer.replayed(replays ? line : effectOfMasked(line));
+        return replays;
+    }
+
+    /** Rewrites the whole file. The entries up to {@code lastAccepted} have been processed, and all before it replay. */
+    private void rewrite(Path changelog, long lastAccepted, boolean lastReplays, Observer observer) throws IOException {
         Path temporary = changelog.resolveSibling("masking.tmp");
         try (ChangelogReader reader = ChangelogReader.open(changelog);
                 FileChannel file =
                         FileChannel.open(temporary, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
                 OutputStream out = new BufferedOutputStream(Channels.newOutputStream(file))) {
-            int number = 0;
             for (var line = reader.next(); line.isPresent(); line = reader.next()) {
-                out.write(
-                        masked.get(number++)
-                                ? line.get().maskedBytes()
-                                : line.get().replayBytes());
+                ChangelogEntry entry = line.get();
+                boolean replays = entry.version() > lastAccepted
+                        ? acceptAndNotify(entry, observer)
+                        : entry.version() < lastAccepted || lastReplays;
+                out.write(replays ? entry.replayBytes() : entry.maskedBytes());
             }
             out.flush();
             file.force(true);

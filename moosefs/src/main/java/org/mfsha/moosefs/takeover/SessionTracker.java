@@ -22,6 +22,9 @@ import org.mfsha.moosefs.files.ParsedEntry;
  * later entry refers to it. Other unrecognized entries are assumed not to affect sessions.
  */
 final class SessionTracker implements Tracker {
+    /** Further sessions are not tracked. Any client can create sessions, and each outlives its connection by a day. */
+    static final int MAX_SESSIONS = 16_384;
+
     private static final String SESSION_OPERATION_PREFIX = "SES";
 
     private static final long UNKNOWN_ROOT = 0;
@@ -30,6 +33,7 @@ final class SessionTracker implements Tracker {
     private final SortedMap<Long, Long> sessions = new TreeMap<>();
 
     private boolean complete = true;
+    private volatile boolean overflowed;
 
     private SessionTracker() {}
 
@@ -39,7 +43,7 @@ final class SessionTracker implements Tracker {
         if (!reader.read(
                 checkpoint,
                 "SESS",
-                record -> tracker.sessions.put(record.value("session"), record.value("root inode")))) {
+                record -> tracker.put(record.value("session"), record.value("root inode")))) {
             tracker.sessions.clear();
             tracker.complete = false;
         }
@@ -49,14 +53,29 @@ final class SessionTracker implements Tracker {
     @Override
     public void accept(ParsedEntry entry) throws MetadataException {
         switch (entry.operation()) {
-            case "SESADD" -> sessions.put(entry.numericResult(), root(entry, 1));
-            case "SESCHANGED" -> sessions.put(entry.number(0), root(entry, 2));
-            case "SESCONNECTED", "SESDISCONNECTED" -> sessions.putIfAbsent(entry.number(0), UNKNOWN_ROOT);
+            case "SESADD" -> put(entry.numericResult(), root(entry, 1));
+            case "SESCHANGED" -> put(entry.number(0), root(entry, 2));
+            case "SESCONNECTED", "SESDISCONNECTED" ->
+                put(entry.number(0), sessions.getOrDefault(entry.number(0), UNKNOWN_ROOT));
             case "SESDEL" -> sessions.remove(entry.number(0));
             default -> {
                 // Does not affect sessions.
             }
         }
+    }
+
+    private void put(long session, long root) {
+        if (sessions.size() < MAX_SESSIONS || sessions.containsKey(session)) {
+            sessions.put(session, root);
+        } else {
+            complete = false;
+            overflowed = true;
+        }
+    }
+
+    /** Returns whether a session was omitted because of {@link #MAX_SESSIONS}. Thread-safe. */
+    boolean hasOverflowed() {
+        return overflowed;
     }
 
     /**

@@ -33,7 +33,7 @@ import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
  * <p>An unrecognized entry or section suppresses only the takeover entries that it makes unsafe; each {@link Tracker}
  * documents which ones. {@link #unrecognized} lists the unrecognized input.
  *
- * <p>Not thread-safe, except for {@link #unrecognized}.
+ * <p>Not thread-safe, except for {@link #unrecognized} and {@link #exceededLimits}.
  */
 public final class TakeoverEntries {
     private final SessionTracker sessions;
@@ -118,6 +118,21 @@ public final class TakeoverEntries {
      */
     public List<String> unrecognized() {
         return reader.unrecognized();
+    }
+
+    /** Returns the kinds of objects that are too numerous to track, such as {@code open files}. Thread-safe. */
+    public List<String> exceededLimits() {
+        List<String> exceeded = new ArrayList<>();
+        if (locks.hasTooManyOpenFiles()) {
+            exceeded.add("open files");
+        }
+        if (sessions.hasOverflowed()) {
+            exceeded.add("sessions");
+        }
+        if (locks.hasTooManyLocks()) {
+            exceeded.add("locked chunks");
+        }
+        return exceeded;
     }
 
     /** Returns the version that the next accepted entry must have. */

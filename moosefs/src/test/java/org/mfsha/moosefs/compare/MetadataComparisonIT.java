@@ -48,6 +48,34 @@ class MetadataComparisonIT {
     }
 
     @Test
+    void comparesAllChunksOfHugeSparseFile() throws Exception {
+        int chunks = 4_200_000;
+        ByteBuffer nodes = ByteBuffer.allocate(53 + chunks * Long.BYTES);
+        nodes.putInt(2).putInt(1).put((byte) 1).putInt(2).put(new byte[35]).putInt(chunks);
+        MetadataFile leader = file("sparse", Map.of("NODE 1.4", nodes.array()));
+        nodes.put(nodes.capacity() - 2, (byte) 1);
+        MetadataFile changed = file("last-chunk", Map.of("NODE 1.4", nodes.array()));
+
+        assertThat(MetadataComparison.of(leader, leader).isEqual()).isTrue();
+        assertThat(MetadataComparison.of(leader, changed).divergences())
+                .singleElement()
+                .satisfies(divergence -> assertThat(divergence.format()).contains("inode 2"));
+    }
+
+    @Test
+    void findsOneDifferenceAmongMoreRecordsWithOneKeyThanFitIntoMemory() throws Exception {
+        int count = 50_000;
+        ByteBuffer free = ByteBuffer.allocate(4 + count * 8).putInt(count);
+        IntStream.range(0, count).forEach(time -> free.putInt(7).putInt(time));
+        MetadataFile leader = file("one-key", Map.of("FREE 1.0", free.array()));
+        MetadataFile changed = file("one-time", Map.of("FREE 1.0", free.putInt(8, count).array()));
+
+        assertThat(MetadataComparison.of(leader, changed).divergences())
+                .singleElement()
+                .matches(divergence -> divergence.records() == 1 && !divergence.truncated());
+    }
+
+    @Test
     void fileEqualsItselfAndNoSectionIsSkipped() throws Exception {
         ComparisonResult comparison = MetadataComparison.of(saved, saved);
 

@@ -28,6 +28,21 @@ class TakeoverEntriesTest {
     Path directory;
 
     @Test
+    void treatsEveryFileAsBeingWrittenUntilLocksBeyondLimitHaveExpired() throws Exception {
+        TakeoverEntries planner = plannerAfter(Map.of(), "990|ACQUIRE(1,5)", "990|WRITE(5,0,1,1):1");
+        for (int i = 0; i < ChunkLockTracker.MAX_LOCKS; i++) {
+            planner.accept(new ChangelogEntry(planner.nextVersion(), "995|TRUNC(6," + i + "):" + (2 + i)));
+        }
+
+        assertThat(planner.exceededLimits()).containsExactly("locked chunks");
+        assertThat(planner.plan(planner.nextVersion(), NOW, false, true).inherited().writes())
+                .extracting(OpenWrite::isLocated, OpenWrite::lockTimeout)
+                .containsExactly(tuple(false, Duration.ofSeconds(110)));
+        planner.accept(new ChangelogEntry(planner.nextVersion(), "1111|ACCESS(1)"));
+        assertThat(planner.exceededLimits()).isEmpty();
+    }
+
+    @Test
     void renewsEveryExistingSessionIncludingDisconnectedOnes() throws Exception {
         TakeoverEntries planner = plannerAfter(
                 sessions(1, 2),

@@ -35,6 +35,7 @@ public final class ChangelogStream implements AutoCloseable {
     private static final long RECONNECT_MILLIS = 50;
     /** Bounds memory use. Writing a batch of this size costs little more than writing a few entries. */
     private static final int MAX_BATCH_ENTRIES = 1_000;
+    private static final int MAX_BATCH_CHARS = 256 * 1024;
 
     /** The minimum interval between progress notifications while entries keep arriving. */
     private static final Duration NOTIFY_INTERVAL = Duration.ofMillis(25);
@@ -415,9 +416,12 @@ public final class ChangelogStream implements AutoCloseable {
         Optional<MetaloggerEvent> event = first;
         List<ChangelogEntry> entries = new ArrayList<>();
         try {
-            for (; event.isPresent() && entries.size() < MAX_BATCH_ENTRIES; event = connection.next(Duration.ZERO)) {
+            for (int chars = 0;
+                    event.isPresent() && entries.size() < MAX_BATCH_ENTRIES && chars < MAX_BATCH_CHARS;
+                    event = connection.next(Duration.ZERO)) {
                 if (event.get() instanceof MetaloggerEvent.NewEntry change) {
                     entries.add(change.entry());
+                    chars += change.entry().text().length();
                 } else if (event.get() instanceof MetaloggerEvent.Barrier(long id)) {
                     append(entries);
                     entries.clear();

@@ -230,6 +230,12 @@ public final class Standby implements ChangelogSink, AutoCloseable {
      */
     public Optional<String> problem() {
         List<String> unsupported = takeoverEntries.unrecognized();
+        List<String> exceeded = takeoverEntries.exceededLimits();
+        if (unsupported.isEmpty() && !exceeded.isEmpty()) {
+            return Optional.of("this standby cannot track all " + String.join(" and ", exceeded)
+                    + " because there are too many: the replica is complete, but after a takeover clients may lose"
+                    + " their open files or wait up to two minutes to write; reduce their number");
+        }
         if (unsupported.isEmpty() && !filter.isComplete()) {
             return Optional.of(
                     "this standby has stopped tracking file locks, probably because there were too many, so a"

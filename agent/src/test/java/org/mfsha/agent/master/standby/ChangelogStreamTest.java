@@ -3,6 +3,7 @@ package org.mfsha.agent.master.standby;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -13,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -28,6 +30,30 @@ import org.mfsha.moosefs.wire.Packet;
 
 @Timeout(20)
 final class ChangelogStreamTest {
+    @Test
+    void limitsBatchByLengthOfEntries() throws Exception {
+        var sink = new RecordingSink(0);
+        var packets = new ByteArrayOutputStream();
+        for (int version = 1; version <= 100; version++) {
+            packets.writeBytes(entryPacket(version, "SETXATTR(" + "x".repeat(100_000) + ")"));
+        }
+        try (var master = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                var _ = ChangelogStream.start(
+                        new InetSocketAddress(master.getInetAddress(), master.getLocalPort()),
+                        MetaloggerClient::connect,
+                        sink,
+                        _ -> List::of,
+                        new QuietListener(),
+                        Duration.ZERO);
+                Socket connection = master.accept()) {
+            packets.writeTo(connection.getOutputStream());
+            for (int version = 1; version <= 100; version++) {
+                assertThat(sink.versions.poll(10, TimeUnit.SECONDS)).isEqualTo(version);
+            }
+        }
+        assertThat(sink.batchSizes).allMatch(size -> size <= 3);
+    }
+
     @Test
     void closeDoesNotWaitForPendingFetchAndDiscardsLateReply() throws Exception {
         var requested = new CountDownLatch(1);
@@ -91,7 +117,11 @@ final class ChangelogStreamTest {
 
     /** Encodes a MATOAN_METACHANGES_LOG packet (MFSCommunication.h): marker, version, text, NUL. */
     private static byte[] entryPacket(long version) {
-        byte[] text = "1790000000|ACCESS(1)\0".getBytes(StandardCharsets.US_ASCII);
+        return entryPacket(version, "ACCESS(1)");
+    }
+
+    private static byte[] entryPacket(long version, String operation) {
+        byte[] text = ("1790000000|" + operation + "\0").getBytes(StandardCharsets.US_ASCII);
         return ByteBuffer.allocate(17 + text.length)
                 .putInt(Packet.METACHANGES_LOG)
                 .putInt(9 + text.length)
@@ -114,6 +144,7 @@ final class ChangelogStreamTest {
         private final BlockingQueue<Long> versions = new LinkedBlockingQueue<>();
         private final long firstAppendMillis;
         private long next = 1;
+        private final List<Integer> batchSizes = new CopyOnWriteArrayList<>();
 
         RecordingSink(long firstAppendMillis) {
             this.firstAppendMillis = firstAppendMillis;
@@ -132,6 +163,7 @@ final class ChangelogStreamTest {
         @Override
         public void appendNext(List<ChangelogEntry> entries) {
             next += entries.size();
+            batchSizes.add(entries.size());
             entries.forEach(entry -> versions.add(entry.version()));
             if (next == 2) {
                 assertThatNoException().isThrownBy(() -> Thread.sleep(firstAppendMillis));
