@@ -385,8 +385,7 @@ public final class Lab implements AutoCloseable {
         Await.until(
                 host + " to become a hot standby",
                 timeout,
-                () -> leader().flatMap(status -> status.node(host))
-                        .filter(AgentStatus.Node::hot)
+                () -> leader().flatMap(status -> status.node(host).filter(status::isReady))
                         .isPresent());
     }
 

@@ -131,10 +131,13 @@ final class ConfigChecks {
             settings.report(
                     Key.FAILBACK_SECONDS, message, "remove it, and configure preemption in the failover manager");
         }
-        if (settings.text(Key.SYNCHRONOUS).filter(mode -> !mode.equals("off")).isPresent()) {
-            String message =
-                    "SYNCHRONOUS requires a quorum to record which standbys are in sync, and ELECTION = external does not use a quorum";
-            settings.report(Key.SYNCHRONOUS, message, "set SYNCHRONOUS = off or ELECTION = internal");
+        String mode = settings.text(Key.SYNCHRONOUS).orElseThrow();
+        String cause = "SYNCHRONOUS = " + mode + " requires a quorum, and ELECTION = external does not use one";
+        String remedy = "set SYNCHRONOUS = off or ELECTION = internal";
+        if (mode.equals("strict")) {
+            settings.report(Key.SYNCHRONOUS, cause, remedy);
+        } else if (mode.equals("on")) {
+            warn(Key.SYNCHRONOUS, cause + ", so a host loss can lose the most recent changes", remedy);
         }
     }
 

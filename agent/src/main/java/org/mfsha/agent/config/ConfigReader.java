@@ -411,7 +411,11 @@ public final class ConfigReader {
         String text = settings.text(Key.SYNCHRONOUS).orElseThrow();
         return switch (text) {
             case "off" -> SynchronousStandbys.Mode.OFF;
-            case "on" -> SynchronousStandbys.Mode.ON;
+            // It needs a quorum. ConfigChecks warns that it is not in effect.
+            case "on" ->
+                settings.text(Key.ELECTION).equals(Optional.of("external"))
+                        ? SynchronousStandbys.Mode.OFF
+                        : SynchronousStandbys.Mode.ON;
             case "strict" -> SynchronousStandbys.Mode.STRICT;
             default -> {
                 settings.report(

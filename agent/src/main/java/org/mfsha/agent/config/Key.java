@@ -46,7 +46,7 @@ enum Key {
     // A chunk lock lasts 120 s and a write takes up to 81 s, so a clock that is 30 s ahead cannot expire a lock that is
     // in use.
     MAX_CLOCK_OFFSET_SECONDS("30", 1, 1_000_000_000, true),
-    SYNCHRONOUS("off", 0, 0, true),
+    SYNCHRONOUS("on", 0, 0, true),
     DOWNLOAD_BYTES_PER_SECOND("0", 0, 0, true),
     ARCHIVE_KEEP_DAYS("30", 1, 36_500, true),
     ARCHIVE_MAX_SIZE("20GiB", 64L << 20, Long.MAX_VALUE, true),

@@ -65,7 +65,7 @@ final class ConfigReaderTest {
                         24,
                         60,
                         30,
-                        SynchronousStandbys.Mode.OFF,
+                        SynchronousStandbys.Mode.ON,
                         0,
                         0,
                         List.of()));
@@ -284,6 +284,16 @@ final class ConfigReaderTest {
         assertThat(config.cluster().settleMillis()).isEqualTo(300);
         assertThat(read(VALID_CONFIG + "ELECTION = internal\n").cluster().isExternal())
                 .isFalse();
+    }
+
+    @Test
+    void externalElectionFallsBackToAsynchronousReplicationWithWarning() throws Exception {
+        String external = VALID_CONFIG.replaceFirst("WITNESSES = .*\\n", "") + "ELECTION = external\n";
+
+        assertThat(read(external).master().synchronous()).isEqualTo(SynchronousStandbys.Mode.OFF);
+        assertThat(read(external).warnings()).asString().contains("SYNCHRONOUS = on requires a quorum");
+        assertThat(read(external + "SYNCHRONOUS = off\n").warnings()).asString().doesNotContain("SYNCHRONOUS");
+        assertThat(problems(external + "SYNCHRONOUS = strict\n")).asString().contains("strict requires a quorum");
     }
 
     @Test

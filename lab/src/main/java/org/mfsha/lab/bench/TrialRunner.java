@@ -144,9 +144,9 @@ public final class TrialRunner extends Experiment {
     private Map<String, List<Map<String, Object>>> measureSynchronous(long files)
             throws IOException, InterruptedException, TimeoutException {
         try (LabCleanup asyncCluster =
-                        guard(Lab.up(nextCluster().withFiles(files)), "overhead-" + OverheadTrial.ASYNCHRONOUS);
+                        guard(Lab.up(nextCluster().withFiles(files), lab -> disableSynchronousReplication(lab)), "overhead-" + OverheadTrial.ASYNCHRONOUS);
                 LabCleanup syncCluster = guard(
-                        Lab.up(nextCluster().withFiles(files), lab -> enableSynchronousReplication(lab)),
+                        Lab.up(nextCluster().withFiles(files)),
                         "overhead-" + OverheadTrial.SYNCHRONOUS)) {
             asyncCluster.lab().awaitHot(asyncCluster.lab().otherCandidate(SystemUnderTest.FIRST_LEADER), START_TIMEOUT);
             syncCluster.lab().awaitSynchronous(START_TIMEOUT);
@@ -163,11 +163,15 @@ public final class TrialRunner extends Experiment {
         LabSpec withMetalogger =
                 nextCluster().withFiles(files).asBare().withHosts(1, 0, 2, 2).withMetaloggers(1);
         Lab.Preparation setSaveMode = lab -> ScriptedSystem.setSaveMode(lab.host(SystemUnderTest.FIRST_LEADER));
+        Lab.Preparation asynchronous = lab -> {
+            ScriptedSystem.setSaveMode(lab.host(SystemUnderTest.FIRST_LEADER));
+            disableSynchronousReplication(lab);
+        };
         try (LabCleanup standalone = guard(Lab.up(stock, setSaveMode), "overhead-" + OverheadTrial.NO_REPLICA);
                 LabCleanup metalogger =
                         guard(Lab.up(withMetalogger, setSaveMode), "overhead-" + OverheadTrial.METALOGGER);
                 LabCleanup standby =
-                        guard(Lab.up(nextCluster().withFiles(files), setSaveMode), "overhead-" + OverheadTrial.MFSHA)) {
+                        guard(Lab.up(nextCluster().withFiles(files), asynchronous), "overhead-" + OverheadTrial.MFSHA)) {
             standby.lab().awaitHot(standby.lab().otherCandidate(SystemUnderTest.FIRST_LEADER), START_TIMEOUT);
             Map<String, Lab> clusters = new LinkedHashMap<>();
             clusters.put(OverheadTrial.NO_REPLICA, standalone.lab());

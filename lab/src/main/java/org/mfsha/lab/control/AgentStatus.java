@@ -13,6 +13,7 @@ import java.util.Optional;
  * @param virtualIpHolder the node that holds the virtual IP, as known to this agent
  * @param pause the keyword for the phase of the current pause; empty if there is no pause
  * @param synchronous the synchronous standbys, which have every changelog entry acknowledged to clients
+ * @param awaitsSynchronous whether synchronous replication is enabled and works, but no standby is in sync yet
  * @param recovery the state of the leader's recovery after its takeover
  */
 public record AgentStatus(
@@ -26,6 +27,7 @@ public record AgentStatus(
         List<String> problems,
         Optional<String> pause,
         List<String> synchronous,
+        boolean awaitsSynchronous,
         Recovery recovery) {
     /** The fields of the agent's {@code RecoveryStatus} that the lab uses; all 0 or false if it reports none. */
     public record Recovery(
@@ -68,6 +70,11 @@ public record AgentStatus(
         return leader.filter(node::equals).isPresent();
     }
 
+    /** Returns whether the node is a hot standby and, if it is a candidate, no synchronous standby is awaited. */
+    public boolean isReady(Node standby) {
+        return standby.hot() && !(awaitsSynchronous && standby.kind().equals("candidate"));
+    }
+
     /** Returns the state of a node as seen by this agent, or empty if the node is unknown. */
     public Optional<Node> node(String name) {
         return nodes.stream().filter(node -> node.name().equals(name)).findFirst();
@@ -76,6 +83,9 @@ public record AgentStatus(
     static AgentStatus from(Object json) {
         JsonFields fields = JsonFields.of(json);
         JsonFields recovery = fields.object("recovery");
+        List<String> problemIds = fields.objects("problems").stream()
+                .flatMap(problem -> problem.text("id").stream())
+                .toList();
         return new AgentStatus(
                 fields.text("node").orElse(""),
                 fields.text("leader"),
@@ -89,6 +99,7 @@ public record AgentStatus(
                         .toList(),
                 fields.object("pause").text("phase"),
                 fields.object("synchronous").texts("standbys"),
+                problemIds.contains("not-synchronous") && !problemIds.contains("synchronous-failed"),
                 new Recovery(
                         recovery.flag("active"),
                         recovery.number("proxiedClients"),

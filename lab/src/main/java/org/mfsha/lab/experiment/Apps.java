@@ -95,8 +95,8 @@ public final class Apps extends Experiment {
     }
 
     private void configure(Lab lab) throws IOException {
-        if (synchronous == Switch.ON) {
-            enableSynchronousReplication(lab);
+        if (synchronous == Switch.OFF) {
+            disableSynchronousReplication(lab);
         }
     }
 

@@ -46,7 +46,7 @@ public final class Chaos extends Experiment {
     @Option(names = "--without", split = ",", description = "kinds of faults to exclude")
     private Set<FaultKind> without = EnumSet.noneOf(FaultKind.class);
 
-    @Option(names = "--synchronous", description = "enable synchronous replication")
+    @Option(names = "--synchronous", arity = "1", defaultValue = "true", description = "true (default) or false")
     private boolean synchronous;
 
     @Option(names = "--external", description = "keepalived elects the leader; excludes faults that it cannot handle")
@@ -114,8 +114,8 @@ public final class Chaos extends Experiment {
     static void prepare(Lab lab, boolean synchronous, boolean external) throws IOException, InterruptedException {
         DiskFaults.mount(lab);
         lab.restrictExports("chaos");
-        if (synchronous) {
-            enableSynchronousReplication(lab);
+        if (!synchronous) {
+            disableSynchronousReplication(lab);
         }
         if (external) {
             for (Host candidate : lab.hosts(HostKind.CANDIDATE)) {
@@ -137,7 +137,7 @@ public final class Chaos extends Experiment {
                 .filter(kind -> !kinds.contains(kind) && (!external || kind.supportsExternalElection()))
                 .map(FaultKind::name)
                 .collect(Collectors.joining(","));
-        String arguments = (synchronous ? " --synchronous" : "")
+        String arguments = (synchronous ? "" : " --synchronous=false")
                 + (external ? " --external" : "")
                 + (files == 0 ? "" : " --files " + files)
                 + (excluded.isEmpty() ? "" : " --without " + excluded);

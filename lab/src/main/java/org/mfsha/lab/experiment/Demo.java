@@ -163,8 +163,9 @@ public final class Demo extends Experiment {
         Map<String, String> agents = describeAgentUsage(footprintBefore, Footprint.of(lab));
         VerificationOutcome verification = workload.verifyIgnoringHangs(TIMEOUT);
         RecoveryWait.awaitAgent(lab, TIMEOUT);
-        // An operation that the leader acknowledged just before its host failed may not have been replicated.
-        boolean hostLost = step.equals(STEPS.getFirst());
+        // Replication is asynchronous only if the kernel has no packet queues, or if the standby has fallen behind.
+        boolean mayLose = step.equals(STEPS.getFirst())
+                && lab.takeoverSince(topology.epoch()).filter(takeover -> !takeover.hasAllAcked()).isPresent();
         RoundResult result = RoundResult.of(
                         step.name(),
                         step.name(),
@@ -172,7 +173,7 @@ public final class Demo extends Experiment {
                         verification,
                         workload.metadataStats(fault.nanos(), end),
                         workload.dataStats(fault.nanos(), end),
-                        lost -> hostLost
+                        lost -> mayLose
                                 && fault.nanos() - lost.acknowledgedNanos() < OutageBounds.UNREPLICATED_WINDOW_NANOS)
                 .with("moosefs", lab.host(after.node()).moosefs().version().toString())
                 .with("agents", agents);

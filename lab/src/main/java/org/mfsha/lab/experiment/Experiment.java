@@ -105,10 +105,12 @@ public abstract class Experiment implements Callable<Integer> {
         }
     }
 
-    /** Enables synchronous replication on all candidates. Must be called before the cluster is started. */
-    protected static void enableSynchronousReplication(Lab lab) throws IOException {
-        for (Host candidate : lab.hosts(HostKind.CANDIDATE)) {
-            Files.writeString(candidate.etc("mfsha.cfg"), "SYNCHRONOUS = on\n", StandardOpenOption.APPEND);
+    /** Turns synchronous replication off on all nodes. Must be called before the cluster is started. */
+    protected static void disableSynchronousReplication(Lab lab) throws IOException {
+        for (Host host : lab.hosts()) {
+            if (host.hasAgent()) {
+                Files.writeString(host.etc("mfsha.cfg"), "SYNCHRONOUS = off\n", StandardOpenOption.APPEND);
+            }
         }
     }
 

@@ -87,7 +87,9 @@ public final class Losses extends Experiment {
 
     @Option(
             names = "--synchronous",
-            description = "enable synchronous replication; no acknowledged operation may then be lost")
+            arity = "1",
+            defaultValue = "true",
+            description = "true (default), so that no acknowledged operation may be lost, or false")
     private boolean synchronous;
 
     private final Map<String, Object> settings = new LinkedHashMap<>();
@@ -161,8 +163,8 @@ public final class Losses extends Experiment {
     }
 
     private void configure(Lab lab) throws IOException {
-        if (synchronous) {
-            enableSynchronousReplication(lab);
+        if (!synchronous) {
+            disableSynchronousReplication(lab);
         }
     }
 

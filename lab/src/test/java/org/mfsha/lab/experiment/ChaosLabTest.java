@@ -22,7 +22,7 @@ import org.mfsha.lab.failover.Cluster;
 
 /**
  * Runs short chaos experiments of about 35 s each, with a new random seed every time. The output is written to
- * {@code build/chaos-test} and {@code build/chaos-test-synchronous}.
+ * {@code build/chaos-test-*}.
  */
 @Tag("long")
 @RequiresLab
@@ -43,7 +43,12 @@ class ChaosLabTest {
 
     @Test
     void randomFaultsViolateNoInvariant() throws Exception {
-        run(KINDS, false);
+        run("default", KINDS, true);
+    }
+
+    @Test
+    void randomFaultsViolateNoInvariantWithAsynchronousReplication() throws Exception {
+        run("asynchronous", KINDS, false);
     }
 
     /**
@@ -51,14 +56,14 @@ class ChaosLabTest {
      */
     @Test
     void fullDisksViolateNoInvariantWithSynchronousReplication() throws Exception {
-        run(EnumSet.of(FaultKind.DISK_FULL, FaultKind.STANDBY_DISK_FULL), true);
+        run("full-disks", EnumSet.of(FaultKind.DISK_FULL, FaultKind.STANDBY_DISK_FULL), true);
     }
 
-    private static void run(Set<FaultKind> kinds, boolean synchronous) throws Exception {
+    private static void run(String name, Set<FaultKind> kinds, boolean synchronous) throws Exception {
         long seed = ThreadLocalRandom.current().nextLong(1_000_000_000);
         Path output = Path.of(System.getProperty("mfsha.root", ""))
                 .resolve("build")
-                .resolve(synchronous ? "chaos-test-synchronous" : "chaos-test");
+                .resolve("chaos-test-" + name);
         List<FaultKind> supportedKinds = DiskFaults.supportedKinds(kinds);
         System.out.println(Chaos.reproductionCommand(seed, 1, supportedKinds, synchronous, false, 0));
         List<RoundResult> results = new ArrayList<>();

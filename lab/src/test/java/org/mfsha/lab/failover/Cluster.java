@@ -102,7 +102,7 @@ public final class Cluster implements AutoCloseable {
                 () -> lab.leader()
                         .filter(status -> status.nodes().stream()
                                 .allMatch(node -> node.reachable()
-                                        && (node.hot()
+                                        && (status.isReady(node)
                                                 || node.kind().equals("witness")
                                                 || status.node().equals(node.name()))))
                         .isPresent());
@@ -238,6 +238,15 @@ public final class Cluster implements AutoCloseable {
     public void setOnCandidates(String key, String value) throws IOException {
         for (String candidate : candidates()) {
             set(candidate, key, value);
+        }
+    }
+
+    /** Turns synchronous replication off in the configuration file of every node; see {@link #set}. */
+    public void setAsynchronous() throws IOException {
+        for (Host host : lab.hosts()) {
+            if (host.hasAgent()) {
+                set(host.name(), "SYNCHRONOUS", "off");
+            }
         }
     }
 

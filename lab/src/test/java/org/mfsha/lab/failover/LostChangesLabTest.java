@@ -61,7 +61,7 @@ class LostChangesLabTest {
 
     @BeforeEach
     void startCluster() throws Exception {
-        cluster = Cluster.start(Cluster.spec());
+        cluster = Cluster.start(Cluster.spec(), Cluster::setAsynchronous);
         workload = new Workload(cluster.lab().mount("client1"), cluster.lab().mount("client2"), "lost", 1, THINK_TIME);
         workload.awaitProgress(System.nanoTime(), 100, Cluster.TIMEOUT);
     }

@@ -53,7 +53,6 @@ class MembershipLabTest {
         for (String host : List.of("m1", "m2", WITNESS)) {
             cluster.set(host, "CANDIDATES", twoCandidates);
         }
-        cluster.setOnCandidates("SYNCHRONOUS", "on");
         lab.startAll();
     }
 

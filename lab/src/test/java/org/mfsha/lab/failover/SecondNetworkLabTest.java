@@ -30,7 +30,6 @@ class SecondNetworkLabTest extends SharedClusterTests {
     protected Cluster startCluster() throws Exception {
         return Cluster.start(Cluster.spec(), prepared -> {
             PrivateNodeNetwork.add(prepared, SecondNetworkLabTest::bothAddresses);
-            prepared.setOnCandidates("SYNCHRONOUS", "on");
         });
     }
 

@@ -47,7 +47,6 @@ class SecondSiteLabTest {
                 cluster.set(host.name(), "CANDIDATES", member("m1") + ", " + member("m2"));
             }
         }
-        cluster.setOnCandidates("SYNCHRONOUS", "on");
         cluster.set(REMOTE, "REMOTE_STANDBYS", member(REMOTE));
         cluster.set(REMOTE, "VIRTUAL_IP", REMOTE_VIRTUAL_IP + "/24");
     }

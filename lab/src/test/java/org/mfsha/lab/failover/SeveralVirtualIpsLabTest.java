@@ -30,7 +30,6 @@ class SeveralVirtualIpsLabTest extends SharedClusterTests {
                             .filter(host -> host.kind() != HostKind.WITNESS)
                             .toList());
             prepared.setOnCandidates("VIRTUAL_IP", Cluster.VIRTUAL_IP + "/24, " + SECOND_VIRTUAL_IP + "/24");
-            prepared.setOnCandidates("SYNCHRONOUS", "on");
             for (Host candidate : prepared.lab().hosts(HostKind.CANDIDATE)) {
                 Files.writeString(
                         candidate.etc("mfsmaster.cfg"),

@@ -192,14 +192,14 @@ class AnsibleLabTest {
         assertThat(playbook.runAndFail("-e", repack("1", ""))).contains("LEASE_MILLIS has changed");
         onEveryHost("sed -i '/^LEASE_MILLIS/d' " + CONFIG);
 
-        playbook.write("group_vars/all.yml", "mfsha_settings: {VERIFY_HOURS: null, SYNCHRONOUS: on}");
-        assertThat(checkMode()).contains("-VERIFY_HOURS = 12", "+SYNCHRONOUS = on");
+        playbook.write("group_vars/all.yml", "mfsha_settings: {VERIFY_HOURS: null, SYNCHRONOUS: off}");
+        assertThat(checkMode()).contains("-VERIFY_HOURS = 12", "+SYNCHRONOUS = off");
         playbook.run();
         assertThat(agents()).as("a reload is sufficient").isEqualTo(agents);
         Await.until(
-                "a synchronous standby",
+                "asynchronous replication",
                 Hosts.TIMEOUT,
-                () -> !status().synchronous().isEmpty());
+                () -> status().synchronous().isEmpty());
 
         // An interrupted run has written the file on w1, but has not restarted the agent.
         shell("w1", "echo 'HTTP_PORT = 9500' >>" + CONFIG);
@@ -210,7 +210,7 @@ class AnsibleLabTest {
         for (String name : Hosts.NAMES) {
             shell(name, "curl --silent --fail http://localhost:9500/readyz");
             assertThat(Files.readAllLines(hosts.machine(name).file(CONFIG)))
-                    .contains("SYNCHRONOUS = on")
+                    .contains("SYNCHRONOUS = off")
                     .noneMatch(line -> line.startsWith("VERIFY_HOURS"));
         }
     }

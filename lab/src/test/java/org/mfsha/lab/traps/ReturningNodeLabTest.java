@@ -22,7 +22,7 @@ class ReturningNodeLabTest extends SharedClusterTests {
 
     @Override
     protected Cluster startCluster() throws Exception {
-        return Cluster.start(Cluster.spec().withHosts(3, 2, 0, 1));
+        return Cluster.start(Cluster.spec().withHosts(3, 2, 0, 1), Cluster::setAsynchronous);
     }
 
     @BeforeEach

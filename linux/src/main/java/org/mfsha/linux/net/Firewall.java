@@ -131,6 +131,19 @@ public final class Firewall implements AutoCloseable {
         Nft.check(PROBE_CHAIN + "add rule inet mfsha-probe incoming tcp dport 1 reject with tcp reset\n");
     }
 
+    /** Fails if the kernel does not support packet queues. Briefly creates a table that no packet passes. */
+    public static void checkQueue() throws IOException {
+        try (PacketQueue queue = PacketQueue.open()) {
+            String table = "mfsha-probe-" + queue.number(); // Unique while the queue is open.
+            Nft.apply("add table " + FAMILY + table + "\nadd chain " + FAMILY + table + " " + QUEUE_CHAIN + "\n");
+            try {
+                Nft.queue(table, QUEUE_CHAIN, queue.number());
+            } finally {
+                Nft.apply(deleteTableScript(FAMILY + table));
+            }
+        }
+    }
+
     /** Fails if the nft program or the kernel rejects any rule that a candidate requires. */
     public static void checkRules() throws IOException {
         var dummy = new Firewall(List.of(Inet4Address.ofLiteral("0.0.0.0")), new Ports(1, 2, 3));

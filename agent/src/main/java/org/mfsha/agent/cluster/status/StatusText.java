@@ -35,7 +35,11 @@ public final class StatusText {
         List<String> lines = new ArrayList<>();
         lines.add(leaderLine(status));
         lines.add(virtualIpLine(status));
-        status.synchronous().ifPresent(sync -> lines.add(synchronousLine(sync)));
+        if (status.leader().isPresent()) {
+            lines.add(status.synchronous()
+                    .map(this::synchronousLine)
+                    .orElse("In sync:    none; replication is asynchronous"));
+        }
         status.pause().ifPresent(pause -> lines.add("Paused:     " + style.warning(pause.format())));
         status.recovery().ifPresent(recovery -> lines.addAll(recoveryLines(recovery)));
         lines.add("");

@@ -93,6 +93,7 @@ final class StatusTest {
         assertThat(StatusText.render(status(Optional.of("m1")))).isEqualTo("""
                 Leader:     m1, epoch 4, lease expires in 412 ms
                 Virtual IP: 10.77.0.100/24 on m1
+                In sync:    none; replication is asynchronous
 
                 Node       Kind       Role        Ready  Position   Lag           Last seen  Clock offset
                 m1 (here)  candidate  leader      yes    4:1234567  0 entries     -          -
@@ -174,6 +175,7 @@ final class StatusTest {
         assertThat(StatusText.render(paused(PauseView.Phase.PAUSED))).startsWith("""
                 Leader:     m1, epoch 4
                 Virtual IP: 10.77.0.100/24 on m1
+                In sync:    none; replication is asynchronous
                 Paused:     until 2026-01-01T01:00:00Z (59 min left); failover is disabled, and m1 remains the leader even without a quorum [root@m2: a new switch]
                 """);
         assertThat(StatusText.render(paused(PauseView.Phase.VOTER_PAUSED)))
