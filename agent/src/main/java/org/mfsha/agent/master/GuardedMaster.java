@@ -10,7 +10,6 @@ import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
@@ -67,7 +66,7 @@ public final class GuardedMaster implements AutoCloseable {
     private final VirtualIpRemover virtualIpRemover;
     private final Duration suspendTimeout;
     private volatile Runnable suspendListener = () -> {};
-    private volatile List<ProcessHandle> guardedProcesses = List.of();
+    private volatile Optional<ProcessHandle> masterProcess = Optional.empty();
     private final Queue<CompletableFuture<Void>> pendingSuspends = new ConcurrentLinkedQueue<>();
     private volatile boolean addressMissing;
     private final MasterOutput output = new MasterOutput();
@@ -281,7 +280,7 @@ public final class GuardedMaster implements AutoCloseable {
      * lease, and the kernel kills its mfsmaster only when the guard has left the blocking call.
      */
     private void killWithGuard() {
-        guardedProcesses.forEach(ProcessHandle::destroyForcibly);
+        masterProcess.ifPresent(ProcessHandle::destroyForcibly);
         guard.toHandle().destroyForcibly();
     }
 
@@ -320,12 +319,8 @@ public final class GuardedMaster implements AutoCloseable {
                 LOG.log(Level.DEBUG, "guard: {0}", line);
                 String[] fields = line.split(" ", 2);
                 switch (fields[0]) {
-                    case "started" -> {
-                        guardedProcesses = guard.descendants().toList();
-                        pid.complete(Long.parseLong(fields[1]));
-                    }
+                    case "started" -> onStarted(Long.parseLong(fields[1]));
                     case "serving" -> {
-                        guardedProcesses = guard.descendants().toList();
                         addressMissing = false;
                         virtualIpAdded.complete(null);
                     }
@@ -362,16 +357,23 @@ public final class GuardedMaster implements AutoCloseable {
     }
 
     /**
+     * Looks up only mfsmaster itself; the kernel kills its subprocesses with the guard. {@link Process#descendants}
+     * would read the status of every process of the host, and delay the guard's next events on a busy one.
+     */
+    private void onStarted(long masterPid) {
+        masterProcess = ProcessHandle.of(masterPid)
+                .filter(process -> process.parent().equals(Optional.of(guard.toHandle())));
+        pid.complete(masterPid);
+    }
+
+    /**
      * Waits for mfsmaster to exit and removes the virtual IP after the guard was killed. The guard's exit is observed
      * before mfsmaster's, because a killed process takes time to exit.
      */
     private void cleanUpAfterGuard() {
-        long deadline = System.nanoTime() + EXIT_TIMEOUT.toNanos();
         try {
-            for (ProcessHandle process : guardedProcesses) {
-                if (!ProcessExit.await(process.pid(), Duration.ofNanos(deadline - System.nanoTime()))) {
-                    LOG.log(Level.ERROR, "process {0} is still running although its guard has exited", process);
-                }
+            if (masterProcess.isPresent() && !ProcessExit.await(masterProcess.get().pid(), EXIT_TIMEOUT)) {
+                LOG.log(Level.ERROR, "process {0} is still running although its guard has exited", masterProcess.get());
             }
         } catch (IOException e) {
             LOG.log(

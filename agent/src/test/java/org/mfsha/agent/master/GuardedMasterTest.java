@@ -29,7 +29,7 @@ class GuardedMasterTest {
         Path exitMarker = directory.resolve("gone");
         // Only the guard keeps stdout open. Its child outlives it for a moment.
         GuardedMaster master = start("(while kill -0 $$; do sleep 0.05; done; sleep 0.3; touch '" + exitMarker
-                + "') >/dev/null 2>&1 & echo started 2; read command; kill -9 $$");
+                + "') >/dev/null 2>&1 & echo started $!; read command; kill -9 $$");
         master.awaitPid(Duration.ofSeconds(30));
 
         master.reload(); // Any command lets the script continue.
