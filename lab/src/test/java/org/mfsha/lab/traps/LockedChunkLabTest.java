@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -41,7 +42,16 @@ class LockedChunkLabTest extends TwoMountsTests {
     @Override
     protected Cluster startCluster() throws Exception {
         // Wait long enough for the chunkservers to reconnect, even on a busy machine. A truncation fails until they do.
-        return Cluster.start(Cluster.spec(), prepared -> prepared.setOnCandidates("CHUNKSERVER_WAIT_MILLIS", "60000"));
+        return Cluster.start(Cluster.spec().withFiles(20_000), prepared -> {
+            prepared.setOnCandidates("CHUNKSERVER_WAIT_MILLIS", "60000");
+            // The chunk loop repairs a wrong version. As in a large file system, it must not reach the chunk at once.
+            for (String candidate : prepared.candidates()) {
+                Files.write(
+                        prepared.lab().host(candidate).etc("mfsmaster.cfg"),
+                        List.of("CHUNKS_LOOP_MIN_TIME = 7200"),
+                        StandardOpenOption.APPEND);
+            }
+        });
     }
 
     @AfterEach
@@ -117,6 +127,37 @@ class LockedChunkLabTest extends TwoMountsTests {
             assertCompletesPromptlyAfterLostReply(
                     "TRUNC", TRUNCATE_REPLY, "long", () -> file.truncate("after".length()));
         }
+    }
+
+    /** The logged version of the chunk is then higher than that of its copies. */
+    @Test
+    void truncateCompletesPromptlyWhenCommandsToChunkserversAreLostWithLeader() throws Exception {
+        Files.writeString(first.resolve("unsent"), "after all");
+        try (FileChannel file = FileChannel.open(first.resolve("unsent"), StandardOpenOption.WRITE)) {
+            dropCommandsToChunkservers();
+            assertCompletesPromptlyAfterLostReply(
+                    "TRUNC", TRUNCATE_REPLY, "unsent", () -> file.truncate("after".length()));
+        }
+    }
+
+    @Test
+    void writeCompletesPromptlyWhenVersionIncreaseIsLostWithLeader() throws Exception {
+        // The first write after a registration increases the version (chunks.c, needverincrease).
+        Files.writeString(first.resolve("registered"), "first");
+        cluster.lab().switchover(Optional.of(standby));
+        cluster.awaitLeaderAbove(epoch);
+        resetSharedCluster();
+        Await.until("the end of the recovery", Cluster.TIMEOUT, () -> !cluster.recovery().active());
+        try (FileChannel file = FileChannel.open(first.resolve("registered"), StandardOpenOption.WRITE)) {
+            dropCommandsToChunkservers();
+            assertCompletesPromptlyAfterLostReply("WRITE", WRITE_CHUNK_REPLY, "registered", () -> write(file));
+        }
+    }
+
+    private void dropCommandsToChunkservers() throws Exception {
+        String rules = "add table ip fault; add chain ip fault cut { type filter hook output priority -500; };"
+                + " add rule ip fault cut tcp sport 9420 drop";
+        assertThat(cluster.on(leader, "nft", rules)).returns(0, result -> result.exit());
     }
 
     private static FileChannel write(FileChannel file) throws IOException {

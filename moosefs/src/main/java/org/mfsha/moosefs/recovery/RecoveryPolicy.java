@@ -32,6 +32,7 @@ public final class RecoveryPolicy {
     private final InheritedLocks inheritedLocks;
     private final MissedInvalidations missedInvalidations;
     private final RequestScheduler scheduler;
+    private final VersionRepair versionRepair;
     private final ChunkLocks locks = new ChunkLocks();
     private final BufferedWrites bufferedWrites = new BufferedWrites();
     private final Set<Client> clients = new LinkedHashSet<>();
@@ -50,6 +51,7 @@ public final class RecoveryPolicy {
     public RecoveryPolicy(InheritedState inherited, boolean changelogComplete, Duration outage, long now) {
         this.inherited = inherited;
         this.startedAt = now;
+        this.versionRepair = new VersionRepair(inherited);
         this.missedInvalidations = new MissedInvalidations(inherited);
         this.sessions = new Sessions(outage, now);
         this.inheritedLocks = new InheritedLocks(inherited, changelogComplete, now);
@@ -188,7 +190,7 @@ public final class RecoveryPolicy {
 
     /** Returns whether the master would now reply correctly to every request without the proxy. */
     public boolean isRecovered(long now) {
-        return scheduler.registration().settled() && !awaitsClients(now);
+        return scheduler.registration().settled() && versionRepair.isEmpty() && !awaitsClients(now);
     }
 
     /**
@@ -214,7 +216,8 @@ public final class RecoveryPolicy {
         Stream<String> absent = inherited.sessions().stream()
                 .filter(session -> sessions.isPending(session, now))
                 .map(session -> "session " + session + " to reconnect and resend its requests");
-        return Stream.concat(absent, Stream.concat(inheritedLocks.describe(), bufferedWrites.describe()))
+        return Stream.of(absent, inheritedLocks.describe(), bufferedWrites.describe(), versionRepair.describe())
+                .flatMap(events -> events)
                 .toList();
     }
 
@@ -306,6 +309,11 @@ public final class RecoveryPolicy {
         }
         if (request.verifiedInode.isPresent()) {
             finishCreate(request, reply);
+        } else if (versionRepair.isQuerying(request)) {
+            versionRepair.onReply(request, reply);
+            if (!request.inFlight) {
+                scheduler.retryLater(request, now);
+            }
         } else if (request.type == Request.OPAQUE || reply.type() != request.type + 1) {
             forget(request, now);
             request.client.endpoint.toClient(reply);
@@ -328,11 +336,15 @@ public final class RecoveryPolicy {
         locks.answered(request, slot);
         inheritedLocks.answered(request, slot, granted != 0, now);
         boolean othersWait = scheduler.isContended(slot);
-        if (Messages.isPremature(reply) && !request.finalAttempt) {
+        boolean premature = Messages.isPremature(reply);
+        boolean querying =
+                premature && versionRepair.starts(request, scheduler.registration().chunkserverAbsent(), now);
+        if (premature && !request.finalAttempt) {
             // MooseFS 4 has now asked the chunkservers to register this chunk first (MATOCS_REGISTER_FIRST).
             request.deniedSpace |= Messages.status(reply) == Messages.NOSPACE;
             scheduler.retryLater(request, now);
-        } else {
+        } else if (!querying) {
+            versionRepair.remove(request);
             if (granted != 0) {
                 locks.granted(slot, request.session(), granted, now);
                 bufferedWrites.granted(request.session(), slot, now);
@@ -406,6 +418,7 @@ public final class RecoveryPolicy {
     private void forget(Request request, long now) {
         request.client.remove(request);
         scheduler.remove(request);
+        versionRepair.remove(request);
         request.slot.ifPresent(slot -> {
             locks.answered(request, slot);
             inheritedLocks.answered(request, slot, false, now);
