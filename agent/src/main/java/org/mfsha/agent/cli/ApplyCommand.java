@@ -1,31 +1,42 @@
 package org.mfsha.agent.cli;
 
+import java.io.PrintWriter;
 import java.time.Duration;
+import java.util.concurrent.Callable;
 import org.mfsha.agent.cluster.rpc.Api;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 @Command(
         name = "apply",
         description = {
-            "Apply this host's mfsexports.cfg, mfstopology.cfg, mfsipmap.cfg and mfsmaster.cfg to the whole cluster, without"
-                    + " a restart.",
+            "Apply this host's mfsexports.cfg, mfstopology.cfg, mfsipmap.cfg and mfsmaster.cfg, and the cluster-wide keys of its mfsha.cfg, to the whole cluster.",
             "",
-            "Every reachable candidate first validates the files with its own mfsmaster. If any of them reports a warning, nothing is changed. Paths, addresses, ports and process settings in mfsmaster.cfg keep their local values on each host. On the other candidates, the previous files are saved as FILE.old. A candidate that is down fetches the configuration when it comes back, and cannot take over until it has done so.",
+            "Every reachable node first validates the files, and the command shows what changes on each. If any node reports an error or its mfsmaster warns, nothing is changed. Paths, addresses, ports and process settings keep their local values on each host. On the other nodes, the previous files are saved as FILE.old. A node that is down fetches the configuration when it comes back, and cannot take over until it has done so.",
             ""
         })
-final class ApplyCommand extends SimpleCommand<Api.Apply> {
-    @Option(
-            names = "--without-quorum",
-            description = "proceed although the quorum is permanently lost, to prepare for `mfsha force-new-cluster`")
-    private boolean withoutQuorum;
+final class ApplyCommand implements Callable<Integer> {
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-    ApplyCommand() {
-        super(Api.APPLY, Duration.ofSeconds(60));
-    }
+    @Option(names = "--dry-run", description = "only validate the files and show the changes")
+    private boolean dryRun;
+
+    @Mixin
+    private AgentOptions agent;
+
+    @Spec
+    private CommandSpec spec;
 
     @Override
-    Api.Apply request() {
-        return new Api.Apply(withoutQuorum);
+    public Integer call() throws CommandException {
+        PrintWriter out = spec.commandLine().getOut();
+        out.println(agent.request(Api.APPLY, new Api.Apply(true), TIMEOUT));
+        out.flush();
+        out.println(dryRun ? "Nothing was changed" : agent.request(Api.APPLY, new Api.Apply(false), TIMEOUT));
+        out.flush();
+        return ExitStatus.OK;
     }
 }

@@ -21,7 +21,9 @@ public final class HealthTable {
 
     private final Map<String, Received> reports = new TreeMap<>();
     private final AtomicLong knownConfigVersion = new AtomicLong();
+    private final Map<String, Map<String, String>> settings = new TreeMap<>();
     private volatile long installedConfigVersion;
+    private volatile boolean adoptingConfig;
 
     /** Stores a node's report. */
     public synchronized void accept(String node, HealthReport report) {
@@ -39,6 +41,18 @@ public final class HealthTable {
             }
         });
         return current;
+    }
+
+    /** Stores the cluster-wide settings that a peer uses. */
+    synchronized void acceptSettings(String node, Map<String, String> values) {
+        settings.put(node, values);
+    }
+
+    /** Returns the cluster-wide settings of the reachable peers, by node name. */
+    public synchronized Map<String, Map<String, String>> settings() {
+        Map<String, Map<String, String>> reachable = new TreeMap<>(settings);
+        reachable.keySet().retainAll(current().keySet());
+        return reachable;
     }
 
     /** Returns the degradations that the reachable nodes report for the given node. */
@@ -84,6 +98,26 @@ public final class HealthTable {
     public void configInstalled(long version) {
         installedConfigVersion = version;
         configVersionExists(version);
+        setAdoptingConfig(false);
+    }
+
+    /**
+     * Records whether {@code mfsha force-new-cluster} is about to install the local files. Until then, an outdated
+     * configuration does not keep this node from being elected, but it still keeps it from serving.
+     */
+    public synchronized void setAdoptingConfig(boolean adopting) {
+        adoptingConfig = adopting;
+        notifyAll();
+    }
+
+    /** Returns the value of {@link #setAdoptingConfig}. Does not block. */
+    public boolean isAdoptingConfig() {
+        return adoptingConfig;
+    }
+
+    /** Waits up to three seconds until {@link #isAdoptingConfig} is false. */
+    public void awaitAdoptedConfig() throws InterruptedException {
+        await(() -> !adoptingConfig, Duration.ofSeconds(3));
     }
 
     /** Returns the reason why this candidate must not take over; empty if it has the latest configuration. */
@@ -93,6 +127,6 @@ public final class HealthTable {
                 ? Optional.empty()
                 : Optional.of(
                         "the node has not yet fetched MooseFS configuration " + SharedConfig.generation(known)
-                                + " from another candidate; if no such candidate will return, update the node's files and run `mfsha apply` on it, with --without-quorum if necessary");
+                                + " from another candidate; if no such candidate will return, update the node's files and run `mfsha apply` or `mfsha force-new-cluster` on it");
     }
 }

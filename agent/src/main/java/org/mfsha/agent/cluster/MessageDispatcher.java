@@ -117,6 +117,11 @@ public final class MessageDispatcher implements Consumer<Received> {
                         health.accept(from.name(), report);
                     }
                 }
+                case PeerMessage.SettingsReport(var values) -> {
+                    if (filter.contains(from)) {
+                        health.acceptSettings(from.name(), values);
+                    }
+                }
                 case PeerMessage.NewestKey(String fingerprint) -> keyListener.accept(from.name(), fingerprint);
                 case PeerMessage.Connections message -> connections.accept(message);
             }

@@ -24,7 +24,9 @@ import org.mfsha.agent.cluster.transport.DatagramTransport;
 import org.mfsha.agent.cluster.transport.Link;
 import org.mfsha.agent.cluster.transport.Links;
 import org.mfsha.agent.cluster.transport.StreamClient;
+import org.mfsha.agent.cluster.transport.StreamHandler;
 import org.mfsha.agent.cluster.transport.StreamLimits;
+import org.mfsha.agent.cluster.transport.StreamServer;
 import org.mfsha.agent.cluster.transport.TransportHealth;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ClusterConfig;
@@ -175,6 +177,19 @@ public final class Network implements AutoCloseable {
     /** Returns the addresses on which this agent listens: those that its node had at startup. */
     public List<InetSocketAddress> listenAddresses() {
         return listenAddresses;
+    }
+
+    /** Starts to accept requests from other nodes on each address. The caller must close the returned servers. */
+    public List<StreamServer> serve(StreamHandler handler) {
+        return listenAddresses.stream()
+                .map(local -> new StreamServer(
+                        local,
+                        members.cluster().self().name(),
+                        keys,
+                        StreamLimits.DEFAULT,
+                        source -> members.cluster().hasNodeAt(source),
+                        handler))
+                .toList();
     }
 
     /** Pings each link once. Should be called a few times a second if this node has several addresses. */

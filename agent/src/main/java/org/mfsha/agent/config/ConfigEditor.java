@@ -38,11 +38,11 @@ public final class ConfigEditor {
     }
 
     /**
-     * Updates a file atomically and saves its previous content as {@code FILE.old}.
+     * Updates a file atomically and durably, and saves its previous content as {@code FILE.old}. Thread-safe.
      *
      * @param values the new values by key; an empty value unsets the key
      */
-    public static void update(Path file, Map<String, String> values) throws IOException {
+    public static synchronized void update(Path file, Map<String, String> values) throws IOException {
         Path real = file.toRealPath(); // The file may be a symbolic link.
         Path backup = real.resolveSibling(real.getFileName() + ".old");
         Path temporary = real.resolveSibling(real.getFileName() + ".new");
@@ -58,5 +58,8 @@ public final class ConfigEditor {
             out.force(true);
         }
         Files.move(temporary, real, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        try (FileChannel directory = FileChannel.open(real.resolveSibling("."))) {
+            directory.force(true);
+        }
     }
 }

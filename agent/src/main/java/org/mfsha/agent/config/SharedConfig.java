@@ -8,11 +8,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.config.MasterConfigFile;
 
@@ -27,7 +29,7 @@ import org.mfsha.moosefs.config.MasterConfigFile;
  *     passwords
  */
 public record SharedConfig(long version, Map<SettingsFile, String> texts) {
-    private static final int DIGEST_BITS = 24;
+    private static final int TIE_BREAKER_BITS = 24;
 
     /** Copies the map, which must have an entry for every file. */
     public SharedConfig {
@@ -37,17 +39,25 @@ public record SharedConfig(long version, Map<SettingsFile, String> texts) {
         }
     }
 
-    /** Reads this host's files. The version is 0. */
+    /**
+     * Reads this host's files. The version is 0.
+     *
+     * @throws IOException if a file is unreadable, or a setting in mfsmaster.cfg is too long
+     */
     public static SharedConfig read(Path masterCfg) throws IOException {
         Map<SettingsFile, String> texts = new EnumMap<>(SettingsFile.class);
         for (SettingsFile file : SettingsFile.values()) {
             texts.put(file, file.read(masterCfg).orElse(""));
         }
+        MasterConfigFile master = MasterConfigFile.parse(requireNonNull(texts.get(SettingsFile.MASTER)));
+        OptionalInt overlong = master.overlongLine();
+        if (overlong.isPresent()) {
+            throw new IOException(masterCfg + ":" + overlong.getAsInt() + ": the line is longer than "
+                    + MasterConfigFile.MAX_LINE_LENGTH + " characters; shorten it");
+        }
         texts.put(
                 SettingsFile.MASTER,
-                MasterConfigFile.parse(requireNonNull(texts.get(SettingsFile.MASTER)))
-                        .without(SettingsFile::isHostSpecific)
-                        .text());
+                master.without(SettingsFile::isHostSpecific).text());
         return new SharedConfig(0, texts);
     }
 
@@ -56,12 +66,36 @@ public record SharedConfig(long version, Map<SettingsFile, String> texts) {
      * generation 1.
      */
     public static long generation(long version) {
-        return version >>> DIGEST_BITS;
+        return version >>> TIE_BREAKER_BITS;
     }
 
-    /** Returns a copy of this configuration whose version succeeds the given version. */
+    /**
+     * Returns a copy of this configuration whose version succeeds the given version. The tie-breaker is random, because
+     * concurrent changes may differ only in the {@link SharedSettings} that accompany them.
+     */
     public SharedConfig asSuccessorOf(long previous) {
-        return new SharedConfig((generation(previous) + 1) << DIGEST_BITS | digest() >>> (64 - DIGEST_BITS), texts);
+        int tieBreaker = new SecureRandom().nextInt(1 << TIE_BREAKER_BITS);
+        return new SharedConfig((generation(previous) + 1) << TIE_BREAKER_BITS | tieBreaker, texts);
+    }
+
+    /** Describes the lines that were removed and added since the other configuration, without secrets. */
+    public List<String> changesSince(SharedConfig other) {
+        List<String> changes = new ArrayList<>();
+        for (SettingsFile file : differences(other)) {
+            List<String> removed = new ArrayList<>(file.significantLines(other.text(file)));
+            List<String> added = new ArrayList<>();
+            for (String line : file.significantLines(text(file))) {
+                if (!removed.remove(line)) {
+                    added.add(line);
+                }
+            }
+            removed.forEach(line -> changes.add(file.defaultName() + ": - " + SettingsFile.redacted(line)));
+            added.forEach(line -> changes.add(file.defaultName() + ": + " + SettingsFile.redacted(line)));
+            if (removed.isEmpty() && added.isEmpty()) {
+                changes.add(file.defaultName() + ": the order of the lines changes");
+            }
+        }
+        return changes;
     }
 
     /** Returns the content of one file. */

@@ -15,6 +15,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.mfsha.agent.admin.http.WebServer;
 import org.mfsha.agent.admin.readiness.ReadinessMonitor;
+import org.mfsha.agent.admin.readiness.SettingsSync;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.EventQueue;
@@ -123,7 +124,8 @@ public final class Agent implements AutoCloseable {
                 TakeoverHistory.open(dataPath),
                 failed);
 
-        this.readiness = new ReadinessMonitor(cluster, inSyncWriter::writeTime);
+        this.readiness =
+                new ReadinessMonitor(cluster, new SettingsSync(cluster, this::reconfigure), inSyncWriter::writeTime);
         boolean hasReplica = config.cluster().self().kind().hasReplica();
         Optional<Candidate> candidate = hasReplica
                 ? Optional.of(new Candidate(
@@ -169,7 +171,7 @@ public final class Agent implements AutoCloseable {
 
         this.heartbeats = new HeartbeatSender(cluster, node, pauses, recoveries);
         var status = new StatusCollector(cluster, node, pauses, recoveries, this::localProblems);
-        this.operations = new AgentOperations(config, cluster, node, status, this::reconfigure);
+        this.operations = new AgentOperations(config, cluster, node, status, readiness.settings()::reloaded);
         operations.addRouted(pauses, peerFilter, dispatcher.nonMembers());
         this.web = new WebServer(members.config(), new MetricsCollector(status, cluster, node, inSyncWriter)::collect);
         members.setListener(this::membersChanged);
@@ -185,7 +187,7 @@ public final class Agent implements AutoCloseable {
         try {
             var keys = new KeyRing(KeyFile.read(config.local().keyFile()));
             var agent = new Agent(config, keys, lock);
-            agent.run(keys);
+            agent.run();
             return agent;
         } catch (KeyException e) {
             throw new IOException(e.getMessage(), e);
@@ -236,9 +238,9 @@ public final class Agent implements AutoCloseable {
         return new NodeId(config.cluster().self().name());
     }
 
-    private void run(KeyRing keys) throws IOException {
+    private void run() throws IOException {
         Thread.setDefaultUncaughtExceptionHandler(failures);
-        node.start(keys, operations::handleForwarded);
+        node.start(operations::handleForwarded);
         inSyncWriter.start();
         core.start();
         configureFailback(config);
@@ -302,6 +304,7 @@ public final class Agent implements AutoCloseable {
                         node.problems().stream(),
                         cluster.network().problems().stream(),
                         web.problems().stream(),
+                        readiness.settings().problems().stream(),
                         failures.problem().stream(),
                         upgradeDetector.problem().stream(),
                         cluster.members().problems().stream(),

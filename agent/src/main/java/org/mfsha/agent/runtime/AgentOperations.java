@@ -14,7 +14,6 @@ import org.mfsha.agent.admin.operations.FinishKeyRotationOperation;
 import org.mfsha.agent.admin.operations.LostChangesOperation;
 import org.mfsha.agent.admin.operations.MaintenanceOperation;
 import org.mfsha.agent.admin.operations.MemberOperation;
-import org.mfsha.agent.admin.operations.NewClusterOperation;
 import org.mfsha.agent.admin.operations.OperationRouter;
 import org.mfsha.agent.admin.operations.PauseOperation;
 import org.mfsha.agent.admin.operations.ReloadOperation;
@@ -86,9 +85,6 @@ final class AgentOperations {
         table.add(Api.LOST, new LostChangesOperation(self.name(), cluster.history()));
         table.add(Api.FAILOVER_PREVIEW, (_, _) -> failover.preview());
         table.add(Api.FAILOVER, failover);
-        var newCluster = new NewClusterOperation(cluster, node::lastEntryTimeSeconds);
-        table.add(Api.NEW_CLUSTER_PREVIEW, (_, _) -> newCluster.preview());
-        table.add(Api.NEW_CLUSTER, newCluster);
         table.add(Api.RELOAD, reload);
         table.add(
                 Api.FINISH_KEY_ROTATION,

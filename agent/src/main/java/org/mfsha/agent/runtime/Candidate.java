@@ -15,6 +15,7 @@ import org.mfsha.agent.admin.hooks.HookVariable;
 import org.mfsha.agent.admin.operations.AdoptOperation;
 import org.mfsha.agent.admin.operations.FailoverManagerOperations;
 import org.mfsha.agent.admin.operations.Maintenance;
+import org.mfsha.agent.admin.operations.NewClusterOperation;
 import org.mfsha.agent.admin.operations.SkipEntryOperation;
 import org.mfsha.agent.admin.readiness.ClientPathProbe;
 import org.mfsha.agent.admin.readiness.ConfigSync;
@@ -29,7 +30,6 @@ import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
 import org.mfsha.agent.cluster.codec.PeerStatus;
-import org.mfsha.agent.cluster.crypto.KeyRing;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.rpc.OperationTable;
@@ -37,7 +37,6 @@ import org.mfsha.agent.cluster.status.ArchiveStatus;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.transport.RejectedPeer;
 import org.mfsha.agent.cluster.transport.StreamHandler;
-import org.mfsha.agent.cluster.transport.StreamLimits;
 import org.mfsha.agent.cluster.transport.StreamServer;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Host;
@@ -121,7 +120,7 @@ final class Candidate implements LocalNode {
                         .or(virtualIpMonitor::blocker)
                         .or(() -> isolationReason(cluster))
                         .or(readiness::blocker));
-        this.configSync = new ConfigSync(cluster, launcher, replica::reloadMaster);
+        this.configSync = new ConfigSync(cluster, readiness.settings(), launcher, replica::reloadMaster);
         this.verifications = VerificationLog.open(dataPath.resolve("verifications.jsonl"));
         var progress = new Progress();
         var verifier = new Verifier(store, launcher, progress, replica.downloadLimit());
@@ -187,20 +186,13 @@ final class Candidate implements LocalNode {
     }
 
     @Override
-    public void start(KeyRing keys, StreamHandler operations) throws IOException {
+    public void start(StreamHandler operations) throws IOException {
         replica.start();
         verifyService.start();
         archiveService.start();
-        requestServers = cluster.network().listenAddresses().stream()
-                .map(local -> new StreamServer(
-                        local,
-                        config.cluster().self().name(),
-                        keys,
-                        StreamLimits.DEFAULT,
-                        source -> cluster.members().cluster().hasNodeAt(source),
-                        (request, body, response) ->
-                                handlerOf(request, operations).handle(request, body, response)))
-                .toList();
+        requestServers = cluster.network()
+                .serve((request, body, response) ->
+                        handlerOf(request, operations).handle(request, body, response));
     }
 
     /** Returns the handler of the named request from another agent. */
@@ -239,13 +231,16 @@ final class Candidate implements LocalNode {
                 Api.ADOPT,
                 new AdoptOperation(
                         config, cluster, unmanagedMaster, this::notReadyReason, configSync, failoverManager));
-        operations.add(Api.APPLY, (request, _) -> applyConfig(request.withoutQuorum()));
+        operations.add(Api.APPLY, (request, _) -> applyConfig(request.dryRun()));
+        var newCluster = new NewClusterOperation(cluster, configSync, this::lastEntryTimeSeconds);
+        operations.add(Api.NEW_CLUSTER_PREVIEW, (_, _) -> newCluster.preview());
+        operations.add(Api.NEW_CLUSTER, newCluster);
         operations.add(Api.SKIP_ENTRY, new SkipEntryOperation(replica.rejectedEntries()));
     }
 
-    private String applyConfig(boolean withoutQuorum) throws OperationException {
+    private String applyConfig(boolean dryRun) throws OperationException {
         try {
-            return configSync.apply(withoutQuorum);
+            return configSync.apply(dryRun);
         } catch (IOException e) {
             throw new OperationException(Failures.message(e));
         } catch (InterruptedException e) {

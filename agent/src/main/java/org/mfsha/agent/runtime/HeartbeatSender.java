@@ -9,6 +9,8 @@ import org.mfsha.agent.cluster.RecoveryTracker;
 import org.mfsha.agent.cluster.codec.PauseNotice;
 import org.mfsha.agent.cluster.codec.PeerMessage;
 import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.SharedSettings;
 
 /** Sends this node's periodic messages to its peers, and records the takeovers that they report. Not thread-safe. */
 final class HeartbeatSender {
@@ -31,6 +33,10 @@ final class HeartbeatSender {
         try {
             PeerStatus now = node.heartbeat();
             PeerMessage health = node.healthReport();
+            Config config = cluster.members().config();
+            var settings = new PeerMessage.SettingsReport(
+                    SharedSettings.of(config).summary(config.cluster().self().kind()));
+            cluster.network().broadcast(_ -> settings);
             cluster.network().broadcast(_ -> health);
             Optional<PauseNotice> pause = pauses.localNotice();
             cluster.network().broadcastHeartbeat(now);

@@ -13,7 +13,6 @@ import org.mfsha.agent.backup.verify.VerifyService;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
 import org.mfsha.agent.cluster.codec.PeerStatus;
-import org.mfsha.agent.cluster.crypto.KeyRing;
 import org.mfsha.agent.cluster.rpc.OperationTable;
 import org.mfsha.agent.cluster.status.ArchiveStatus;
 import org.mfsha.agent.cluster.status.Problem;
@@ -32,7 +31,7 @@ sealed interface LocalNode extends Closeable permits Candidate, Witness {
      *
      * @param operations handles the operations that other nodes forward
      */
-    default void start(KeyRing keys, StreamHandler operations) throws IOException {}
+    void start(StreamHandler operations) throws IOException;
 
     /** Starts the readiness checks and the other background tasks. Called when the core is running. */
     void startBackgroundTasks();
@@ -107,7 +106,4 @@ sealed interface LocalNode extends Closeable permits Candidate, Witness {
     default Optional<HookService> hooks() {
         return Optional.empty();
     }
-
-    @Override
-    default void close() throws IOException {}
 }

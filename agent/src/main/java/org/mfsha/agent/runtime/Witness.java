@@ -6,22 +6,28 @@ import org.mfsha.agent.admin.operations.AdoptOperation;
 import org.mfsha.agent.admin.operations.FailoverManagerOperations;
 import org.mfsha.agent.admin.readiness.ReadinessMonitor;
 import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Operation;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.rpc.OperationTable;
+import org.mfsha.agent.cluster.transport.StreamHandler;
+import org.mfsha.agent.cluster.transport.StreamServer;
 import org.mfsha.agent.config.Config;
 import org.mfsha.core.NodeKind;
 
-/** A node that only votes. It has no metadata, and accepts no requests from other nodes. */
+/** A node that only votes. It has no metadata, and other nodes can only request that it validate settings. */
 final class Witness implements LocalNode {
     private final ReadinessMonitor readiness;
     private final HeartbeatBuilder heartbeat;
+    private final Network network;
+    private volatile List<StreamServer> requestServers = List.of();
 
     Witness(Config config, Cluster cluster, ReadinessMonitor readiness) {
         this.readiness = readiness;
+        this.network = cluster.network();
         this.heartbeat = new HeartbeatBuilder(
                 cluster.view(),
                 config.cluster().self().name(),
@@ -34,6 +40,11 @@ final class Witness implements LocalNode {
     }
 
     @Override
+    public void start(StreamHandler operations) {
+        requestServers = network.serve(readiness.settings()::handle);
+    }
+
+    @Override
     public void startBackgroundTasks() {
         readiness.start(Optional.empty());
     }
@@ -42,10 +53,12 @@ final class Witness implements LocalNode {
     public void addOperations(OperationTable operations, FailoverManagerOperations failoverManager) {
         operations.add(Api.ADOPT, refusal(AdoptOperation.NO_UNMANAGED_MASTER));
         operations.add(Api.APPLY, refusal("a witness has no MooseFS configuration: run this command on a candidate"));
+        operations.add(Api.NEW_CLUSTER_PREVIEW, refusal("a witness has no metadata: run this command on a candidate"));
+        operations.add(Api.NEW_CLUSTER, refusal("a witness has no metadata"));
         operations.add(Api.SKIP_ENTRY, refusal("a witness has no changelog"));
     }
 
-    private static Operation<Record, String> refusal(String reason) {
+    private static <R> Operation<Record, R> refusal(String reason) {
         return (_, _) -> {
             throw new OperationException(reason);
         };
@@ -59,5 +72,10 @@ final class Witness implements LocalNode {
     @Override
     public HealthReport healthReport() {
         return readiness.report(Optional.empty(), List.of(), "");
+    }
+
+    @Override
+    public void close() {
+        requestServers.forEach(StreamServer::close);
     }
 }

@@ -148,6 +148,7 @@ public final class LeaderController {
         if (leaseOf(request.epoch()).isEmpty()) {
             return Optional.of("the leadership ended before the takeover could start"); // The replica remains usable.
         }
+        cluster.health().awaitAdoptedConfig();
         // The votes may have revealed a newer configuration.
         Optional<String> outdated = cluster.health().outdatedConfigReason();
         if (outdated.isPresent()) {

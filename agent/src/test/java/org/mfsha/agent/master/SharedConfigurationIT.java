@@ -1,6 +1,7 @@
 package org.mfsha.agent.master;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
@@ -65,6 +66,19 @@ final class SharedConfigurationIT {
                 .contains("BACK_LOGS = 7", "m1/exports")
                 .doesNotContain("NICE_LEVEL", "m2/");
         assertThat(store.readOperatorFiles().digest()).isEqualTo(applied.digest());
+    }
+
+    @Test
+    void rejectsOverlongSettingInsteadOfTruncatingIt() throws IOException {
+        String longest = "AUTH_CODE = " + "x".repeat(957);
+        assertThat(host("m2", "", "#".repeat(2000) + "\n" + longest)
+                        .readOperatorFiles()
+                        .text(SettingsFile.MASTER))
+                .contains(longest);
+
+        assertThatThrownBy(host("m2", "", longest + "x")::readOperatorFiles)
+                .hasMessageContaining("mfsmaster.cfg:6: the line is longer than 969 characters")
+                .hasMessageNotContaining("xxx");
     }
 
     /** With these keys, another node could make the agent overwrite any file, or run mfsmaster as root. */

@@ -143,6 +143,14 @@ class SecondSiteLabTest {
         Files.writeString(lab.mount("client1").resolve("before"), "written at the primary site");
         addRemoteStandby();
 
+        cluster.set("m1", "MASTER_HANG_MILLIS", "7001");
+        cluster.set(REMOTE, "LOG_LEVEL", "loud");
+        assertThat(mfsha("m1", 1, "apply")).contains("nothing was changed", REMOTE + ": ");
+        assertThat(lab.host("m2").etc("mfsha.cfg")).content().doesNotContain("= 7001");
+        cluster.set(REMOTE, "LOG_LEVEL", "info");
+        mfsha("m1", 0, "apply");
+        assertThat(lab.host(REMOTE).etc("mfsha.cfg")).content().contains("= 7001", REMOTE_VIRTUAL_IP);
+
         // The worst case: the primary site is only cut off, and keeps serving.
         String oldNodes =
                 String.join(", ", PRIMARY_SITE.stream().map(this::address).toList());
@@ -157,7 +165,6 @@ class SecondSiteLabTest {
                 () -> cluster.mfsha(REMOTE, "force-new-cluster").output().contains("no terminal"));
         assertThat(lab.agent(REMOTE).status().isLeader()).isFalse();
         assertThat(mfsha(REMOTE, 1, "apply")).contains("a quorum requires");
-        mfsha(REMOTE, 0, "apply", "--without-quorum");
 
         assertThat(mfsha(REMOTE, 0, "force-new-cluster", "--yes"))
                 .contains("will be LOST", "m1, m2, w1 will be excluded", "m3 is the leader in epoch 1000000001");

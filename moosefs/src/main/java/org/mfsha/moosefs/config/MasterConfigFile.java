@@ -8,11 +8,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /**
  * The contents of an {@code mfsmaster.cfg} file. Immutable.
@@ -52,6 +54,9 @@ public final class MasterConfigFile {
     private static final Pattern LEADING_KEY = Pattern.compile("[ \\t]*([!-<>-~]+)");
 
     private static final String REPLACED_PREFIX = "# replaced by mfsha: ";
+
+    /** The longest line that every supported mfsmaster reads in one piece, even after {@link #with} has replaced it. */
+    public static final int MAX_LINE_LENGTH = MAX_LINE_BYTES - REPLACED_PREFIX.length();
 
     private final List<String> lines;
 
@@ -114,9 +119,18 @@ public final class MasterConfigFile {
      */
     public MasterConfigFile without(Predicate<String> keys) {
         return new MasterConfigFile(lines.stream()
-                .map(line -> line.substring(0, Math.min(line.length(), MAX_LINE_BYTES - REPLACED_PREFIX.length())))
+                .map(line -> line.substring(0, Math.min(line.length(), MAX_LINE_LENGTH)))
                 .filter(line -> !defines(line, keys))
                 .toList());
+    }
+
+    /** Returns the number, from 1, of the first line that exceeds {@link #MAX_LINE_LENGTH} and is not a comment. */
+    public OptionalInt overlongLine() {
+        return IntStream.range(0, lines.size())
+                .filter(index -> lines.get(index).length() > MAX_LINE_LENGTH
+                        && !lines.get(index).strip().startsWith("#"))
+                .map(index -> index + 1)
+                .findFirst();
     }
 
     /** Returns a copy followed by the lines of another file that define the selected keys. */

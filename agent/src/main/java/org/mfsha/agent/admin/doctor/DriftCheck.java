@@ -18,7 +18,7 @@ public record DriftCheck(String localNode, NodeFiles reference, NodeFiles other)
 
     @Override
     public String subject() {
-        return "settings of " + other.node() + " match " + reference.node();
+        return "MooseFS settings of " + other.node() + " match " + reference.node();
     }
 
     @Override

@@ -49,6 +49,12 @@ public record MasterConfigCheck(
                     ""));
         }
         List<Finding> findings = new ArrayList<>();
+        file.get()
+                .overlongLine()
+                .ifPresent(line -> findings.add(Finding.critical(
+                        cfg + ":" + line + " is longer than " + MasterConfigFile.MAX_LINE_LENGTH + " characters",
+                        "the agent does not accept this file",
+                        "shorten the line")));
         if (!configuredPorts(file.get()).equals(ports.toString())) {
             findings.add(Finding.warning(
                     "the ports in " + cfg + " have changed since the agent on this node was started",

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
+import org.mfsha.agent.admin.readiness.ConfigSync;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
@@ -22,6 +23,7 @@ import org.mfsha.agent.cluster.status.NewClusterPreview;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Event;
@@ -37,17 +39,19 @@ public final class NewClusterOperation implements Operation<Api.NewCluster, Stri
     private static final String ERROR_PREFIX = "a new cluster was not forced: ";
 
     private final Cluster cluster;
+    private final ConfigSync configSync;
     private final Supplier<OptionalLong> lastChangeSeconds;
 
     /** @param lastChangeSeconds supplies the timestamp of this node's last changelog entry, in seconds since 1970 */
-    public NewClusterOperation(Cluster cluster, Supplier<OptionalLong> lastChangeSeconds) {
+    public NewClusterOperation(Cluster cluster, ConfigSync configSync, Supplier<OptionalLong> lastChangeSeconds) {
         this.cluster = cluster;
+        this.configSync = configSync;
         this.lastChangeSeconds = lastChangeSeconds;
     }
 
     /** Returns the consequences of the command, or fails with the reason why it would be refused. */
     public NewClusterPreview preview() throws OperationException {
-        submit(Optional.empty());
+        List<String> configChanges = submitWithLocalFiles(Optional.empty(), Caller.LOCAL);
         Config config = cluster.members().config();
         return new NewClusterPreview(
                 config.cluster().self().name(),
@@ -57,13 +61,14 @@ public final class NewClusterOperation implements Operation<Api.NewCluster, Stri
                         .findFirst(),
                 config.cluster().peers().stream().map(Node::name).toList(),
                 config.virtualIps().stream().map(VirtualIpConfig::cidr).toList(),
-                config.master().synchronous() == SynchronousStandbys.Mode.STRICT);
+                config.master().synchronous() == SynchronousStandbys.Mode.STRICT,
+                configChanges);
     }
 
     @Override
     public String run(Api.NewCluster request, Caller caller) throws OperationException {
         Config old = cluster.members().config();
-        submit(Optional.of(request.confirmed()));
+        submitWithLocalFiles(Optional.of(request.confirmed()), caller);
         try {
             SupersededNames.add(
                     old, old.cluster().peers().stream().map(Node::name).toList());
@@ -80,6 +85,37 @@ public final class NewClusterOperation implements Operation<Api.NewCluster, Stri
         }
         return self + " is the leader in epoch " + core.view().leaderEpoch()
                 + ". Add a candidate and a witness under new names with `mfsha member add`";
+    }
+
+    /** Submits the request, and returns the changes that this host's files make to the configuration. */
+    private synchronized List<String> submitWithLocalFiles(Optional<Position> confirmed, Caller caller)
+            throws OperationException {
+        try {
+            List<String> changes = configSync.previewLocalFiles();
+            cluster.health().setAdoptingConfig(true);
+            cluster.core().notifySelfChanged();
+            submit(confirmed);
+            if (confirmed.isPresent()) {
+                adoptLocalFiles(caller);
+            }
+            return changes;
+        } catch (IOException e) {
+            throw new OperationException(ERROR_PREFIX + Failures.message(e));
+        } catch (InterruptedException e) {
+            throw CoreClient.interrupted();
+        } finally {
+            cluster.health().setAdoptingConfig(false);
+            cluster.core().notifySelfChanged();
+        }
+    }
+
+    private void adoptLocalFiles(Caller caller) throws InterruptedException {
+        try {
+            configSync.adoptLocalFiles();
+        } catch (IOException e) {
+            caller.progress("warning: could not apply this host's configuration files; run `mfsha apply`: "
+                    + Failures.message(e));
+        }
     }
 
     private void submit(Optional<Position> confirmed) throws OperationException {

@@ -1,16 +1,17 @@
 package org.mfsha.agent.admin.readiness;
 
 import static java.util.Objects.requireNonNull;
+import static org.mfsha.agent.admin.readiness.ConfigRequests.FETCH;
+import static org.mfsha.agent.admin.readiness.ConfigRequests.TIMEOUT;
 
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,11 +19,12 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.mfsha.agent.admin.readiness.ConfigRequests.Update;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.HealthTable;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
@@ -36,13 +38,11 @@ import org.mfsha.agent.master.ConfigStore;
 import org.mfsha.agent.master.ExportAccounts;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.workers.Failures;
-import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
-import org.mfsha.core.NodeKind;
 import org.mfsha.linux.BootClock;
 
 /**
- * Distributes the MooseFS configuration to all candidates, and validates it on this host.
+ * Distributes the MooseFS configuration together with the cluster-wide settings of mfsha, and validates it on this host.
  *
  * <p>{@link #apply} succeeds once a quorum has persisted the new version number. Every later election includes a voter
  * from that quorum, whose vote carries the number, and a candidate that lacks that version does not serve. So no later
@@ -52,25 +52,22 @@ public final class ConfigSync {
     private static final Logger LOG = System.getLogger(ConfigSync.class.getName());
     private static final String VALIDATE = "validate-config";
     private static final String INSTALL = "install-config";
-    private static final String FETCH = "fetch-config";
 
     /** The names of the requests that {@link #handle} accepts. */
     public static final Set<String> REQUESTS = Set.of(VALIDATE, INSTALL, FETCH);
-
-    /** Four files of at most 1 MiB each, in Base64. */
-    private static final int MAX_MESSAGE_BYTES = 6 << 20;
 
     private static final String REBUILD_WARNING =
             "\nWARNING: KEEP_EMPTY_FILES_IN_TRASH has changed, so the standbys no longer"
                     + " replay deletions as the leader executes them. Rebuild each standby now; see docs/reference/readiness.md";
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(15);
+    private static final int MAX_SHOWN_CHANGES = 100;
     private static final Duration HOST_CHECK_INTERVAL = Duration.ofSeconds(10);
 
     private final Cluster cluster;
     private final HealthTable health;
     private final MasterLauncher launcher;
     private final ConfigStore store;
+    private final SettingsSync settings;
     private final Supplier<CompletableFuture<Void>> reloadMaster;
     private final Object applyLock = new Object();
 
@@ -89,11 +86,16 @@ public final class ConfigSync {
     record State(long version, long digest, long accountsDigest, List<String> warnings) {}
 
     /** @param reloadMaster makes a serving mfsmaster reload the configuration */
-    public ConfigSync(Cluster cluster, MasterLauncher launcher, Supplier<CompletableFuture<Void>> reloadMaster)
+    public ConfigSync(
+            Cluster cluster,
+            SettingsSync settings,
+            MasterLauncher launcher,
+            Supplier<CompletableFuture<Void>> reloadMaster)
             throws IOException {
         this.cluster = cluster;
         this.health = cluster.health();
         this.launcher = launcher;
+        this.settings = settings;
         this.store = launcher.configStore();
         this.reloadMaster = reloadMaster;
         SharedConfig current = store.current();
@@ -117,33 +119,66 @@ public final class ConfigSync {
 
     /**
      * Applies this host's configuration files to the cluster.
-     * @param withoutQuorum whether to proceed even if no quorum can record the new version
+     *
+     * @param dryRun whether only to validate the files, and to return the changes that they would make
      * @return a report with one line for each node
      * @throws IOException with a message that states whether anything has changed
      */
-    public String apply(boolean withoutQuorum) throws IOException, InterruptedException {
+    public String apply(boolean dryRun) throws IOException, InterruptedException {
         synchronized (applyLock) {
             ClusterConfig nodes = cluster.members().cluster();
-            SharedConfig config = store.readOperatorFiles().asSuccessorOf(health.knownConfigVersion());
+            Update update = readOperatorFiles();
+            SharedConfig config = update.config();
             // With external election there is no quorum, and no guarantee for a node that is unreachable.
-            int quorum = withoutQuorum ? 0 : nodes.isExternal() ? 1 : nodes.quorumSize();
-            List<Node> candidates = reachableCandidates(nodes, quorum);
-            validate(config, candidates);
+            int quorum = nodes.isExternal() ? 1 : nodes.quorumSize();
+            List<Node> reachable = reachableNodes(nodes, quorum);
+            String changes = validate(update, reachable);
+            if (dryRun) {
+                return changes;
+            }
             List<SettingsFile> changed = config.differences(store.current());
             // Install on this node last. If it is the leader and fails midway, its successor then has the files and not
             // only their version number.
-            for (Node node : candidates) {
-                if (!node.equals(nodes.self())) {
-                    push(node, config);
+            for (Node node : reachable) {
+                if (node.kind().hasReplica() && !node.equals(nodes.self())) {
+                    push(node, update);
                 }
             }
             boolean needsRebuild = config.replaysDifferentlyFrom(store.current());
-            install(config);
-            return awaitOutcome(config, changed, nodes, candidates, quorum) + (needsRebuild ? REBUILD_WARNING : "");
+            install(update);
+            return awaitOutcome(config, changed, nodes, reachable, quorum) + (needsRebuild ? REBUILD_WARNING : "");
         }
     }
 
-    private List<Node> reachableCandidates(ClusterConfig nodes, int quorum) throws IOException {
+    private Update readOperatorFiles() throws IOException {
+        try {
+            return new Update(
+                    settings.readOperatorFile(), store.readOperatorFiles().asSuccessorOf(health.knownConfigVersion()));
+        } catch (IOException e) {
+            throw new IOException("nothing was changed:\n" + Failures.message(e), e);
+        }
+    }
+
+    /**
+     * Returns the changes that {@link #adoptLocalFiles} would make.
+     *
+     * @throws IOException if the files have an invalid edit
+     */
+    public List<String> previewLocalFiles() throws IOException, InterruptedException {
+        Update update = readOperatorFiles();
+        // A warning about the configuration that is already in use must not prevent disaster recovery.
+        return hasUnappliedEdits() ? validateLocally(update) : settings.validate(update.settings());
+    }
+
+    /**
+     * Installs this host's files without a quorum. Call it only after this node has become the only member, because
+     * other members would fetch them.
+     */
+    public void adoptLocalFiles() throws IOException, InterruptedException {
+        install(readOperatorFiles());
+    }
+
+    private List<Node> reachableNodes(ClusterConfig nodes, int quorum) throws IOException {
         Set<String> reporting = health.current().keySet();
         for (Node peer : nodes.peers()) {
             if (!reporting.contains(peer.name())
@@ -161,39 +196,71 @@ public final class ConfigSync {
                     + nodes.voters().size() + " nodes are reachable, but a quorum requires " + quorum);
         }
         return nodes.nodes().stream()
-                .filter(node -> node.kind() == NodeKind.CANDIDATE || node.equals(nodes.self()))
                 .filter(node -> reporting.contains(node.name()))
                 .toList();
     }
 
-    private void validate(SharedConfig config, List<Node> candidates) throws IOException, InterruptedException {
+    /** Validates an update on the given nodes, and returns the changes that it would make on each. */
+    private String validate(Update update, List<Node> nodes) throws IOException, InterruptedException {
         List<String> failures = new ArrayList<>();
-        for (Node node : candidates) {
+        Map<List<String>, List<String>> nodesByChanges = new LinkedHashMap<>();
+        for (Node node : nodes) {
             try {
-                (node.equals(cluster.members().cluster().self())
-                                ? launcher.validator().warnings(config)
-                                : request(node.name(), VALIDATE, config.encode()))
-                        .forEach(warning -> failures.add(node.name() + ": " + warning));
+                nodesByChanges
+                        .computeIfAbsent(validateOn(node, update), _ -> new ArrayList<>())
+                        .add(node.name());
             } catch (IOException e) {
-                failures.add(node.name() + ": could not validate the configuration files: " + e.getMessage());
+                Failures.message(e).lines().forEach(line -> failures.add(node.name() + ": " + line));
             }
         }
         if (!failures.isEmpty()) {
             throw new IOException("nothing was changed:\n" + String.join("\n", failures));
         }
+        return nodesByChanges.entrySet().stream()
+                .map(group -> "Changes on " + String.join(", ", group.getValue()) + ":"
+                        + (group.getKey().isEmpty() ? " none" : "\n  " + String.join("\n  ", group.getKey())))
+                .collect(Collectors.joining("\n"));
     }
 
-    private void push(Node node, SharedConfig config) {
+    private List<String> validateOn(Node node, Update update) throws IOException, InterruptedException {
+        if (node.equals(cluster.members().cluster().self())) {
+            return validateLocally(update);
+        }
+        return node.kind().hasReplica()
+                ? ConfigRequests.send(cluster, node.name(), VALIDATE, update.encode())
+                : ConfigRequests.send(
+                        cluster,
+                        node.name(),
+                        SettingsSync.VALIDATE,
+                        List.of(update.settings().encode()));
+    }
+
+    private List<String> validateLocally(Update update) throws IOException, InterruptedException {
+        List<String> changes = new ArrayList<>(settings.validate(update.settings()));
+        List<String> warnings = launcher.validator().warnings(update.config());
+        if (!warnings.isEmpty()) {
+            throw new IOException(String.join("\n", warnings));
+        }
+        changes.addAll(update.config().changesSince(store.current()));
+        return changes.size() <= MAX_SHOWN_CHANGES
+                ? changes
+                : Stream.concat(
+                                changes.stream().limit(MAX_SHOWN_CHANGES),
+                                Stream.of("and " + (changes.size() - MAX_SHOWN_CHANGES) + " more"))
+                        .toList();
+    }
+
+    private void push(Node node, Update update) {
         try {
-            request(node.name(), INSTALL, config.encode());
+            ConfigRequests.send(cluster, node.name(), INSTALL, update.encode());
         } catch (IOException e) {
             // The node fetches the configuration on its own, and the final report shows whether it has.
-            LOG.log(Level.WARNING, "could not send {0} to {1}: {2}", config, node.name(), Failures.message(e));
+            LOG.log(Level.WARNING, "could not send {0} to {1}: {2}", update.config(), node.name(), Failures.message(e));
         }
     }
 
     private String awaitOutcome(
-            SharedConfig config, List<SettingsFile> changed, ClusterConfig nodes, List<Node> candidates, int quorum)
+            SharedConfig config, List<SettingsFile> changed, ClusterConfig nodes, List<Node> reachable, int quorum)
             throws IOException, InterruptedException {
         long version = config.version();
         boolean complete = health.await(
@@ -208,16 +275,16 @@ public final class ConfigSync {
                                                     >= version)
                                             .count()
                                     >= quorum
-                            && nodes.candidates().stream()
-                                    .filter(node -> candidates.contains(node)
+                            && nodes.nodes().stream()
+                                    .filter(node -> reachable.contains(node)
                                             || reports.containsKey(node.name())
                                             || leader.equals(Optional.of(node.name())))
                                     .allMatch(node -> reports.containsKey(node.name())
                                             && reports.get(node.name()).configVersion() >= version);
                 },
                 TIMEOUT);
-        String outcome = nodes.candidates().stream()
-                .map(node -> node.name() + ": " + outcome(node.name(), version))
+        String outcome = nodes.nodes().stream()
+                .map(node -> node.name() + ": " + outcome(node, version))
                 .collect(Collectors.joining("\n"));
         if (health.knownConfigVersion() > version) {
             throw new IOException(
@@ -232,79 +299,42 @@ public final class ConfigSync {
         return "Applied " + config + (files.isEmpty() ? "" : "; changed: " + files) + "\n" + outcome;
     }
 
-    private String outcome(String node, long version) {
-        Optional<HealthReport> report = Optional.ofNullable(health.current().get(node));
+    private String outcome(Node node, long version) {
+        Optional<HealthReport> report = Optional.ofNullable(health.current().get(node.name()));
         if (report.isEmpty()) {
             return "unreachable; it fetches the configuration when it returns";
         }
         if (report.get().configVersion() < version) {
             return "NOT APPLIED; see its log";
         }
-        return cluster.view().get().leader().equals(Optional.of(new NodeId(node)))
+        if (!node.kind().hasReplica()) {
+            return "stored";
+        }
+        return cluster.view().get().leader().equals(Optional.of(new NodeId(node.name())))
                 ? "reloaded by the serving mfsmaster"
                 : "stored; takes effect from the first request after a takeover";
     }
 
-    private List<String> request(String node, String name, List<String> lines) throws IOException {
-        try (InputStream reply = cluster.network().request(new NodeId(node), name, bytes(lines))) {
-            return lines(reply);
-        }
-    }
-
     /** Handles one of the {@link #REQUESTS} from another candidate. */
     public void handle(String request, InputStream body, OutputStream response) throws IOException {
-        List<String> lines = lines(body);
+        List<String> lines = ConfigRequests.lines(body);
         Callable<List<String>> work = () -> switch (request) {
-            case VALIDATE -> launcher.validator().warnings(SharedConfig.decode(lines));
+            case VALIDATE -> validateLocally(Update.decode(lines));
             case INSTALL -> {
-                install(SharedConfig.decode(lines));
+                install(Update.decode(lines));
                 yield List.of();
             }
-            default -> store.current().encode();
-        };
-        response.write(bytes(withKeepAlive(work, response)));
-    }
-
-    /**
-     * Runs the work and sends a keep-alive every second. The requester times out after a few seconds of silence, and a
-     * slow disk can take longer.
-     */
-    private static List<String> withKeepAlive(Callable<List<String>> work, OutputStream response) throws IOException {
-        var task = new FutureTask<>(work);
-        Workers.startVirtual("config-request", task);
-        for (long seconds = 0; seconds < TIMEOUT.toSeconds(); seconds++) {
-            try {
-                return task.get(1, TimeUnit.SECONDS);
-            } catch (TimeoutException _) {
-                response.write('\n');
-                response.flush();
-            } catch (ExecutionException e) {
-                throw new IOException(Failures.causeMessage(e), e);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                throw new IOException("the agent is stopping", e);
+            default -> {
+                SharedConfig config = store.current(); // Read first, so that the settings are at least as new.
+                yield new Update(settings.current(), config).encode();
             }
-        }
-        throw new IOException("the configuration request did not finish within " + TIMEOUT.toSeconds()
-                + " s; check this node's disk");
+        };
+        ConfigRequests.respond(work, response);
     }
 
-    private static byte[] bytes(List<String> lines) {
-        return String.join("\n", lines).getBytes(StandardCharsets.UTF_8);
-    }
-
-    private static List<String> lines(InputStream in) throws IOException {
-        byte[] bytes = in.readNBytes(MAX_MESSAGE_BYTES + 1);
-        if (bytes.length > MAX_MESSAGE_BYTES) {
-            throw new IOException("the configuration exceeds " + MAX_MESSAGE_BYTES + " bytes");
-        }
-        return new String(bytes, StandardCharsets.UTF_8)
-                .lines()
-                .filter(line -> !line.isEmpty())
-                .toList();
-    }
-
-    private synchronized void install(SharedConfig config) throws IOException, InterruptedException {
+    private synchronized void install(Update update) throws IOException, InterruptedException {
+        settings.install(update); // First, because the node may take over as soon as the store has the version.
+        SharedConfig config = update.config();
         if (store.install(config)) {
             launcher.configChanged();
             health.configInstalled(config.version());
@@ -341,12 +371,9 @@ public final class ConfigSync {
 
     /** Fetches a newer configuration if there is one. Should be called about once a second. */
     void catchUp() throws IOException, InterruptedException {
-        Optional<String> source = health.current().entrySet().stream()
-                .filter(report -> report.getValue().configVersion() > state.version())
-                .max(Map.Entry.comparingByValue(Comparator.comparingLong(HealthReport::configVersion)))
-                .map(Map.Entry::getKey);
-        if (source.isPresent()) {
-            install(SharedConfig.decode(request(source.get(), FETCH, List.of())));
+        Optional<Update> update = ConfigRequests.fetchNewer(cluster, state.version());
+        if (update.isPresent()) {
+            install(update.get());
         } else {
             reloadIfInstalled();
         }

@@ -46,6 +46,7 @@ public final class ReadinessMonitor implements AutoCloseable {
     private static final int FAILED_PROBE_THRESHOLD = 2;
 
     private final Cluster cluster;
+    private final SettingsSync settings;
     private final Path versionFile;
     private final Supplier<Duration> voteWriteTime;
     private final CountDownLatch closed = new CountDownLatch(1);
@@ -58,17 +59,19 @@ public final class ReadinessMonitor implements AutoCloseable {
      * @param voteWriteTime how long this node takes to persist a vote
      * @throws IOException if the file with the latest known configuration version is damaged
      */
-    public ReadinessMonitor(Cluster cluster, Supplier<Duration> voteWriteTime) throws IOException {
+    public ReadinessMonitor(Cluster cluster, SettingsSync settings, Supplier<Duration> voteWriteTime)
+            throws IOException {
         this.cluster = cluster;
+        this.settings = settings;
         this.voteWriteTime = voteWriteTime;
         this.versionFile = config().local().dataPath().resolve("moosefs-config-version");
-        try {
-            this.persistedVersion = Long.parseLong(
-                    DurableFile.read(versionFile).orElse(List.of("0")).getFirst());
-        } catch (NumberFormatException e) {
-            throw new IOException(versionFile + " does not contain a number; delete it", e);
-        }
-        cluster.health().configVersionExists(persistedVersion);
+        this.persistedVersion = SettingsSync.readVersion(versionFile);
+        cluster.health().configVersionExists(Math.max(persistedVersion, settings.version()));
+    }
+
+    /** Returns the component that installs the cluster-wide settings on this node. */
+    public SettingsSync settings() {
+        return settings;
     }
 
     private Config config() {
@@ -82,6 +85,9 @@ public final class ReadinessMonitor implements AutoCloseable {
     /** Starts the checks, each in its own thread because each can block. {@code sync} is empty on a witness. */
     public void start(Optional<ConfigSync> sync) {
         repeat("config-version", this::persistKnownVersion);
+        if (sync.isEmpty()) {
+            repeat("config-fetch", settings::catchUp);
+        }
         sync.ifPresent(configSync -> {
             repeat("config-fetch", configSync::catchUp);
             repeat("config-check", configSync::checkHost);
@@ -197,7 +203,8 @@ public final class ReadinessMonitor implements AutoCloseable {
      * @param termination see {@link HealthReport#termination}
      */
     public HealthReport report(Optional<ConfigSync> sync, List<String> hardwareAddresses, String termination) {
-        ConfigSync.State state = sync.map(ConfigSync::state).orElse(new ConfigSync.State(0, 0, 0, List.of()));
+        ConfigSync.State state =
+                sync.map(ConfigSync::state).orElse(new ConfigSync.State(settings.version(), 0, 0, List.of()));
         List<Degradation> found = new ArrayList<>(unreachablePorts.values());
         Duration electionTimeout = Duration.ofMillis(
                 Math.max(config().timing().leaseMillis(), config().timing().detectionMillis()));
@@ -238,6 +245,7 @@ public final class ReadinessMonitor implements AutoCloseable {
         Duration maxOffset = Duration.ofSeconds(config().master().maxClockOffsetSeconds());
         return cluster.health()
                 .outdatedConfigReason()
+                .filter(_ -> !cluster.health().isAdoptingConfig())
                 .or(() -> otherLeader()
                         .flatMap(leader -> clockOffset(leader)
                                 .flatMap(offset -> ReadinessRules.unsafeClock(leader, offset, maxOffset))))

@@ -1,10 +1,14 @@
 package org.mfsha.agent.admin.readiness;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 
 /** Pure functions that turn measurements into degradations, and into reasons why a node must not take over. */
@@ -92,5 +96,25 @@ final class ReadinessRules {
                         "a user or group in mfsexports.cfg has a different ID than on " + leader
                                 + ". Make the IDs equal, or use numeric UID:GID pairs in the exports"))
                 : Optional.empty();
+    }
+
+    /**
+     * Reports each setting whose value on a peer differs. This is not a degradation, which would prevent the
+     * switchover of the rolling restart that makes the values equal.
+     */
+    static List<Problem> settingsMismatches(
+            String node, Map<String, String> local, Map<String, Map<String, String>> peers) {
+        List<Problem> problems = new ArrayList<>();
+        local.forEach((key, value) -> {
+            String others = peers.entrySet().stream()
+                    .filter(peer -> !peer.getValue().getOrDefault(key, value).equals(value))
+                    .map(peer -> peer.getKey() + " has " + peer.getValue().get(key))
+                    .collect(Collectors.joining(" and "));
+            if (!others.isEmpty()) {
+                problems.add(ProblemId.SETTINGS_MISMATCH.problem(node + " has " + key + " = " + value + ", but "
+                        + others + ": run `mfsha apply` on a candidate with the correct value"));
+            }
+        });
+        return problems;
     }
 }

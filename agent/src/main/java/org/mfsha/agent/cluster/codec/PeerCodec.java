@@ -12,7 +12,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.mfsha.agent.cluster.codec.PeerMessage.Connections;
 import org.mfsha.agent.cluster.codec.PeerMessage.ElectionMessage;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
@@ -44,6 +46,7 @@ public final class PeerCodec {
     private static final int RECOVERY = 5;
     private static final int HEALTH = 6;
     private static final int NEWEST_KEY = 7;
+    private static final int SETTINGS = 8;
     private static final HexFormat MAC = HexFormat.ofDelimiter(":");
     private static final int MAC_BYTES = 6;
     private static final int IPV4_BYTES = 4;
@@ -92,6 +95,14 @@ public final class PeerCodec {
                     out.writeByte(NEWEST_KEY);
                     out.writeUTF(fingerprint);
                 }
+                case PeerMessage.SettingsReport(var values) -> {
+                    out.writeByte(SETTINGS);
+                    out.writeByte(values.size());
+                    for (var setting : new TreeMap<>(values).entrySet()) {
+                        out.writeUTF(setting.getKey());
+                        out.writeUTF(setting.getValue());
+                    }
+                }
                 case Connections connections -> {
                     out.writeByte(CONNECTIONS);
                     writeConnections(out, connections);
@@ -122,6 +133,7 @@ public final class PeerCodec {
                 case HEARTBEAT -> new Heartbeat(in.readLong(), readStatus(in));
                 case CONNECTIONS -> readConnections(in);
                 case NEWEST_KEY -> new PeerMessage.NewestKey(in.readUTF());
+                case SETTINGS -> readSettings(in);
                 case PAUSE -> new PauseUpdate(in.readLong(), readNotice(in));
                 case RECOVERY -> new RecoveryReport(in.readLong(), readRecovery(in));
                 default -> throw new IOException("unknown message type " + kind);
@@ -130,6 +142,14 @@ public final class PeerCodec {
         } catch (IllegalArgumentException e) {
             throw new IOException("invalid message content: " + e.getMessage(), e);
         }
+    }
+
+    private static PeerMessage readSettings(DataInputStream in) throws IOException {
+        Map<String, String> values = new TreeMap<>();
+        for (int remaining = in.readUnsignedByte(); remaining > 0; remaining--) {
+            values.put(in.readUTF(), in.readUTF());
+        }
+        return new PeerMessage.SettingsReport(values);
     }
 
     private static void writePorts(DataOutputStream out, MasterPorts ports) throws IOException {

@@ -2,6 +2,7 @@ package org.mfsha.agent.cluster.codec;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.core.protocol.Message;
@@ -28,7 +29,7 @@ public sealed interface PeerMessage {
      *
      * @param knownConfigVersion the latest version of the MooseFS configuration whose existence the sender has
      *     persisted
-     * @param configVersion the configuration version in effect on the sender; 0 on a witness
+     * @param configVersion the configuration version in effect on the sender
      * @param configDigest the digest of the configuration in effect; 0 on a witness
      * @param accountsDigest the digest of the IDs of the users and groups named in the exports; 0 while they are not
      *     resolved
@@ -68,6 +69,13 @@ public sealed interface PeerMessage {
      * The fingerprint of the sender's newest cluster key, sent with each of its heartbeats.
      */
     record NewestKey(String fingerprint) implements PeerMessage {}
+
+    /** The cluster-wide settings in effect on the sender, by key; sent with each of its heartbeats. */
+    record SettingsReport(Map<String, String> values) implements PeerMessage {
+        public SettingsReport {
+            values = Map.copyOf(values);
+        }
+    }
 
     /**
      * A node's view of the current pause.

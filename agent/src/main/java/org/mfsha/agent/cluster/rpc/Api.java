@@ -111,11 +111,11 @@ public final class Api {
     public record NewCluster(Position confirmed) {}
 
     /**
-     * Requests that this host's MooseFS configuration be applied.
+     * Requests that this host's configuration be applied.
      *
-     * @param withoutQuorum whether to proceed even if no quorum can record the new version
+     * @param dryRun whether only to validate it and to report the changes
      */
-    public record Apply(boolean withoutQuorum) {}
+    public record Apply(boolean dryRun) {}
 
     /** Requests that the standby skip the changelog entry with this version. */
     public record SkipEntry(long version) {}

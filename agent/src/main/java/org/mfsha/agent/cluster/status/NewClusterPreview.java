@@ -3,6 +3,7 @@ package org.mfsha.agent.cluster.status;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.mfsha.core.history.Position;
 
 /**
@@ -14,6 +15,7 @@ import org.mfsha.core.history.Position;
  * @param excluded the other members
  * @param virtualIps the addresses at which the node would serve
  * @param strict whether SYNCHRONOUS is strict, which blocks the clients of a cluster without a standby
+ * @param configChanges the differences between the node's files, which the new cluster uses, and its active configuration
  */
 public record NewClusterPreview(
         String node,
@@ -21,7 +23,8 @@ public record NewClusterPreview(
         Optional<Instant> lastChange,
         List<String> excluded,
         List<String> virtualIps,
-        boolean strict) {
+        boolean strict,
+        List<String> configChanges) {
 
     /** Returns the warning that the operator sees before confirming the command. */
     public String format(Instant now) {
@@ -32,6 +35,8 @@ public record NewClusterPreview(
                 + " of them can reach " + node + ".\n"
                 + "- If they are still serving now, there will be TWO MASTERS until then, and the changes that they"
                 + " accept will be LOST."
+                + "\n- It uses this host's configuration files."
+                + configChanges.stream().map(change -> "\n  " + change).collect(Collectors.joining())
                 + (strict ? "\n- Clients will be blocked until you set SYNCHRONOUS = on and run `mfsha reload`." : "");
     }
 }

@@ -83,8 +83,8 @@ public final class CommandsPage {
                         "archived metadata checkpoints and all changelog entries, used by `mfsha restore`")
                 .item("DATA_PATH/history.jsonl, lost", "takeover history, and the changes lost in each takeover")
                 .item(
-                        "DATA_PATH/moosefs-config, moosefs-config-version",
-                        "MooseFS configuration distributed by `mfsha apply`, and the latest configuration version known to exist")
+                        "DATA_PATH/moosefs-config, moosefs-config-version, settings-version",
+                        "MooseFS configuration distributed by `mfsha apply`, the latest configuration version known to exist, and the one last written to mfsha.cfg")
                 .item(
                         "DATA_PATH/skipped-entries",
                         "changelog entries that this node's standby skips (`mfsha skip-entry`)")

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.function.Supplier;
@@ -59,6 +60,7 @@ final class RandomPeerMessages {
                 "t".repeat(225)));
         all.add(heartbeat());
         all.add(new PeerMessage.NewestKey("53022ff9"));
+        all.add(new PeerMessage.SettingsReport(Map.of("SYNCHRONOUS", "on", "LEASE_MILLIS", "500")));
         all.add(connections());
         all.add(pauseUpdate());
         all.add(new PeerMessage.RecoveryReport(anyLong(), StatusExamples.registering(anyLong())));

@@ -1,0 +1,158 @@
+package org.mfsha.agent.admin.readiness;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.mfsha.agent.admin.readiness.ConfigRequests.Update;
+import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.ConfigException;
+import org.mfsha.agent.config.ConfigReader;
+import org.mfsha.agent.config.Node;
+import org.mfsha.agent.config.SharedSettings;
+import org.mfsha.agent.storage.DurableFile;
+
+/**
+ * Validates and installs the {@link SharedSettings} on any kind of node, and reports differences between nodes.
+ *
+ * <p>{@code mfsha.cfg} is the only place where they are stored. Each version is installed once, so a later edit by the
+ * operator or by a configuration management tool stays in effect. Thread-safe.
+ */
+public final class SettingsSync {
+    static final String VALIDATE = "validate-settings";
+
+    private final Cluster cluster;
+    private final Consumer<Config> reconfigure;
+    private final Path file;
+    private final Path versionFile;
+    private volatile long version;
+
+    /** Includes the values that were installed but take effect only after a restart. */
+    private volatile SharedSettings current;
+
+    /**
+     * @param reconfigure passes a changed configuration to all components
+     * @throws IOException if the file with the installed version is damaged
+     */
+    public SettingsSync(Cluster cluster, Consumer<Config> reconfigure) throws IOException {
+        Config config = cluster.members().config();
+        this.cluster = cluster;
+        this.reconfigure = reconfigure;
+        this.file = config.source().file();
+        this.versionFile = config.local().dataPath().resolve("settings-version");
+        this.version = readVersion(versionFile);
+        this.current = SharedSettings.of(config);
+    }
+
+    static long readVersion(Path path) throws IOException {
+        try {
+            return Long.parseLong(DurableFile.read(path).orElse(List.of("0")).getFirst());
+        } catch (NumberFormatException e) {
+            throw new IOException(path + " does not contain a number; delete it", e);
+        }
+    }
+
+    long version() {
+        return version;
+    }
+
+    SharedSettings current() {
+        return current;
+    }
+
+    /** Passes the configuration that {@code mfsha reload} has read to all components. */
+    public synchronized void reloaded(Config config) {
+        current = SharedSettings.of(config);
+        reconfigure.accept(config);
+    }
+
+    /** Reads and validates this host's file. */
+    SharedSettings readOperatorFile() throws IOException {
+        try {
+            return SharedSettings.of(new ConfigReader().read(file));
+        } catch (ConfigException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    /** Returns the changes that the settings would make on this node, or fails if they cannot be installed. */
+    List<String> validate(SharedSettings settings) throws IOException {
+        try {
+            settings.appliedTo(cluster.members().config());
+            return Stream.of(current, SharedSettings.read(file))
+                    .flatMap(before -> settings.changesSince(before).stream())
+                    .distinct()
+                    .map(change -> "mfsha.cfg: " + change)
+                    .toList();
+        } catch (ConfigException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    /** Handles the only request that a witness accepts, which is to validate settings. */
+    public void handle(String request, InputStream body, OutputStream response) throws IOException {
+        if (!request.equals(VALIDATE)) {
+            throw new IOException("this node is a witness, which only votes");
+        }
+        SharedSettings settings = SharedSettings.decode(String.join("", ConfigRequests.lines(body)));
+        ConfigRequests.respond(() -> validate(settings), response);
+    }
+
+    /** Installs the settings of a newer version. The version is saved last, so an interrupted call is repeated. */
+    synchronized void install(Update update) throws IOException {
+        if (update.config().version() <= version) {
+            return;
+        }
+        try {
+            Config changed = update.settings().appliedTo(cluster.members().config());
+            update.settings().writeTo(file);
+            current = update.settings();
+            reconfigure.accept(changed);
+        } catch (ConfigException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+        DurableFile.rewrite(versionFile, List.of(Long.toString(update.config().version())));
+        version = update.config().version();
+    }
+
+    /** Fetches newer settings on a witness. Other nodes receive them through {@link ConfigSync}. */
+    void catchUp() throws IOException {
+        Optional<Update> update = ConfigRequests.fetchNewer(cluster, version);
+        if (update.isPresent()) {
+            install(update.get());
+        }
+    }
+
+    /** Returns the settings that differ from those of a reachable node, and those that are not in effect yet. */
+    public List<Problem> problems() {
+        Config config = cluster.members().config();
+        Node self = config.cluster().self();
+        SharedSettings running = SharedSettings.of(config);
+        List<Problem> problems = new ArrayList<>(ReadinessRules.settingsMismatches(
+                self.name(), running.summary(self.kind()), cluster.health().settings()));
+        current.changesSince(running)
+                .forEach(change -> problems.add(ProblemId.CONFIG_NOT_APPLIED.problem(
+                        "a setting is not in effect on this node yet: " + change)));
+        try {
+            SharedSettings.read(file)
+                    .changesSince(current)
+                    .forEach(change -> problems.add(
+                            ProblemId.CONFIG_NOT_APPLIED.problem("this host's mfsha.cfg was edited: " + change
+                                    + (self.kind().hasReplica()
+                                            ? "; run `mfsha apply` on this host"
+                                            : "; restart its agent")
+                                    + ", or revert the edit")));
+        } catch (ConfigException _) {
+            // An invalid file is reported as agent-config-problem.
+        }
+        return problems;
+    }
+}

@@ -1,0 +1,79 @@
+package org.mfsha.agent.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.crypto.KeyFile;
+import org.mfsha.core.NodeKind;
+
+final class SharedSettingsTest {
+    private Path file;
+    private Config running;
+
+    @BeforeEach
+    void startWitness(@TempDir Path directory) throws Exception {
+        KeyFile.create(directory.resolve("key"), new SecureRandom());
+        file = Files.writeString(directory.resolve("mfsha.cfg"), """
+                NODE_NAME = w1
+                CANDIDATES = m1@127.0.0.2, m2@127.0.0.3
+                WITNESSES = w1@127.0.0.1
+                RENEW_MILLIS = 150
+                METALOGGERS = 10.0.0.1
+                KEY_FILE = %s
+                """.formatted(directory.resolve("key")));
+        running = new ConfigReader().read(file);
+    }
+
+    @Test
+    void anotherNodeCannotSetProgramsOrPaths() throws Exception {
+        SharedSettings.decode("SYNCHRONOUS=strict;MASTER_PROGRAM=/injected;HOOKS_PATH=/injected")
+                .writeTo(file);
+
+        assertThat(file).content().contains("SYNCHRONOUS = strict").doesNotContain("injected");
+        for (String lineBreak : List.of("\n", "\r")) {
+            assertThatThrownBy(() -> SharedSettings.decode("SYNCHRONOUS=on" + lineBreak + "HOOKS_PATH=/injected"))
+                    .isInstanceOf(IOException.class);
+        }
+    }
+
+    @Test
+    void defaultReplacesLocalValueThatWouldConflictWithNewLease() throws Exception {
+        SharedSettings settings = SharedSettings.decode("LEASE_MILLIS=300");
+
+        assertThat(settings.appliedTo(running).timing()).isEqualTo(running.timing());
+        settings.writeTo(file);
+
+        Config restarted = new ConfigReader().read(file);
+        assertThat(restarted.timing()).isEqualTo(new TimingConfig(300, 100, 500, 50));
+        assertThat(restarted.master().metaloggers()).isEmpty();
+    }
+
+    @Test
+    void reloadableValuesHaveTheSameEffectAsAReload() throws Exception {
+        SharedSettings settings = SharedSettings.decode(
+                "RENEW_MILLIS=150;SYNCHRONOUS=strict;FAILBACK_SECONDS=1;"
+                        + "MASTER_HANG_MILLIS=200;START_TIMEOUT_MILLIS=300;CHUNKSERVER_WAIT_MILLIS=4;REPLICATIONS_DELAY_SECONDS=5");
+
+        Config applied = settings.appliedTo(running);
+        settings.writeTo(file);
+
+        assertThat(applied).isNotEqualTo(running).isEqualTo(new ConfigReader().reload(running));
+    }
+
+    @Test
+    void summariesOfLongListsAreShortAndDistinct() throws Exception {
+        String list = "METALOGGERS=" + "10.0.0.1,".repeat(200);
+
+        assertThat(SharedSettings.decode(list + "10.0.0.2").summary(NodeKind.CANDIDATE))
+                .isNotEqualTo(SharedSettings.decode(list + "10.0.0.3").summary(NodeKind.CANDIDATE))
+                .allSatisfy((_, value) -> assertThat(value).hasSizeLessThanOrEqualTo(40));
+    }
+}
