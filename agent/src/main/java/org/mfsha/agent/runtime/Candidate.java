@@ -88,13 +88,17 @@ final class Candidate implements LocalNode {
         this.readiness = readiness;
         Path dataPath = config.local().dataPath();
         VirtualIpConfig virtualIpConfig = config.virtualIp().orElseThrow();
-        this.virtualIp = VirtualIp.open(config.virtualIps(), config.master().ports(), connections);
-        virtualIp.allowMetaloggers(config.metadataReaders());
         this.maintenance = Maintenance.open(
                 dataPath.resolve("maintenance"), config.cluster().self().name());
         this.unmanagedMaster = new UnmanagedMaster(config);
         var launcher = new MasterLauncher(
                 config, dataPath.resolve("run"), unmanagedMaster::isRunning, MasterLauncher.Kernel.ofThisHost());
+        var store = new ReplicaDirStore(dataPath, launcher.ownership());
+        unmanagedMaster.detect(store, newMember);
+        cleanUpPreviousRun(launcher);
+        // Only now, because the old rules keep the kernel from retransmitting replies that no standby has confirmed.
+        this.virtualIp = VirtualIp.open(config.virtualIps(), config.master().ports(), connections);
+        virtualIp.allowMetaloggers(config.metadataReaders());
         this.virtualIpMonitor = new VirtualIpMonitor(
                 config.virtualIps(),
                 virtualIp,
@@ -104,9 +108,6 @@ final class Candidate implements LocalNode {
                 () -> leaseUntil(cluster),
                 Duration.ofMillis(config.timing().leaseMillis()),
                 unmanagedMaster);
-        var store = new ReplicaDirStore(dataPath, launcher.ownership());
-        unmanagedMaster.detect(store, newMember);
-        cleanUpPreviousRun(launcher);
         this.replica = new ReplicaController(
                 config,
                 store,

@@ -1,6 +1,8 @@
 package org.mfsha.agent.serving;
 
 import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -40,6 +42,8 @@ import org.mfsha.moosefs.files.SegmentedChangelog;
  * the other nodes. Thread-safe.
  */
 public final class ActiveMaster implements AutoCloseable {
+    private static final Logger LOG = System.getLogger(ActiveMaster.class.getName());
+
     /**
      * Large enough to keep the number of segments low, and small enough that old segments can be deleted in useful
      * steps.
@@ -344,13 +348,21 @@ public final class ActiveMaster implements AutoCloseable {
     private void stopMasterAndReplyQueue() throws IOException {
         try {
             promoted.stop();
-            // The guard's failures are logged where they occur, so a timeout needs no further handling.
+        } finally {
+            // After a timeout, the queue remains until the guard has finished.
             master().stopped()
+                    .thenRun(this::stopReplyQueue)
                     .copy()
                     .completeOnTimeout(null, STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                     .join();
-        } finally {
+        }
+    }
+
+    private void stopReplyQueue() {
+        try {
             sync.stop();
+        } catch (IOException e) {
+            LOG.log(Level.ERROR, "could not remove the firewall rule of the reply queue, and will retry", e);
         }
     }
 }

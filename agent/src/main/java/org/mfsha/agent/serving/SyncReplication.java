@@ -359,8 +359,8 @@ final class SyncReplication implements AutoCloseable {
         closed.countDown();
         replyQueue.stop();
         try {
-            virtualIp.stopQueuingReplies();
-        } finally { // If the rule remains, it accepts all packets once the queue has no listener.
+            virtualIp.stopQueuingReplies(replyQueue);
+        } finally { // If the rule remains, it drops all replies until VirtualIp.restoreRules removes it.
             replyQueue.close();
         }
     }

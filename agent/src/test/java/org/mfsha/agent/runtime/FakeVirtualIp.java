@@ -115,7 +115,7 @@ final class FakeVirtualIp implements VirtualIp {
     }
 
     @Override
-    public void stopQueuingReplies() {
+    public void stopQueuingReplies(ReplyQueue queue) {
         throw new UnsupportedOperationException();
     }
 

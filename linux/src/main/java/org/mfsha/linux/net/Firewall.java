@@ -91,6 +91,7 @@ public final class Firewall implements AutoCloseable {
     private boolean hasOrphanRules;
     private String newOrphans = "";
     private OptionalInt replyQueueNumber = OptionalInt.empty();
+    private boolean mayHaveQueueRule;
     private boolean dropsUnqueuedReplies;
     private boolean dropSettingApplied = true;
 
@@ -214,6 +215,7 @@ public final class Firewall implements AutoCloseable {
             int queue = replyQueue.get().queue().number();
             createQueueChain(queue);
             replyQueueNumber = OptionalInt.of(queue);
+            mayHaveQueueRule = true;
         }
     }
 
@@ -249,12 +251,12 @@ public final class Firewall implements AutoCloseable {
     }
 
     /**
-     * Returns whether the table's chains still exist. Another program may flush the ruleset; the next {@link #apply}
-     * recreates them.
+     * Returns whether the table's chains still exist, and no rule of a former reply queue remains. Another program may
+     * flush the ruleset, and a change may fail; the next {@link #apply} repairs both.
      */
     public boolean isInstalled() throws IOException {
         return Nft.hasChain(tableName(), "divert")
-                && (replyQueueNumber.isEmpty() || Nft.hasChain(tableName(), QUEUE_CHAIN));
+                && (replyQueueNumber.isEmpty() ? !mayHaveQueueRule : Nft.hasChain(tableName(), QUEUE_CHAIN));
     }
 
     /** Atomically installs exactly these optional rules, together with any pending settings. */
@@ -266,6 +268,7 @@ public final class Firewall implements AutoCloseable {
         // Fails atomically after a concurrent flush, because the queue chain is then missing.
         Nft.apply(tableScript(rules));
         dropSettingApplied = true;
+        mayHaveQueueRule = replyQueueNumber.isPresent();
         newOrphans = "";
         mayHaveHostedRules = !hosted.isEmpty();
     }

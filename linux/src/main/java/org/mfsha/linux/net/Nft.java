@@ -64,7 +64,7 @@ final class Nft {
     }
 
     /**
-     * Adds a rule that sends packets to a queue. Packets are accepted while no process is bound to the queue. Uses
+     * Adds a rule that sends packets to a queue. Packets are dropped while no process is bound to the queue. Uses
      * netlink instead of the nft program, because some kernels lack the nftables queue expression (CONFIG_NFT_QUEUE)
      * and only have the iptables NFQUEUE target.
      *
@@ -74,18 +74,17 @@ final class Nft {
     static void queue(String table, String chain, int queue) throws IOException {
         byte high = (byte) (queue >> Byte.SIZE);
         byte low = (byte) queue;
-        // linux/netfilter/nf_tables.h, NFTA_QUEUE_NUM, _TOTAL and _FLAGS
+        // linux/netfilter/nf_tables.h, NFTA_QUEUE_NUM and _TOTAL
         int errno = addRule(
                 table,
                 chain,
                 "queue",
                 Netlink.attribute(1, new byte[] {high, low}),
-                Netlink.attribute(2, new byte[] {0, 1}),
-                Netlink.attribute(3, new byte[] {0, 1}));
+                Netlink.attribute(2, new byte[] {0, 1}));
         if (errno == Errno.ENOENT) {
             // NFTA_TARGET_NAME, _REV and _INFO. The info is a struct xt_NFQ_info_v3 (xt_NFQUEUE.h) in host byte order.
             ByteBuffer info = ByteBuffer.allocate(8).order(ByteOrder.nativeOrder());
-            info.putShort((short) queue).putShort((short) 1).putShort((short) 1);
+            info.putShort((short) queue).putShort((short) 1);
             errno = addRule(
                     table,
                     chain,

@@ -61,7 +61,7 @@ class ReplyQueueIT extends ConnectionFixture {
     }
 
     @Test
-    void holdsRepliesUntilReleasedAndStopsHoldingWhenQueueIsClosed(@TempDir Path directory) throws Exception {
+    void holdsRepliesUntilReleasedAndDropsThemWhileQueueHasNoListener(@TempDir Path directory) throws Exception {
         ReplyQueue queue = openReplyQueue(directory);
         client.getOutputStream().write(1); // The TCP ACK for this byte is not a reply and is not queued.
         assertThat(accepted.getInputStream().read()).isEqualTo(1);
@@ -79,6 +79,17 @@ class ReplyQueueIT extends ConnectionFixture {
         assertClientReceivesNothing();
         queue.stop();
         queue.close();
+        client.setSoTimeout(700); // Covers two retransmissions.
+        assertThatThrownBy(() -> client.getInputStream().read()).isInstanceOf(SocketTimeoutException.class);
+
+        onServer(() -> {
+            firewall.queueReplies(Optional.empty());
+            assertThat(firewall.isInstalled()).as("while the rule of the closed queue remains").isFalse();
+            firewall.apply(EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE));
+            assertThat(firewall.isInstalled()).isTrue();
+            return true;
+        });
+        client.setSoTimeout(TIMEOUT_MILLIS);
         assertThat(client.getInputStream().read()).isEqualTo(8); // TCP retransmits the dropped segment.
     }
 

@@ -49,6 +49,7 @@ final class HostVirtualIp implements VirtualIp {
 
     /** The connections from hosted networks that the firewall resets once the virtual IP has left this host. */
     private volatile List<ClientConnection> hosted = List.of();
+    private Optional<ReplyQueue> replyQueue = Optional.empty();
 
     private volatile ConnectionCache cachedConnections = new ConnectionCache("", List.of());
 
@@ -264,7 +265,7 @@ final class HostVirtualIp implements VirtualIp {
             firewall.apply(rules);
             LOG.log(
                     Level.WARNING,
-                    "the nftables table of mfsha was missing, probably because the ruleset was flushed; restored it");
+                    "the nftables table of mfsha was missing or outdated, probably because the ruleset was flushed; restored it");
         }
     }
 
@@ -287,16 +288,20 @@ final class HostVirtualIp implements VirtualIp {
     }
 
     @Override
-    public void stopQueuingReplies() throws IOException {
-        setReplyQueue(Optional.empty());
+    public synchronized void stopQueuingReplies(ReplyQueue queue) throws IOException {
+        if (replyQueue.equals(Optional.of(queue))) {
+            setReplyQueue(Optional.empty());
+        }
     }
 
     private synchronized void setReplyQueue(Optional<ReplyQueue> queue) throws IOException {
+        replyQueue = Optional.empty();
         firewall.queueReplies(queue);
         try {
             firewall.apply(rules);
+            replyQueue = queue;
         } catch (IOException e) {
-            // The rule may have been applied despite the error, and it would let replies pass once the queue is closed.
+            // The rule may have been applied despite the error, and it would drop all replies once the queue is closed.
             firewall.queueReplies(Optional.empty());
             applyAgain(e);
             throw e;
@@ -379,6 +384,8 @@ final class HostVirtualIp implements VirtualIp {
         if (!hosted.isEmpty()) {
             announcer.tickle(hosted); // Last chance: the rule that resets these connections is about to be deleted.
         }
-        firewall.close();
+        if (replyQueue.isEmpty()) { // Otherwise this host may still have the virtual IP, and unconfirmed replies.
+            firewall.close();
+        }
     }
 }

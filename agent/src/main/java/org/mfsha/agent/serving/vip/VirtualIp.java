@@ -117,8 +117,8 @@ public interface VirtualIp extends AutoCloseable {
      */
     ReplyQueue queueReplies(Path changelog, long nextVersion) throws IOException;
 
-    /** Stops directing mfsmaster's replies to the reply queue. */
-    void stopQueuingReplies() throws IOException;
+    /** Stops directing mfsmaster's replies to the queue. Does nothing if another queue has replaced it. */
+    void stopQueuingReplies(ReplyQueue queue) throws IOException;
 
     /** Sets whether the firewall drops or passes mfsmaster's replies while there is no reply queue. */
     void dropUnqueuedReplies(boolean drop) throws IOException;
@@ -171,7 +171,7 @@ public interface VirtualIp extends AutoCloseable {
      */
     boolean defend() throws IOException;
 
-    /** Stops the announcements and deletes the nftables table. */
+    /** Stops the announcements and deletes the nftables table, unless a reply queue is still in use. */
     @Override
     void close() throws IOException;
 }
