@@ -18,6 +18,7 @@ public final class PeerTable {
     private final Map<NodeId, LastSeen> lastSeen = new HashMap<>();
     private final Map<NodeId, PeerClock> clocks = new HashMap<>();
     private Optional<PeerStatus> latestLeader = Optional.empty();
+    private Optional<LastSeen> leaderHeartbeat = Optional.empty();
 
     /**
      * A peer's latest heartbeat.
@@ -53,6 +54,14 @@ public final class PeerTable {
         }
         long skewMillis = status.wallMillis() - System.currentTimeMillis();
         lastSeen.put(node, new LastSeen(session, status, BootClock.nanos(), skewMillis, settingsMatch));
+        if (newer && status.role().equals(Role.LEADER.label())) {
+            leaderHeartbeat = of(node);
+        }
+    }
+
+    /** Returns the last heartbeat that the most recent leader among the peers sent in that role. */
+    public synchronized Optional<LastSeen> leaderHeartbeat() {
+        return leaderHeartbeat;
     }
 
     /**

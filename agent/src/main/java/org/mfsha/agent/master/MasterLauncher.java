@@ -27,6 +27,7 @@ import org.mfsha.agent.storage.Ownership;
 import org.mfsha.linux.gate.Gate;
 import org.mfsha.linux.gate.PipeGate;
 import org.mfsha.moosefs.config.ChangelogSaveMode;
+import org.mfsha.moosefs.config.InodeReuseDelay;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterUser;
 import org.mfsha.moosefs.config.MetaloggerListenHost;
@@ -49,6 +50,8 @@ import org.mfsha.moosefs.wire.MooseVersion;
  *   <li>{@code CHUNKS_WRITE_REP_LIMIT} is 0 for the same period with MooseFS 3. The end of a write starts a replication
  *       regardless of the delay, even to a chunkserver that has yet to register its copy. That replication fails, and
  *       mfsmaster forgets the copy (chunks.c, chunk_unlock and chunk_got_replicate_status, 3.0.117).
+ *   <li>{@code INODE_REUSE_DELAY} is doubled until {@link #allowInodeReuse}. The previous master may have freed
+ *       and assigned numbers in lost entries, and a takeover can reserve only numbers that are already free.
  *   <li>{@code CHANGELOG_SAVE_MODE} is 1 unless the operator has set it. mfsmaster then writes each entry before it
  *       continues, so the changelog of a crashed master contains every acknowledged operation.
  * </ul>
@@ -79,6 +82,8 @@ public final class MasterLauncher {
     private final Map<Path, Long> revisionsRead = new ConcurrentHashMap<>();
 
     private volatile Optional<Path> replicationEnabledDir = Optional.empty();
+    private volatile Optional<Path> inodeReuseDir = Optional.empty();
+    private volatile Duration inodeReuseDelay = Duration.ZERO;
     private volatile String version = "";
 
     /** The operations of a standby that need privileges or a real mfsmaster. Unit tests replace them. */
@@ -275,7 +280,8 @@ public final class MasterLauncher {
         return offlineRestore(OfflineRestore.RestorePriority.BACKGROUND);
     }
 
-    private OfflineRestore offlineRestore(OfflineRestore.RestorePriority priority) throws IOException {
+    /** Returns an {@link OfflineRestore} with the given priority. */
+    public OfflineRestore offlineRestore(OfflineRestore.RestorePriority priority) throws IOException {
         return new OfflineRestore(
                 config.master().program(),
                 configStore.masterCfg(configStore.current()),
@@ -329,6 +335,17 @@ public final class MasterLauncher {
         writeConfiguration(replicaDir);
     }
 
+    /** Returns the operator's {@code INODE_REUSE_DELAY}, as of the latest start or reload of an mfsmaster. */
+    public Duration inodeReuseDelay() {
+        return inodeReuseDelay;
+    }
+
+    /** Applies the operator's {@code INODE_REUSE_DELAY} from the next reload of this replica's mfsmaster. */
+    public void allowInodeReuse(Path replicaDir) throws IOException {
+        inodeReuseDir = Optional.of(replicaDir);
+        writeConfiguration(replicaDir);
+    }
+
     private synchronized void writeConfiguration(Path replicaDir) throws IOException {
         long written = revision.get();
         String address = virtualIpConfig.address().getHostAddress();
@@ -341,6 +358,10 @@ public final class MasterLauncher {
                         .filter(known -> known.major() < 4)
                         .isPresent()) {
             overrides.put(MasterConfigFile.CHUNKS_WRITE_REP_LIMIT, "0,0,0,0");
+        }
+        inodeReuseDelay = InodeReuseDelay.of(configured);
+        if (!inodeReuseDir.equals(Optional.of(replicaDir))) {
+            overrides.put(InodeReuseDelay.KEY, InodeReuseDelay.doubled(configured));
         }
         overrides.putAll(config.master().ports().settings());
         overrides.put(MasterConfigFile.DATA_PATH, replicaDir.toString());

@@ -70,6 +70,7 @@ final class AgentReplicaInputs implements ReplicaInputs {
                 ? Duration.ofSeconds(MAX_AGE_SECONDS_IN_TESTS)
                 : Duration.ofHours(config.get().master().replicaMaxAgeHours());
         return standby.age().compareTo(maxAge) > 0
+                || (standby.age().compareTo(maxAge.dividedBy(2)) > 0 && standby.needsCheckpoint())
                 || builder.versions(shared.leaderMasterVersion()).isReplaced();
     }
 

@@ -13,6 +13,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.MasterVersions;
+import org.mfsha.agent.master.OfflineRestore;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.ReplicaThread;
 import org.mfsha.agent.storage.ReplicaDirStore;
@@ -24,6 +25,7 @@ import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.files.ReplicaDirAssembler;
 import org.mfsha.moosefs.files.ReplicaDirSource;
+import org.mfsha.moosefs.takeover.ReplayFilter;
 import org.mfsha.moosefs.wire.CheckpointDownload;
 import org.mfsha.moosefs.wire.DownloadLimit;
 import org.mfsha.moosefs.wire.Route;
@@ -38,6 +40,7 @@ final class ReplicaBuilder {
     /** A save that takes longer is not cancelled, and the next attempt uses its result. */
     private static final Duration SAVE_TIMEOUT = Duration.ofMinutes(1);
 
+    private static final Duration CHECKPOINT_TIMEOUT = Duration.ofHours(6);
     private static final Duration DOWNLOAD_STEP_TIMEOUT = Duration.ofSeconds(10);
 
     private final ReplicaDirStore store;
@@ -83,7 +86,27 @@ final class ReplicaBuilder {
         for (Path leaderLogFile : data.leaderLogFiles()) {
             source = source.plus(leaderLogFile);
         }
-        return assembleAndLoad(source, data.lineage(), untilVersion);
+        return store.takeCheckpointRequest(data.directory())
+                ? saveAndLoad(source, data.lineage(), untilVersion)
+                : assembleAndLoad(source, data.lineage(), untilVersion);
+    }
+
+    /** Builds a replica whose checkpoint includes all entries of the source. */
+    private Standby saveAndLoad(ReplicaDirSource source, Lineage lineage, OptionalLong untilVersion)
+            throws IOException, InterruptedException {
+        Path work = store.runDirectory().resolve("checkpoint");
+        discard(work);
+        try {
+            ReplicaDir copy = ReplicaDirAssembler.assemble(source, work, untilVersion);
+            ReplayFilter.from(MetadataFile.open(copy.checkpoint()), store.rejectedEntries()::isSkipped)
+                    .applyTo(copy.changelog(), _ -> {});
+            OfflineRestore.trackProgress(progress, "saving a checkpoint", work);
+            launcher.offlineRestore(OfflineRestore.RestorePriority.URGENT).run(work, CHECKPOINT_TIMEOUT, () -> true);
+            return assembleAndLoad(ReplicaDirSource.scan(work), lineage, OptionalLong.of(copy.nextVersion()));
+        } finally {
+            progress.stop();
+            discard(work);
+        }
     }
 
     /**

@@ -292,6 +292,11 @@ public final class ReplicaController
         return done;
     }
 
+    /** Returns the address and mount point of each client session in this node's standby. */
+    public List<String> mounts() {
+        return shared.state.ifHot().map(Standby::mounts).orElse(List.of());
+    }
+
     /** Returns the timestamp of this node's last changelog entry in Unix seconds, or empty if it is unknown. */
     public OptionalLong lastEntryTimeSeconds() {
         ReplicaState state = shared.state;

@@ -233,7 +233,7 @@ final class Candidate implements LocalNode {
                 new AdoptOperation(
                         config, cluster, unmanagedMaster, this::notReadyReason, configSync, failoverManager));
         operations.add(Api.APPLY, (request, _) -> applyConfig(request.dryRun()));
-        var newCluster = new NewClusterOperation(cluster, configSync, this::lastEntryTimeSeconds);
+        var newCluster = new NewClusterOperation(cluster, configSync, this::lastEntryTimeSeconds, this::mounts);
         operations.add(Api.NEW_CLUSTER_PREVIEW, (_, _) -> newCluster.preview());
         operations.add(Api.NEW_CLUSTER, newCluster);
         operations.add(Api.SKIP_ENTRY, new SkipEntryOperation(replica.rejectedEntries()));
@@ -320,6 +320,11 @@ final class Candidate implements LocalNode {
     @Override
     public boolean hasUnmanagedMaster() {
         return unmanagedMaster.isRunning();
+    }
+
+    @Override
+    public List<String> mounts() {
+        return replica.mounts();
     }
 
     @Override

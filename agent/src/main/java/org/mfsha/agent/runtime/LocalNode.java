@@ -72,6 +72,11 @@ sealed interface LocalNode extends Closeable permits Candidate, Witness {
         return false;
     }
 
+    /** Returns the address and mount point of each client session in this node's standby. */
+    default List<String> mounts() {
+        return List.of();
+    }
+
     /** Returns the timestamp of this node's last changelog entry, in seconds since 1970. */
     default OptionalLong lastEntryTimeSeconds() {
         return OptionalLong.empty();

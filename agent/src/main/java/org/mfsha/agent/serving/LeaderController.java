@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -16,6 +17,7 @@ import java.util.function.Supplier;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.EventQueue;
 import org.mfsha.agent.cluster.KnownConnections;
+import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.master.GuardedMaster;
@@ -32,6 +34,7 @@ import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.takeover.LostTail;
 
 /**
  * Owns the leader role: executes the core's actions from the takeover until the node stops serving, and holds the lease
@@ -211,7 +214,8 @@ public final class LeaderController {
                 // Must precede the first client request. The active master sets up the reply queue.
                 virtualIp.dropUnqueuedReplies(true);
             }
-            var takeover = new Takeover(virtualIp, Duration.ofMillis(settings.startTimeoutMillis()), adopted);
+            LostTail lost = adopted ? LostTail.NONE : lostTail(request);
+            var takeover = new Takeover(virtualIp, Duration.ofMillis(settings.startTimeoutMillis()), lost);
             Takeover.TakeoverResult result = takeover.run(
                     standby,
                     request.lineage(),
@@ -240,6 +244,7 @@ public final class LeaderController {
             // again.
             var _ = master.stopped().thenRun(() -> onMasterStopped(master, epoch));
             cluster.history().add(request.toRecord(adopted, listeningAt));
+            scheduleInodeReuse(standby.replica().directory(), epoch);
             return activeMaster;
         } finally {
             if (!listening) {
@@ -248,6 +253,24 @@ public final class LeaderController {
                 recovery.close();
             }
         }
+    }
+
+    private LostTail lostTail(TakeoverRequest request) {
+        Optional<PeerTable.LastSeen> heartbeat = cluster.peers().leaderHeartbeat();
+        return request.lostTail(
+                heartbeat.map(seen -> seen.status().position()),
+                Duration.ofMillis(heartbeat.map(PeerTable.LastSeen::ageMillis).orElse(0L)),
+                Duration.ofMillis(config.get().timing().leaseMillis()));
+    }
+
+    private void scheduleInodeReuse(Path replicaDir, long epoch) {
+        ReplicaThread.Work allow = () -> {
+            if (leaseOf(epoch).isPresent()) {
+                launcher.allowInodeReuse(replicaDir);
+                process.ifPresent(GuardedMaster::reload);
+            }
+        };
+        thread.runAfter(launcher.inodeReuseDelay(), () -> thread.run("restore INODE_REUSE_DELAY", allow));
     }
 
     /**

@@ -15,6 +15,7 @@ import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.ChangelogFollower;
 import org.mfsha.moosefs.takeover.InheritedState;
+import org.mfsha.moosefs.takeover.LostTail;
 import org.mfsha.moosefs.takeover.TakeoverEntries;
 
 /**
@@ -27,21 +28,24 @@ public final class Takeover {
     private static final Duration LISTEN_POLL_INTERVAL = Duration.ofMillis(10);
     private static final Duration VIRTUAL_IP_TIMEOUT = Duration.ofSeconds(1);
 
+    /** The additional time that mfsmaster gets for each SNAPSHOT entry, which can reserve 16,000 inodes. */
+    private static final Duration SNAPSHOT_TIMEOUT = Duration.ofMillis(15);
+
     private final VirtualIp virtualIp;
     private final Duration startTimeout;
-    private final boolean afterAdoption;
+    private final LostTail lost;
 
     /**
      * Prepares a takeover.
      *
      * @param virtualIp the virtual IP
      * @param startTimeout how long mfsmaster may take to start listening after the gate is opened
-     * @param afterAdoption whether an {@link Adoption} has transferred all entries of the previous master to the standby
+     * @param lost the entries of the previous master that the standby lacks
      */
-    public Takeover(VirtualIp virtualIp, Duration startTimeout, boolean afterAdoption) {
+    public Takeover(VirtualIp virtualIp, Duration startTimeout, LostTail lost) {
         this.virtualIp = virtualIp;
         this.startTimeout = startTimeout;
-        this.afterAdoption = afterAdoption;
+        this.lost = lost;
     }
 
     /**
@@ -96,6 +100,7 @@ public final class Takeover {
             // epoch.
             throw new IOException("the lease expired before the takeover could start for epoch " + epoch.epoch());
         }
+        standby.requireReservableInodes(lost);
         // Persist the epoch before serving in it. If a leader's data has an older epoch, that proves that it never
         // served in this one.
         standby.enterEpoch(lineage);
@@ -106,10 +111,8 @@ public final class Takeover {
         standby.master().awaitVirtualIp(VIRTUAL_IP_TIMEOUT);
         phases.endPhase("add-virtual-ip");
 
-        boolean tailMayBeMissing = !afterAdoption
-                && !lineage.latestLogStart().orElseThrow().reason().isLossless();
         TakeoverEntries.Plan plan = standby.appendTakeoverEntries(
-                System.currentTimeMillis() / MILLIS_PER_SECOND, tailMayBeMissing, proxied);
+                System.currentTimeMillis() / MILLIS_PER_SECOND, lost, proxied);
         // All steps that can fail must precede the opening of the gate: once clients are served, entries can be
         // salvaged but not rolled back.
         ChangelogFile leaderLog = ChangelogFile.open(leaderLogFile, standby.nextVersion());
@@ -118,7 +121,10 @@ public final class Takeover {
         boolean listening = false;
         try {
             standby.openGate();
-            awaitListeningOrServed(standby);
+            long snapshots = plan.entries().stream()
+                    .filter(entry -> entry.text().contains("|SNAPSHOT("))
+                    .count();
+            awaitListeningOrServed(standby, startTimeout.plus(SNAPSHOT_TIMEOUT.multipliedBy(snapshots)));
             listening = true;
         } finally {
             if (!listening) {
@@ -149,9 +155,9 @@ public final class Takeover {
      * Waits until mfsmaster is listening. Also succeeds if mfsmaster has written changelog entries: it may have
      * acknowledged them to clients, even if it died before it was seen listening.
      */
-    private void awaitListeningOrServed(Standby standby) throws IOException, InterruptedException {
+    private void awaitListeningOrServed(Standby standby, Duration timeout) throws IOException, InterruptedException {
         try {
-            awaitListening(standby);
+            awaitListening(standby, timeout);
         } catch (IOException e) {
             if (!hasWrittenEntries(standby, e)) {
                 throw e;
@@ -176,11 +182,11 @@ public final class Takeover {
      * Polls the client port, which is the last one that mfsmaster opens (init.h, 3.0.117 to 4.59.2). mfsmaster's
      * startup log line only shortens the wait.
      */
-    private void awaitListening(Standby standby) throws IOException, InterruptedException {
-        long deadline = BootClock.nanos() + startTimeout.toNanos();
+    private void awaitListening(Standby standby, Duration timeout) throws IOException, InterruptedException {
+        long deadline = BootClock.nanos() + timeout.toNanos();
         while (!standby.master().awaitInitialized(LISTEN_POLL_INTERVAL) && !isListening(standby)) {
             if (BootClock.nanos() - deadline >= 0) {
-                throw new IOException("mfsmaster did not start listening within " + startTimeout.toMillis() + " ms");
+                throw new IOException("mfsmaster did not start listening within " + timeout.toMillis() + " ms");
             }
         }
     }

@@ -1,6 +1,7 @@
 package org.mfsha.agent.serving;
 
 import java.net.InetAddress;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -14,7 +15,10 @@ import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.serving.proxy.Recovery;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
+import org.mfsha.core.history.Position;
 import org.mfsha.moosefs.config.MasterPorts;
+import org.mfsha.moosefs.takeover.LostTail;
+import org.mfsha.moosefs.takeover.TakeoverEntries;
 
 /**
  * The parameters of a takeover, as determined by the election.
@@ -29,6 +33,49 @@ public record TakeoverRequest(
         Lineage lineage, long leaseUntilNanos, boolean hasAllAcked, long startedAtMillis, PhaseTimer phases) {
     /** The reason in the takeover history for an epoch that started with the adoption of an unmanaged mfsmaster. */
     private static final String ADOPTION = "adoption";
+
+    /** Covers the age of the log position in a heartbeat, and the heartbeat's transmission. */
+    private static final Duration REPORT_DELAY = Duration.ofMillis(500);
+
+    /** A leader fsyncs its log every second. */
+    private static final Duration UNSYNCED_PERIOD = Duration.ofSeconds(2);
+
+    /** A standby that lags further is not in the in-sync set; see {@link org.mfsha.core.Timing#lagNanos}. */
+    private static final Duration MAX_LAG = Duration.ofSeconds(6);
+
+    /**
+     * Returns a bound for the entries of earlier leaders that this node lacks.
+     *
+     * @param reported the log position in the last heartbeat from a leader, if this agent has received any
+     * @param reportAge the time since that heartbeat
+     * @param lease the duration of a lease
+     */
+    LostTail lostTail(Optional<Position> reported, Duration reportAge, Duration lease) {
+        if (reason().isLossless()) {
+            return LostTail.NONE;
+        }
+        if (hasAllAcked) {
+            return LostTail.UNACKNOWLEDGED;
+        }
+        Lineage before = lineage.beforeLatestLog();
+        if (reason() == EpochRecord.Reason.FORCED
+                || reported.filter(position -> position.epoch() > before.epoch()).isPresent()) {
+            return LostTail.UNBOUNDED;
+        }
+        if (previousLeader().equals(lineage.last().map(epoch -> epoch.leader().name()))) {
+            return LostTail.of(0, UNSYNCED_PERIOD);
+        }
+        if (reported.isEmpty()) {
+            return LostTail.of(0, MAX_LAG.plus(lease));
+        }
+        long end = lineage.firstVersionOf(epoch());
+        long missing = Math.max(0, reported.get().version() - end);
+        boolean mayLackReservation = missing > 0
+                && before.latestLogStart()
+                        .filter(start -> !start.reason().isLossless() && end - start.firstVersion() < TakeoverEntries.INODE_RESERVATION_ENTRIES)
+                        .isPresent();
+        return mayLackReservation ? LostTail.UNBOUNDED : LostTail.of(missing, reportAge.plus(REPORT_DELAY));
+    }
 
     /** Returns the epoch to serve in. */
     public long epoch() {

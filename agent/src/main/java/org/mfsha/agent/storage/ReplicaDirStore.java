@@ -12,6 +12,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.mfsha.core.history.Lineage;
 
@@ -34,6 +36,7 @@ public final class ReplicaDirStore {
     private final Path root;
     private final Ownership ownership;
     private final RejectedEntries rejectedEntries;
+    private final Set<Path> checkpointRequests = ConcurrentHashMap.newKeySet();
 
     /**
      * Creates the directories and denies other users access to them, because the metadata contains the names of all
@@ -55,6 +58,16 @@ public final class ReplicaDirStore {
     /** Returns the tracker for changelog entries that mfsmaster cannot replay. */
     public RejectedEntries rejectedEntries() {
         return rejectedEntries;
+    }
+
+    /** Requests that the next replica that is built from the given one starts with a new checkpoint. */
+    public void requestCheckpoint(Path replicaDir) {
+        checkpointRequests.add(replicaDir);
+    }
+
+    /** Returns whether {@link #requestCheckpoint} was called for a replica, and forgets the request. */
+    public boolean takeCheckpointRequest(Path replicaDir) {
+        return checkpointRequests.remove(replicaDir);
     }
 
     /**

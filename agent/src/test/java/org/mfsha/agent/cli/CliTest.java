@@ -248,7 +248,7 @@ final class CliTest {
     @Test
     void failoverPrintsDataLossAndAcceptsExactlyThatLoss() throws Exception {
         String loss = "the changes of epoch 4 are on node m1, which cannot be reached";
-        var preview = new FailoverPreview("m2", loss, Optional.of(Instant.parse("2026-01-01T00:00:00Z")));
+        var preview = new FailoverPreview("m2", loss, Optional.of(Instant.parse("2026-01-01T00:00:00Z")), List.of());
         Operation<Api.Failover, String> failover =
                 (request, _) -> request.acceptedLoss().equals(loss) ? "m2 is the leader in epoch 5" : "wrong loss";
         var operations = new OperationTable()
@@ -267,11 +267,12 @@ final class CliTest {
 
     @Test
     void failoverIsCancelledWithoutConfirmation() throws Exception {
-        var preview = new FailoverPreview("m2", "everything", Optional.empty());
+        var preview = new FailoverPreview("m2", "everything", Optional.empty(), List.of("10.0.0.7 /mnt/mfs"));
         try (ControlServer _ = serve(Api.FAILOVER_PREVIEW, (_, _) -> preview)) {
             assertThat(run("failover", "-c", config.toString())).isEqualTo(ExitStatus.FAILED);
         }
         assertThat(err.toString()).contains("failover cancelled", "--yes");
+        assertThat(out.toString()).contains("unmount these clients", "10.0.0.7 /mnt/mfs");
     }
 
     @Test

@@ -11,6 +11,24 @@ import org.mfsha.moosefs.config.MasterConfigFile;
 
 final class MasterLauncherIT {
     @Test
+    void doublesInodeReuseDelayUntilReuseIsAllowed() throws Exception {
+        try (PrivateHost host = new PrivateHost()) {
+            Path replicaDir = host.store().nextReplicaDir();
+            Path data = replicaDir.getParent().getParent();
+            Path derived = new RunFiles(data.resolve("run")).configuration(replicaDir);
+            Files.writeString(
+                    data.resolveSibling("mfsmaster.cfg"), "INODE_REUSE_DELAY = 1.5h10s\n", StandardOpenOption.APPEND);
+
+            host.launcher().allowReplication(replicaDir);
+            assertThat(MasterConfigFile.read(derived).value("INODE_REUSE_DELAY")).contains("10820");
+            assertThat(host.launcher().inodeReuseDelay()).hasSeconds(5410);
+
+            host.launcher().allowInodeReuse(replicaDir);
+            assertThat(MasterConfigFile.read(derived).value("INODE_REUSE_DELAY")).contains("1.5h10s");
+        }
+    }
+
+    @Test
     void bindsMetaloggerPortToNodeAddressIfOperatorRestrictedIt() throws Exception {
         try (PrivateHost host = new PrivateHost()) {
             Path replicaDir = host.store().nextReplicaDir();

@@ -30,6 +30,7 @@ import org.mfsha.core.history.Lineage;
 import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.config.MasterPorts;
+import org.mfsha.moosefs.takeover.LostTail;
 import org.mfsha.moosefs.wire.DownloadLimit;
 import org.mfsha.moosefs.wire.Route;
 
@@ -64,7 +65,7 @@ final class ReplicaFromLeaderIT {
             opened.add(standby);
             var virtualIp = VirtualIp.open(List.of(host.virtualIp()), MasterPorts.DEFAULT, new KnownConnections());
             opened.add(virtualIp);
-            opened.add(new Takeover(virtualIp, TIMEOUT, false)
+            opened.add(new Takeover(virtualIp, TIMEOUT, LostTail.UNACKNOWLEDGED)
                     .run(standby, FIRST, new LongLease(), host.store().leaderLog(7), false, new PhaseTimer())
                     .leaderLog());
             virtualIp.stopAnnouncing();

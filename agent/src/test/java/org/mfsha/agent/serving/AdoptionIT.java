@@ -33,6 +33,7 @@ import org.mfsha.linux.net.InterfaceAddresses;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.files.ReplicaDirAssembler;
 import org.mfsha.moosefs.files.ReplicaDirSource;
+import org.mfsha.moosefs.takeover.LostTail;
 import org.mfsha.moosefs.wire.CheckpointDownload;
 import org.mfsha.moosefs.wire.MasterProbe;
 import org.mfsha.moosefs.wire.MetaloggerClient;
@@ -95,7 +96,7 @@ final class AdoptionIT {
             adopt(lease());
             assertThat(hasVirtualIp()).isTrue();
 
-            open(new Takeover(virtualIp, TIMEOUT, true)
+            open(new Takeover(virtualIp, TIMEOUT, LostTail.NONE)
                     .run(standby, FIRST, new Lease(lease()), host.store().leaderLog(1), false, new PhaseTimer())
                     .leaderLog());
             virtualIp.stopAnnouncing();

@@ -39,6 +39,7 @@ import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.InterfaceAddresses;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.files.ReplicaDir;
+import org.mfsha.moosefs.takeover.LostTail;
 import org.mfsha.moosefs.wire.MasterProbe;
 
 /** Tests the promotion of a hot standby to a serving master with the real mfsmaster, gate and guard. */
@@ -221,7 +222,7 @@ final class TakeoverIT {
                 }
             };
 
-            assertThatThrownBy(() -> new Takeover(openVirtualIp(), TIMEOUT, false)
+            assertThatThrownBy(() -> new Takeover(openVirtualIp(), TIMEOUT, LostTail.UNACKNOWLEDGED)
                             .run(standby, AFTER, lease, host.store().leaderLog(8), false, new PhaseTimer()))
                     .hasMessageContaining("mfsmaster did not start listening");
             assertThat(openFiles()).noneMatch(file -> file.endsWith("leader-log/epoch-000008.mfs"));
@@ -253,7 +254,7 @@ final class TakeoverIT {
                 }
             };
 
-            new Takeover(openVirtualIp(), TIMEOUT, true)
+            new Takeover(openVirtualIp(), TIMEOUT, LostTail.NONE)
                     .run(standby, AFTER, lease, host.store().leaderLog(8), false, new PhaseTimer())
                     .leaderLog()
                     .close();
@@ -362,7 +363,7 @@ final class TakeoverIT {
             Standby standby, VirtualIp virtualIp, Lineage lineage, long leaseUntilNanos, Duration startTimeout)
             throws IOException, InterruptedException {
         var timer = new PhaseTimer();
-        opened.add(new Takeover(virtualIp, startTimeout, false)
+        opened.add(new Takeover(virtualIp, startTimeout, LostTail.UNACKNOWLEDGED)
                 .run(
                         standby,
                         lineage,

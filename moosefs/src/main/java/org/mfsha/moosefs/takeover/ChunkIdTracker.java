@@ -20,17 +20,22 @@ import org.mfsha.moosefs.files.ParsedEntry;
  * chunk is fatal, so no standby could follow and the successor could not restart. Worse, the successor would assign the
  * same ids to other files.
  *
- * <p>The takeover entries therefore create chunks with these ids that belong to no file and have no copies. mfsmaster
- * does the same when a chunkserver reports an unknown chunk (chunks.c, chunk_server_has_chunk), and it deletes both
- * kinds after the same retention time.
+ * <p>The takeover entries therefore {@linkplain #afterGap skip} these ids. For the first ones, they also create chunks
+ * that belong to no file and have no copies, as mfsmaster does when a chunkserver reports an unknown chunk (chunks.c,
+ * chunk_server_has_chunk). This keeps the changelog replayable without mfsha; the {@link ReplayFilter} masks an
+ * {@code UNLOCK} of the others.
  *
  * <p>Unrecognized entries: creating a chunk that already exists aborts the replay. An entry that creates a chunk always
  * includes its id, because the replay compares it with its own result (chunks.c, chunk_mr_multi_modify). Every number
  * in an unrecognized entry that could be the id of a new chunk is therefore treated as one. Skipping ids is harmless.
  */
 final class ChunkIdTracker implements Tracker {
-    /** Exceeds the number of chunks that a master creates in the interval that can be lost. */
-    static final int RESERVED_IDS = 1000;
+    static final long MIN_SKIPPED_IDS = 1L << 24;
+
+    private static final int RESERVED_IDS = 1000;
+
+    /** An arbitrary time in the past, which keeps the ids far below MooseFS 4's limit of 56 bits. */
+    private static final long ORIGIN_SECONDS = 1_700_000_000;
 
     /** How long mfsmaster keeps an unused chunk (chunks.c, UNUSED_DELETE_TIMEOUT). */
     private static final long RETENTION_SECONDS = 7L * 86_400;
@@ -59,14 +64,26 @@ final class ChunkIdTracker implements Tracker {
 
     @Override
     public void accept(ParsedEntry entry) throws MetadataException {
-        switch (entry.operation()) {
-            case "WRITE", "TRUNC" -> advanceTo(entry.numericResult() + 1);
-            case "CHUNKADD" -> advanceTo(entry.number(0) + 1);
-            case "NEXTCHUNKID" -> advanceTo(entry.number(0));
-            default -> {
-                // Does not create a chunk.
-            }
-        }
+        advanceTo(nextIdAfter(entry));
+    }
+
+    /** Returns the lower bound for the next id that an entry implies, which is 0 if it creates no chunk. */
+    static long nextIdAfter(ParsedEntry entry) throws MetadataException {
+        return switch (entry.operation()) {
+            case "WRITE", "TRUNC" -> entry.numericResult() + 1;
+            case "CHUNKADD" -> entry.number(0) + 1;
+            case "NEXTCHUNKID" -> entry.number(0);
+            default -> 0;
+        };
+    }
+
+    /**
+     * Returns the id at which to continue after entries were discarded. It grows with the wall clock, much faster than
+     * a master creates chunks, so it also exceeds the ids of epochs that this node has never seen. The low bits
+     * continue their sequence, because chunkservers hash them (hddspacemgr.c, HASHPOS).
+     */
+    static long afterGap(long nextId, long seconds) {
+        return nextId + MIN_SKIPPED_IDS * Math.max(1, seconds - ORIGIN_SECONDS - nextId / MIN_SKIPPED_IDS);
     }
 
     private void advanceTo(long next) {
@@ -98,6 +115,7 @@ final class ChunkIdTracker implements Tracker {
             for (long id = next; id < next + RESERVED_IDS; id++) {
                 entries.add(seconds + "|CHUNKADD(" + id + ",1," + (seconds + RETENTION_SECONDS) + ")");
             }
+            entries.add(seconds + "|NEXTCHUNKID(" + afterGap(next + RESERVED_IDS, seconds) + ")");
         });
         return entries;
     }

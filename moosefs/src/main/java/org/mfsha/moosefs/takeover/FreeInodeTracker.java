@@ -1,142 +1,125 @@
 package org.mfsha.moosefs.takeover;
 
+import java.io.BufferedInputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
-import java.util.Optional;
-import java.util.UUID;
 import java.util.function.LongPredicate;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.files.MetadataFile.Section;
 import org.mfsha.moosefs.files.ParsedEntry;
 
 /**
- * Tracks the free inode numbers, and reserves those that a failed master may already have assigned. Not thread-safe.
+ * Tracks the free inode numbers, and reserves those that a failed master may already have assigned. Uses a constant
+ * amount of heap. Not thread-safe.
  *
  * <p>A new file gets the lowest free number (filesystem.c, fsnodes_get_next_id). The first file created on a new master
  * would therefore get the number of the first file whose creation was lost, and a client that still has the lost file
- * open would read and write the new one. To prevent this, the takeover entries assign the numbers to copies of a named
- * pipe in a directory with an unpredictable name, and delete them immediately. The number of a deleted inode is not
- * reused for INODE_REUSE_DELAY, one day by default.
+ * open would read and write the new one. An {@link InodeReservation} prevents this.
  *
- * <p>An entry that creates an inode includes its number, and replaying a wrong number is fatal. Nothing is reserved
- * unless the free numbers are known with certainty, which is not the case:
- *
- * <ul>
- *   <li>after a SNAPSHOT, UNDEL or TRASH_RECOVER entry, which does not list the inodes that it creates, until the next
- *       creation shows where the free numbers start;
- *   <li>after an entry that contradicts the tracked state;
- *   <li>after an unrecognized entry, which may allocate or free any number.
- * </ul>
- *
- * <p>Nothing is reserved either if a MooseFS 4 pattern protects new files from deletion, because only mfsmaster can
- * determine whether the pattern matches the temporary files.
+ * <p>An entry that creates an inode includes its number, and replaying a wrong number is fatal. The free numbers must
+ * therefore be known exactly. Every creation proves that all lower numbers are allocated, which ends the uncertainty
+ * after an entry that does not list the numbers that it allocates or frees.
  */
-final class FreeInodeTracker implements Tracker {
-    /**
-     * The number of copies made of the pipe, and then of the directory that holds those copies. The total exceeds the
-     * number of inodes that a master creates in the interval that can be lost.
-     */
-    private static final int COPIES = 31;
+final class FreeInodeTracker implements Tracker, AutoCloseable {
+    static final int ROOT = 1; // MFSCommunication.h, MFS_ROOT_ID; every file system has it
 
-    private static final int ROOT = 1; // MFSCommunication.h, MFS_ROOT_ID; every file system has it
+    /** mfsmount uses the numbers from here on for its special files (mfs_fuse.c, MIN_SPECIAL_INODE), less a margin. */
+    static final long MAX_INODE = 0x7F00_0000;
 
-    private static final String AS_ROOT = ",0,0,0,[0],0):";
+    /** Positions of the counts in a SNAPSHOT result (filesystem.c, fs_univ_snapshot). */
+    static final int NEW_COUNT_INDEX = 5;
 
-    /** SNAPSHOT_MODE_DELETE and SNAPSHOT_MODE_FORCE_REMOVAL (MFSCommunication.h). */
-    private static final String REMOVAL = ",132,0,0,[0],0):";
+    static final int EXISTING_COUNT_INDEX = 3;
+    private static final int REMOVED_COUNT_INDEX = 1;
 
-    /**
-     * Positions in a SNAPSHOT result (filesystem.c, fs_univ_snapshot) of the counts of existing objects and of new
-     * objects.
-     */
-    private static final int EXISTING_COUNT_INDEX = 3;
+    private static final long MIN_RESERVED = 1_000;
 
-    private static final int NEW_COUNT_INDEX = 5;
+    /** Limits the time and the memory that one takeover costs. */
+    private static final long MAX_RESERVED = 4_000_000;
 
-    /** EATTR_UNDELETABLE, EATTR_APPENDONLY and EATTR_IMMUTABLE (MFSCommunication.h, 4.59.2). */
-    private static final long PROTECTED = 0xE0;
+    /** Keeps an endless series of takeovers from exhausting mfsmaster's memory, at 16 bytes for each deleted inode. */
+    private static final long MAX_DELETED = 128_000_000;
 
-    /**
-     * The position of the PATADD argument that holds the attributes for new files (patterns.c, patterns_univ_add,
-     * 4.59.2).
-     */
-    private static final int ATTRIBUTES_INDEX = 7;
-
-    /** Limits the bitmap, which has one bit per inode, to 50 MB. */
-    private static final long MAX_INODE = 400_000_000;
+    private static final long EXACT = -1;
+    private static final long NEVER = Long.MAX_VALUE;
 
     private final MetadataFile checkpoint;
     private final LongPredicate isOpen;
-    private final String directory = ".mfsha-" + UUID.randomUUID();
-    private Optional<BitSet> allocated;
-    private int lowestFree;
-    private boolean hasUntrackedAllocations;
+
+    /** The numbers of existing and of recently deleted inodes. */
+    private final InodeBitmap allocated = new InodeBitmap();
+
+    /** No lower number is free. */
+    private long searchFrom = ROOT;
+
+    private long highest;
+
+    /** {@link #allocated} is exact again when a number above this one is created. */
+    private long uncertainUpTo = EXACT;
+
+    private boolean hasUnlistedAllocations;
+    private boolean readable;
+    private boolean followsFreeList = true;
     private long freeRecordsConsumed;
 
-    private FreeInodeTracker(MetadataFile checkpoint, LongPredicate isOpen, Optional<BitSet> allocated) {
+    /** An upper bound, because the changelog does not show whether an UNLINK deletes an inode. */
+    private long existing;
+
+    /** A lower bound for the deleted inodes whose numbers are not free yet. */
+    private long deleted;
+
+    private FreeInodeTracker(MetadataFile checkpoint, LongPredicate isOpen) {
         this.checkpoint = checkpoint;
         this.isOpen = isOpen;
-        this.allocated = allocated;
-        this.lowestFree = allocated.map(bitmap -> bitmap.nextClearBit(0)).orElse(0);
     }
 
     /**
-     * Creates a tracker from a checkpoint. Reads the sections NODE, FREE and PATT once; parts of FREE are read again
-     * later.
+     * Creates a tracker from a checkpoint. Reads the sections NODE and FREE; FREE is read again later.
      *
      * @param isOpen tests whether any session has an inode open as of the entry being processed
      */
     static FreeInodeTracker from(MetadataFile checkpoint, LongPredicate isOpen, TolerantReader reader)
             throws IOException {
-        return new FreeInodeTracker(checkpoint, isOpen, readAllocated(checkpoint, reader));
+        var tracker = new FreeInodeTracker(checkpoint, isOpen);
+        try {
+            tracker.load(reader);
+            return tracker;
+        } catch (IOException e) {
+            tracker.close();
+            throw e;
+        }
     }
 
-    /**
-     * Returns the unavailable numbers: those of existing and of recently deleted inodes. Returns empty if they cannot
-     * be determined, if the bitmap would be too large, or if a pattern protects new files from deletion.
-     */
-    private static Optional<BitSet> readAllocated(MetadataFile checkpoint, TolerantReader reader) throws IOException {
-        BitSet allocated = new BitSet();
-        allocated.set(0); // fsnodes_init_freebitmask
-        long[] maxInode = {0};
-        boolean readable = reader.read(checkpoint, "NODE", (record, isHeader) -> {
-            maxInode[0] = Math.max(maxInode[0], record.value(isHeader ? "maximum inode" : "inode"));
-            if (!isHeader && maxInode[0] <= MAX_INODE) {
-                allocated.set((int) record.value("inode"));
-            }
-            return maxInode[0] <= MAX_INODE;
+    private void load(TolerantReader reader) throws IOException {
+        readable = reader.read(checkpoint, "NODE", record -> {
+            add(record.value("inode"));
+            existing++;
         });
         readable &= reader.read(checkpoint, "FREE", record -> {
-            maxInode[0] = Math.max(maxInode[0], record.value("free inode"));
-            if (maxInode[0] <= MAX_INODE) {
-                allocated.set((int) record.value("free inode"));
-            }
+            add(record.value("free inode"));
+            deleted++;
         });
-        boolean[] isProtected = {false};
-        readable &= reader.read(
-                checkpoint, "PATT", record -> isProtected[0] |= (record.value("attributes set") & PROTECTED) != 0);
-        return readable && maxInode[0] <= MAX_INODE && allocated.get(ROOT) && !isProtected[0]
-                ? Optional.of(allocated)
-                : Optional.empty();
+        readable &= allocated.contains(ROOT);
+        uncertainUpTo = readable ? EXACT : NEVER;
+        searchFrom = allocated.absentFrom(searchFrom).take(1);
+    }
+
+    private void add(long inode) {
+        allocated.add(inode);
+        highest = Math.max(highest, inode);
     }
 
     @Override
     public void accept(ParsedEntry entry) throws MetadataException {
-        if (allocated.isPresent()) {
+        if (uncertainUpTo != NEVER) {
             switch (entry.operation()) {
-                case "CREATE", "SYMLINK" -> onCreate(allocated.get(), entry.numericResult());
-                case "SNAPSHOT" -> onSnapshot(allocated.get(), entry.numericResults());
-                case "UNDEL", "TRASH_RECOVER" ->
-                    hasUntrackedAllocations = true; // May create directories on the file's path.
-                case "FREEINODES" -> onFreeInodes(allocated.get(), entry);
-                case "PATADD" -> {
-                    if ((entry.number(ATTRIBUTES_INDEX) & PROTECTED) != 0) {
-                        stopTracking();
-                    }
-                }
+                case "CREATE", "SYMLINK" -> onCreate(entry.numericResult());
+                case "SNAPSHOT" -> onSnapshot(entry.numericResults());
+                case "UNDEL", "TRASH_RECOVER" -> onUnlistedAllocations(); // May create directories on the file's path.
+                case "FREEINODES" -> onFreeInodes(entry);
                 default -> {
                     // Neither allocates nor frees an inode.
                 }
@@ -146,35 +129,58 @@ final class FreeInodeTracker implements Tracker {
 
     @Override
     public void acceptUnknown(ChangelogEntry entry) {
-        stopTracking();
+        becomeUncertain(NEVER);
     }
 
-    private void onCreate(BitSet bitmap, long inode) {
-        if (hasUntrackedAllocations && inode >= lowestFree && inode < Integer.MAX_VALUE) {
-            bitmap.set(lowestFree, (int) inode);
-            hasUntrackedAllocations = false;
-            lowestFree = bitmap.nextClearBit(lowestFree);
+    private void becomeUncertain(long upTo) {
+        uncertainUpTo = Math.max(uncertainUpTo, upTo);
+    }
+
+    private void onUnlistedAllocations() {
+        hasUnlistedAllocations = true;
+        becomeUncertain(0);
+    }
+
+    private void onCreate(long inode) {
+        existing++;
+        if (inode <= uncertainUpTo) {
+            return;
         }
-        if (inode == lowestFree) {
-            allocate(bitmap, 1);
+        boolean contradicts = isExact()
+                ? inode != allocated.absentFrom(searchFrom).take(1)
+                : inode < searchFrom || allocated.contains(inode);
+        if (contradicts) {
+            becomeUncertain(NEVER);
         } else {
-            stopTracking();
+            uncertainUpTo = EXACT;
+            hasUnlistedAllocations = false;
+            allocateBelow(Math.min(inode, MAX_INODE) + 1);
         }
     }
 
-    private void onSnapshot(BitSet bitmap, List<Long> results) {
-        boolean hasCounts = results.size() > NEW_COUNT_INDEX;
-        if (hasCounts && results.get(EXISTING_COUNT_INDEX) == 0) {
-            allocate(bitmap, results.get(NEW_COUNT_INDEX));
+    private void allocateBelow(long end) {
+        if (end > MAX_INODE) {
+            becomeUncertain(NEVER);
+            return;
+        }
+        allocated.addAll(searchFrom, end);
+        searchFrom = end;
+        highest = Math.max(highest, end - 1);
+    }
+
+    private void onSnapshot(List<Long> results) {
+        if (results.size() <= NEW_COUNT_INDEX) {
+            onUnlistedAllocations();
+            return;
+        }
+        existing += results.get(NEW_COUNT_INDEX) - results.get(REMOVED_COUNT_INDEX);
+        deleted += results.get(REMOVED_COUNT_INDEX);
+        if (isExact() && results.get(EXISTING_COUNT_INDEX) == 0) {
+            InodeBitmap.Cursor free = allocated.absentFrom(searchFrom);
+            free.take(Math.min(results.get(NEW_COUNT_INDEX), MAX_INODE));
+            allocateBelow(free.position());
         } else {
-            hasUntrackedAllocations = true; // Existing objects may have been replaced.
-        }
-    }
-
-    private void allocate(BitSet bitmap, long count) {
-        for (long i = 0; i < count; i++) {
-            bitmap.set(lowestFree);
-            lowestFree = bitmap.nextClearBit(lowestFree);
+            onUnlistedAllocations(); // Existing objects may have been replaced.
         }
     }
 
@@ -182,105 +188,88 @@ final class FreeInodeTracker implements Tracker {
      * Applies {@code FREEINODES(delay):freed count,count kept because still open,XOR of all their numbers}
      * (filesystem.c, fs_univ_freeinodes).
      */
-    private void onFreeInodes(BitSet bitmap, ParsedEntry entry) throws MetadataException {
+    private void onFreeInodes(ParsedEntry entry) throws MetadataException {
         List<Long> results = entry.numericResults();
-        if (hasUntrackedAllocations || entry.arguments().isEmpty() || results.size() < 3) {
-            stopTracking();
-            return;
+        deleted = Math.max(0, deleted - (results.isEmpty() ? 0 : results.getFirst()));
+        followsFreeList = followsFreeList
+                && !entry.arguments().isEmpty()
+                && results.equals(freeDeletedBefore(entry.timestampSeconds() - entry.number(0)));
+        if (!followsFreeList) {
+            // Any number may have been freed. After unlisted allocations, not even the highest one is known.
+            becomeUncertain(hasUnlistedAllocations ? NEVER : highest);
+        } else if (!isExact()) {
+            becomeUncertain(highest); // The creation of a freed number proves nothing about higher ones.
         }
-        long before = entry.timestampSeconds() - entry.number(0);
-        List<Long> due = dueBefore(before);
-        long open = due.stream().filter(removed -> isOpen.test(removed)).count();
-        long checksum = due.stream().mapToLong(Long::longValue).reduce(0, (a, b) -> a ^ b);
-        if (!results.equals(List.of(due.size() - open, open, checksum))) {
-            stopTracking();
-            return;
-        }
-        freeRecordsConsumed += due.size();
-        due.stream().filter(removed -> !isOpen.test(removed)).forEach(removed -> {
-            bitmap.clear(removed.intValue());
-            lowestFree = Math.min(lowestFree, removed.intValue());
-        });
     }
 
-    private List<Long> dueBefore(long seconds) {
-        List<Long> due = new ArrayList<>();
-        long[] recordsSeen = {0};
+    /** Frees the due numbers in the checkpoint's list, and returns the result that the entry should have. */
+    private List<Long> freeDeletedBefore(long seconds) {
+        long freed = 0;
+        long kept = 0;
+        long checksum = 0;
         try {
-            boolean readable = new TolerantReader().read(checkpoint, "FREE", (record, isHeader) -> {
-                if (isHeader || recordsSeen[0]++ < freeRecordsConsumed) {
-                    return true;
+            Section all = checkpoint.section("FREE").orElseThrow(() -> new MetadataException("no section FREE"));
+            long skipped = Integer.BYTES + freeRecordsConsumed * Long.BYTES; // filesystem.c, fs_storefree
+            var rest = new Section(all.name(), all.format(), all.offset() + skipped, all.lengthBytes() - skipped);
+            try (var in = new DataInputStream(new BufferedInputStream(checkpoint.open(rest)))) {
+                while (freed + kept < rest.lengthBytes() / Long.BYTES) {
+                    long record = in.readLong();
+                    long inode = record >>> Integer.SIZE;
+                    if (Integer.toUnsignedLong((int) record) >= seconds) {
+                        break;
+                    }
+                    checksum ^= inode;
+                    if (isOpen.test(inode)) {
+                        kept++;
+                    } else {
+                        freed++;
+                        allocated.remove(inode);
+                        searchFrom = Math.min(searchFrom, inode);
+                    }
                 }
-                return record.value("free since") < seconds && due.add(record.value("free inode"));
-            });
-            return readable ? due : List.of();
+            }
         } catch (IOException _) {
-            return List.of(); // The checkpoint is unreadable, so the result will not match the entry.
+            return List.of(-1L); // Matches no entry, so the free numbers count as unknown.
         }
+        freeRecordsConsumed += freed + kept;
+        return List.of(freed, kept, checksum);
     }
 
-    private void stopTracking() {
-        allocated = Optional.empty();
+    private boolean isExact() {
+        return uncertainUpTo == EXACT;
     }
 
-    /**
-     * Returns the entries that reserve inode numbers, or an empty list if the free numbers are not known with
-     * certainty.
-     */
-    List<String> reservationEntries(long seconds) {
-        if (allocated.isEmpty() || hasUntrackedAllocations) {
+    /** Returns whether the free numbers are unknown, but could be read from a checkpoint of the current version. */
+    boolean needsCheckpoint() {
+        return readable && !isExact();
+    }
+
+    /** Returns whether {@link #reservationEntries} covers every creation that the lost entries can contain. */
+    boolean covers(LostTail lost) {
+        return isExact() && reservable(lost) >= Math.max(MIN_RESERVED, lost.acknowledgedEntries());
+    }
+
+    /** Allows for one inode per entry, and for one snapshot of the whole file system. */
+    private long reservable(LostTail lost) {
+        long wanted = lost.mayHaveReachedClients() && deleted < MAX_DELETED
+                ? Math.min(lost.acknowledgedEntries(), MAX_RESERVED) + Math.clamp(existing, 0, MAX_RESERVED)
+                : 0;
+        return Math.min(Math.clamp(wanted, MIN_RESERVED, MAX_RESERVED), MAX_INODE - highest);
+    }
+
+    /** Returns the entries that reserve inode numbers, or an empty list if the free numbers are not known exactly. */
+    List<String> reservationEntries(long seconds, LostTail lost) {
+        if (!isExact() || reservable(lost) <= 0) {
             return List.of();
         }
-        FreeInodeSequence numbers = new FreeInodeSequence(allocated.get(), lowestFree);
-        long top = numbers.next();
-        long pipe = numbers.next();
-        long copies = numbers.next();
-        List<String> operations = new ArrayList<>();
-        operations.add("CREATE(1," + directory + ",2,448,0,0,0,0):" + top);
-        operations.add("CREATE(" + top + ",pipe,4,384,0,0,0,0):" + pipe);
-        operations.add("CREATE(" + top + ",copies,2,448,0,0,0,0):" + copies);
-        long checksum = 0;
-        for (int i = 0; i < COPIES; i++) {
-            long copy = numbers.nextChecksum(1);
-            operations.add("SNAPSHOT(" + pipe + "," + copies + "," + i + AS_ROOT + copy + ",0,0,0,0,1");
-            checksum ^= copy;
-        }
-        for (int i = 0; i < COPIES; i++) {
-            long copy = numbers.nextChecksum(COPIES + 1);
-            operations.add("SNAPSHOT(" + copies + "," + top + "," + i + AS_ROOT + copy + ",0,0,0,0," + (COPIES + 1));
-            checksum ^= copy;
-        }
-        operations.add(
-                "SNAPSHOT(0,1," + directory + REMOVAL + checksum + "," + (COPIES + COPIES * (COPIES + 1)) + ",0,0,0,0");
-        operations.add("UNLINK(" + top + ",copies):" + copies);
-        operations.add("UNLINK(" + top + ",pipe):" + pipe);
-        operations.add("UNLINK(1," + directory + "):" + top);
-        return operations.stream().map(operation -> seconds + "|" + operation).toList();
+        return InodeReservation.operations(allocated.absentFrom(searchFrom), reservable(lost)).stream()
+                .map(operation -> seconds + "|" + operation)
+                .toList();
     }
 
-    /** Iterates over the free inode numbers in ascending order. */
-    private static final class FreeInodeSequence {
-        private final BitSet allocated;
-        private int next;
-
-        FreeInodeSequence(BitSet allocated, int first) {
-            this.allocated = allocated;
-            this.next = first;
-        }
-
-        long next() {
-            long number = next;
-            next = allocated.nextClearBit(next + 1);
-            return number;
-        }
-
-        /** Consumes the given count of numbers and returns their XOR, as it appears in a SNAPSHOT result. */
-        long nextChecksum(int count) {
-            long checksum = 0;
-            for (int i = 0; i < count; i++) {
-                checksum ^= next();
-            }
-            return checksum;
-        }
+    @Override
+    public void close() {
+        becomeUncertain(NEVER);
+        allocated.close();
     }
 }

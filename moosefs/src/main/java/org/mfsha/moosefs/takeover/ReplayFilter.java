@@ -32,6 +32,7 @@ import org.mfsha.moosefs.takeover.FileLocks.Owner;
  *       takeover.
  *   <li>The disconnection and deletion of a session that the checkpoint lacks: a closed session is not saved, although
  *       it is deleted only up to 120 s later (sessions.c, sessions_store and sessions_check, 3.0.117 to 4.59.2).
+ *   <li>The end of a write to a chunk that only a lost master knew; see {@link ChunkIdTracker}.
  *   <li>Entries that the caller has selected to be skipped.
  * </ul>
  *
@@ -52,6 +53,7 @@ public final class ReplayFilter {
     private final Predicate<ChangelogEntry> skipped;
     private FileLocks flocks = new FileLocks(Kind.FLOCK);
     private FileLocks posixLocks = new FileLocks(Kind.POSIXLOCK);
+    private SkippedChunks chunks = new SkippedChunks();
     private boolean tracksLocks = true;
     private volatile boolean complete = true;
 
@@ -122,6 +124,14 @@ public final class ReplayFilter {
                     return acceptEndOfSession(ParsedEntry.parse(line));
                 }
                 case "SESADD", "SESCHANGED", "SESCONNECTED" -> sessions.accept(ParsedEntry.parse(line));
+                case "CHUNKADD" -> chunks.onAdded(line.version(), ParsedEntry.parse(line).number(0));
+                case "NEXTCHUNKID" -> chunks.onSkipped(line.version(), ParsedEntry.parse(line).number(0));
+                case "UNLOCK" -> {
+                    return chunks.isEmpty() || !chunks.isAbsent(ParsedEntry.parse(line).number(0));
+                }
+                case "SESSION" -> {
+                    // Only skips a session id.
+                }
                 default -> sessions.acceptUnknown(line);
             }
         } catch (MetadataException | NumberFormatException _) {
@@ -213,6 +223,7 @@ public final class ReplayFilter {
     public void invalidate() {
         stopTrackingLocks();
         sessions.invalidate();
+        chunks = new SkippedChunks();
     }
 
     /**

@@ -27,18 +27,22 @@ import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
  * session may have missed the grant and would wait for its own lock. Only chunks whose last entry locked them are
  * unlocked, because an unknown chunk would abort the replay.
  *
- * <p>Ids: {@code CHUNKADD} reserves the chunk ids that the previous master may have assigned in lost entries; see
- * {@link ChunkIdTracker}. {@code CREATE} and {@code UNLINK} do the same for inode numbers; see {@link FreeInodeTracker}.
+ * <p>Ids: the entries reserve the chunk ids ({@link ChunkIdTracker}), inode numbers ({@link FreeInodeTracker}) and
+ * session ids ({@link MountTracker}) that the previous master may have assigned in lost entries.
  *
  * <p>An unrecognized entry or section suppresses only the takeover entries that it makes unsafe; each {@link Tracker}
  * documents which ones. {@link #unrecognized} lists the unrecognized input.
  *
  * <p>Not thread-safe, except for {@link #unrecognized} and {@link #exceededLimits}.
  */
-public final class TakeoverEntries {
+public final class TakeoverEntries implements AutoCloseable {
+    /** A plan that reserves identifiers has more entries than this, and reserves the inode numbers within these. */
+    public static final int INODE_RESERVATION_ENTRIES = 1_000;
+
     private final SessionTracker sessions;
     private final ChunkLockTracker locks;
     private final ChunkIdTracker nextChunkId;
+    private final MountTracker mounts;
     private final FreeInodeTracker freeInodes;
     private final RecentCreations creations = new RecentCreations();
     private final List<Tracker> trackers;
@@ -50,8 +54,9 @@ public final class TakeoverEntries {
         this.sessions = SessionTracker.from(checkpoint, reader);
         this.locks = ChunkLockTracker.from(checkpoint, nowSeconds, reader);
         this.nextChunkId = ChunkIdTracker.from(checkpoint, reader);
+        this.mounts = MountTracker.from(checkpoint, reader);
         this.freeInodes = FreeInodeTracker.from(checkpoint, inode -> locks.sessionsHolding(inode) > 0, reader);
-        this.trackers = List.of(sessions, locks, nextChunkId, freeInodes, creations);
+        this.trackers = List.of(sessions, locks, nextChunkId, mounts, freeInodes, creations);
         this.nextVersion = checkpoint.version();
     }
 
@@ -71,7 +76,7 @@ public final class TakeoverEntries {
     }
 
     /**
-     * Creates an instance from a checkpoint. Reads the sections SESS, OPEN, CHNK, NODE, FREE and PATT.
+     * Creates an instance from a checkpoint. Reads the sections SESS, OPEN, CHNK, NODE and FREE.
      *
      * @param nowSeconds the current time in seconds since 1970
      */
@@ -135,6 +140,22 @@ public final class TakeoverEntries {
         return exceeded;
     }
 
+    /** Returns whether inode numbers can be reserved only from a checkpoint of the current version. */
+    public boolean needsCheckpoint() {
+        return freeInodes.needsCheckpoint();
+    }
+
+    /** Returns the address and mount point of each client session, as lines for the operator. */
+    public List<String> mounts() {
+        return mounts.mounts();
+    }
+
+    /** Releases the memory outside the heap. Later plans reserve no inode numbers. */
+    @Override
+    public void close() {
+        freeInodes.close();
+    }
+
     /** Returns the version that the next accepted entry must have. */
     public long nextVersion() {
         return nextVersion;
@@ -146,10 +167,10 @@ public final class TakeoverEntries {
      *
      * @param version the version of the first entry to append; must equal {@link #nextVersion}
      * @param nowSeconds the current time in seconds since 1970
-     * @param tailMayBeLost whether the previous master may have logged entries that this changelog lacks
+     * @param lost the entries of the previous master that this changelog lacks
      * @param proxied whether the recovery proxy will handle the clients' requests
      */
-    public Plan plan(long version, long nowSeconds, boolean tailMayBeLost, boolean proxied) {
+    public Plan plan(long version, long nowSeconds, LostTail lost, boolean proxied) {
         if (version != nextVersion) {
             throw new IllegalArgumentException("takeover entries were requested at version " + version
                     + ", but the next changelog version is " + nextVersion);
@@ -171,16 +192,19 @@ public final class TakeoverEntries {
                 writes.add(openWrite(lock, seconds));
             }
         }
-        List<String> inodeReservations = tailMayBeLost ? freeInodes.reservationEntries(seconds) : List.of();
-        if (tailMayBeLost) {
+        if (lost.mayExist()) {
             texts.addAll(nextChunkId.reservationEntries(seconds));
-            texts.addAll(inodeReservations);
+            texts.addAll(0, freeInodes.reservationEntries(seconds, lost));
+        }
+        if (lost.mayHaveReachedClients()) {
+            texts.addAll(mounts.reservationEntries(seconds));
         }
         List<ChangelogEntry> entries = new ArrayList<>(texts.size());
         for (String text : texts) {
             entries.add(new ChangelogEntry(version + entries.size(), text));
         }
-        boolean safe = !tailMayBeLost || (nextChunkId.isKnown() && !inodeReservations.isEmpty());
+        boolean safe = !lost.mayExist()
+                || (nextChunkId.isKnown() && (!lost.mayHaveReachedClients() || freeInodes.covers(lost)));
         return new Plan(entries, inherited(writes), safe);
     }
 

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.takeover.LostTail;
 import org.mfsha.moosefs.takeover.PathResolver;
 import org.mfsha.moosefs.takeover.ReplayFilter;
 import org.mfsha.moosefs.takeover.TakeoverEntries;
@@ -24,7 +25,9 @@ public final class MetadataFuzzer {
         Files.write(FILE, input);
         try {
             MetadataFile file = MetadataFile.open(FILE);
-            TakeoverEntries.from(file, NOW_SECONDS).plan(file.version(), NOW_SECONDS, true, true);
+            try (TakeoverEntries takeover = TakeoverEntries.from(file, NOW_SECONDS)) {
+                takeover.plan(file.version(), NOW_SECONDS, new LostTail(true, 1), true);
+            }
             ReplayFilter.from(file, _ -> false);
             PathResolver.before(
                     List.of(new ChangelogEntry(file.version(), "1|LENGTH(3,0,0)")), Optional.of(file), List.of());

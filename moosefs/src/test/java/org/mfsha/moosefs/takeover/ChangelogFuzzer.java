@@ -40,7 +40,12 @@ public final class ChangelogFuzzer {
 
     public static void fuzzerTestOneInput(byte[] input) throws IOException {
         MetadataFile checkpoint = MetadataFile.open(FILE);
-        TakeoverEntries takeover = TakeoverEntries.from(checkpoint, NOW_SECONDS);
+        try (TakeoverEntries takeover = TakeoverEntries.from(checkpoint, NOW_SECONDS)) {
+            replay(input, checkpoint, takeover);
+        }
+    }
+
+    private static void replay(byte[] input, MetadataFile checkpoint, TakeoverEntries takeover) throws IOException {
         ReplayFilter filter = ReplayFilter.from(checkpoint, _ -> false);
         List<ChangelogEntry> entries = entries(input);
         var describer = new LostChangeDescriber(PathResolver.before(entries, Optional.empty(), List.of()));
@@ -54,7 +59,7 @@ public final class ChangelogFuzzer {
             takeover.accept(correction);
         }
         boolean tailMayBeLost = input.length % 64 == 0; // Rarely, because it adds a thousand entries.
-        for (ChangelogEntry planned : takeover.plan(takeover.nextVersion(), NOW_SECONDS, tailMayBeLost, true)
+        for (ChangelogEntry planned : takeover.plan(takeover.nextVersion(), NOW_SECONDS, new LostTail(tailMayBeLost, tailMayBeLost ? 1 : 0), true)
                 .entries()) {
             takeover.accept(planned);
         }

@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.moosefs.files.ChangelogEntry;
@@ -23,23 +22,40 @@ class FreeInodeTrackerTest {
     Path directory;
 
     @Test
-    void reservesInodesByCreatingAndRemovingPipes() throws Exception {
-        List<String> entries = plannerAfter().plan();
+    void reservesOneInodePerLostEntryAndOneCopyOfTheFileSystem() throws Exception {
+        ReservationPlanner planner = plannerAfter("1|SNAPSHOT(5,1,n,0,0,0,[0],18):7,0,0,0,0,500000");
 
-        assertThat(entries).hasSize(3 + 31 + 31 + 4);
-        assertThat(entries.getFirst()).matches("100000\\|CREATE\\(1,\\.mfsha-[-0-9a-f]{36},2,448,0,0,0,0\\):4");
-        assertThat(entries.subList(1, 5))
-                .containsExactly(
-                        "100000|CREATE(4,pipe,4,384,0,0,0,0):6",
-                        "100000|CREATE(4,copies,2,448,0,0,0,0):10",
-                        "100000|SNAPSHOT(6,10,0,0,0,0,[0],0):13,0,0,0,0,1",
-                        "100000|SNAPSHOT(6,10,1,0,0,0,[0],0):14,0,0,0,0,1");
-        long first = LongStream.range(44, 76).reduce(0, (a, b) -> a ^ b);
-        long all = LongStream.range(13, 1036).reduce(0, (a, b) -> a ^ b);
-        assertThat(entries.get(34)).isEqualTo("100000|SNAPSHOT(10,4,0,0,0,0,[0],0):" + first + ",0,0,0,0,32");
-        assertThat(entries.get(65)).endsWith(",132,0,0,[0],0):" + all + ",1023,0,0,0,0");
-        assertThat(entries.subList(66, 68)).containsExactly("100000|UNLINK(4,copies):10", "100000|UNLINK(4,pipe):6");
-        assertThat(entries.getLast()).isEqualTo(entries.getFirst().replaceFirst("CREATE(.*),2,448.*", "UNLINK$1):4"));
+        planner.plan(new LostTail(true, 200_000)).forEach(planner::accept);
+
+        assertThat(planner.reservedInodes().getFirst()).isBetween(1_200_000, 1_220_000);
+    }
+
+    @Test
+    void largestReservationIsLimitedAndReportedAsUnsafe() throws Exception {
+        ReservationPlanner planner = plannerAfter();
+
+        assertThat(planner.plan(LostTail.UNBOUNDED)).hasSizeLessThan(TakeoverEntries.INODE_RESERVATION_ENTRIES);
+        assertThat(planner.takeoverEntries().plan(10, NOW, LostTail.UNBOUNDED, true).idsAreSafe()).isFalse();
+    }
+
+    @Test
+    void endlessTakeoversDoNotExhaustInodeNumbers() throws Exception {
+        ReservationPlanner planner = plannerAfter();
+        for (int i = 0; i < 50; i++) {
+            planner.plan(LostTail.UNBOUNDED).forEach(planner::accept);
+        }
+        assertThat(planner.reservedInodes().getFirst()).isBetween(128_000_000, 133_000_000);
+    }
+
+    @Test
+    void needsCheckpointAfterUnknownInodesAreFreedUntilNewHighestInodeIsCreated() throws Exception {
+        ReservationPlanner planner = plannerAfter("90000|FREEINODES(86400):4,0,99", "90001|SYMLINK(1,a,b,0,0):12");
+        assertThat(planner.takeoverEntries().needsCheckpoint()).isTrue();
+
+        planner.accept("90002|SYMLINK(1,b,b,0,0):13");
+
+        assertThat(planner.takeoverEntries().needsCheckpoint()).isFalse();
+        assertThat(planner.reservedInodes()).startsWith(14, 15);
     }
 
     @Test
@@ -128,18 +144,18 @@ class FreeInodeTrackerTest {
     void reservesNextInodesAfterReplayingEarlierReservation() throws Exception {
         ReservationPlanner planner = plannerAfter();
         planner.plan().forEach(planner::accept);
-        assertThat(planner.reservedInodes()).startsWith(1036, 1037);
+        assertThat(planner.reservedInodes()).startsWith(1104, 1105);
     }
 
     @Test
     void reservesNothingWhenChangelogIsComplete() throws Exception {
         TakeoverEntries takeoverEntries = plannerAfter().takeoverEntries();
         assertThat(takeoverEntries
-                        .plan(takeoverEntries.nextVersion(), NOW, false, false)
+                        .plan(takeoverEntries.nextVersion(), NOW, LostTail.NONE, false)
                         .entries())
                 .isEmpty();
         assertThat(takeoverEntries
-                        .plan(takeoverEntries.nextVersion(), NOW, false, false)
+                        .plan(takeoverEntries.nextVersion(), NOW, LostTail.NONE, false)
                         .idsAreSafe())
                 .isTrue();
     }
@@ -148,12 +164,12 @@ class FreeInodeTrackerTest {
     void reportsIdsAsUnsafeWhenRequiredReservationIsImpossible() throws Exception {
         TakeoverEntries takeoverEntries = plannerAfter("1|UNDEL(5)").takeoverEntries();
         assertThat(takeoverEntries
-                        .plan(takeoverEntries.nextVersion(), NOW, true, false)
+                        .plan(takeoverEntries.nextVersion(), NOW, new LostTail(true, 1), false)
                         .idsAreSafe())
                 .isFalse();
         TakeoverEntries fullyTracked = plannerAfter().takeoverEntries();
         assertThat(fullyTracked
-                        .plan(fullyTracked.nextVersion(), NOW, true, false)
+                        .plan(fullyTracked.nextVersion(), NOW, new LostTail(true, 1), false)
                         .idsAreSafe())
                 .isTrue();
     }
@@ -166,17 +182,6 @@ class FreeInodeTrackerTest {
                 .isEmpty();
     }
 
-    /** The replay could not remove the reservation files either, and would abort. */
-    @Test
-    void reservesNothingWhenPatternMakesNewFilesUndeletable() throws Exception {
-        assertThat(plannerAfter("1|PATADD(*,4294967295,4294967295,128,4,0,0,32,0)")
-                        .plan())
-                .isEmpty();
-        assertThat(plannerAfter("1|PATADD(*,4294967295,4294967295,128,4,0,0,8,0)")
-                        .plan())
-                .isNotEmpty();
-    }
-
     @Test
     void reportsIdsAsUnsafeWhenCheckpointLayoutIsUnknown() throws Exception {
         Path file = TestMetadataFiles.write(
@@ -185,7 +190,7 @@ class FreeInodeTrackerTest {
                 7,
                 Map.of("NODE 1.3", new byte[10], "FREE 1.0", TestMetadataFiles.removedInodes()));
         TakeoverEntries takeoverEntries = TakeoverEntries.from(MetadataFile.open(file), NOW);
-        assertThat(takeoverEntries.plan(10, NOW, true, false).idsAreSafe()).isFalse();
+        assertThat(takeoverEntries.plan(10, NOW, new LostTail(true, 1), false).idsAreSafe()).isFalse();
     }
 
     /**
@@ -202,9 +207,13 @@ class FreeInodeTrackerTest {
         }
 
         List<String> plan() {
-            return takeoverEntries.plan(takeoverEntries.nextVersion(), NOW, true, false).entries().stream()
+            return plan(LostTail.UNACKNOWLEDGED);
+        }
+
+        List<String> plan(LostTail lost) {
+            return takeoverEntries.plan(takeoverEntries.nextVersion(), NOW, lost, false).entries().stream()
                     .map(ChangelogEntry::text)
-                    .filter(text -> !text.contains("CHUNKADD"))
+                    .filter(text -> !text.contains("CHUNK"))
                     .filter(text -> !text.contains("SESDISCONNECTED"))
                     .toList();
         }

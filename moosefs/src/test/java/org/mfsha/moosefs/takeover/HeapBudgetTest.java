@@ -108,7 +108,7 @@ class HeapBudgetTest {
         }
 
         private InheritedState inherited() {
-            return entries.plan(entries.nextVersion(), NOW, false, true).inherited();
+            return entries.plan(entries.nextVersion(), NOW, LostTail.NONE, true).inherited();
         }
     }
 }

@@ -130,10 +130,20 @@ class RealMasterInodesIT {
                 .isEqualTo(entries.getLast().version() + 1);
     }
 
-    /**
-     * An inode reservation would abort the replay, because its entries record the removal of files that cannot be
-     * removed.
-     */
+    @Test
+    void mfsmasterReplaysLargestReservation() throws Exception {
+        ReplicaDir replica = replicaWithoutLastFiles();
+        try (TakeoverEntries planner = plannerFor(replica);
+                ChangelogFile changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion())) {
+            long now = Instant.now().getEpochSecond();
+            changelog.appendAll(planner.plan(planner.nextVersion(), now, LostTail.UNBOUNDED, false).entries());
+        }
+        try (RealMaster promoted = RealMaster.startOn(directory.resolve("promoted"), replica.directory())) {
+            Path file = Files.createFile(promoted.mount().resolve("new"));
+            assertThat((Long) Files.getAttribute(file, "unix:ino")).isGreaterThan(4_000_000);
+        }
+    }
+
     @Test
     void mfsmasterAcceptsTakeoverEntriesWhenNewFilesAreUndeletable() throws Exception {
         ReplicaDir replica = replicaWithoutLastFiles();
@@ -143,11 +153,12 @@ class RealMasterInodesIT {
         long now = Instant.now().getEpochSecond();
         TakeoverEntries planner;
         try (ChangelogFile changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion())) {
-            String pattern = "|PATADD(*,4294967295,4294967295,128,4,0,0,32,0)"; // EATTR_UNDELETABLE
+            String pattern = "|PATADD(*,4294967295,4294967295,128,4,0,0,224,0)"; // undeletable, append-only, immutable
             changelog.append(new ChangelogEntry(changelog.nextVersion(), now + pattern));
             planner = plannerFor(replica);
-            changelog.appendAll(
-                    planner.plan(planner.nextVersion(), now, true, false).entries());
+            TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), now, new LostTail(true, 1), false);
+            assertThat(plan.idsAreSafe()).isTrue();
+            changelog.appendAll(plan.entries());
             assertThat(OfflineRestore.run(replica.directory()).version()).isEqualTo(changelog.nextVersion());
         }
     }
@@ -165,7 +176,7 @@ class RealMasterInodesIT {
 
     private List<ChangelogEntry> appendTakeoverEntries(ReplicaDir replica, long seconds) throws IOException {
         TakeoverEntries planner = plannerFor(replica);
-        TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), seconds, true, false);
+        TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), seconds, new LostTail(true, 1), false);
         assertThat(plan.idsAreSafe()).isTrue();
         try (ChangelogFile changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion())) {
             for (ChangelogEntry entry : plan.entries()) {

@@ -78,7 +78,7 @@ class RealMasterTakeoverIT {
         try (ChangelogFile changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion())) {
             TakeoverEntries planner = plannerFor(replica);
             TakeoverEntries.Plan plan =
-                    planner.plan(changelog.nextVersion(), Instant.now().getEpochSecond(), false, false);
+                    planner.plan(changelog.nextVersion(), Instant.now().getEpochSecond(), LostTail.NONE, false);
             assertThat(plan.entries())
                     .extracting(ChangelogEntry::text)
                     .anyMatch(text -> text.contains("SESDISCONNECTED("));
@@ -132,7 +132,7 @@ class RealMasterTakeoverIT {
         long now = Instant.now().getEpochSecond();
         try (ChangelogFile changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion())) {
             for (ChangelogEntry entry : plannerFor(replica)
-                    .plan(changelog.nextVersion(), now, true, false)
+                    .plan(changelog.nextVersion(), now, new LostTail(true, 1), false)
                     .entries()) {
                 changelog.append(entry);
             }
@@ -149,7 +149,7 @@ class RealMasterTakeoverIT {
                     nextChunk.add(record.value("next chunk"));
                     return false;
                 });
-        assertThat(nextChunk).containsExactly(1001L);
+        assertThat(nextChunk.getFirst()).isBetween(1L << 40, 1L << 56);
     }
 
     @Test
@@ -212,7 +212,7 @@ class RealMasterTakeoverIT {
             changelog.append(new ChangelogEntry(changelog.nextVersion(), now + "|TRUNC(" + inode + ",1):2"));
             TakeoverEntries planner = plannerFor(replica);
             for (ChangelogEntry entry :
-                    planner.plan(changelog.nextVersion(), now, false, false).entries()) {
+                    planner.plan(changelog.nextVersion(), now, LostTail.NONE, false).entries()) {
                 if (withTakeoverEntries) {
                     changelog.append(entry);
                 }

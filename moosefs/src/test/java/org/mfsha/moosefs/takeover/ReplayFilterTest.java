@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -63,6 +64,20 @@ final class ReplayFilterTest {
         return filter.corrections(version, 1000).stream()
                 .map(entry -> entry.text().substring("1000|".length()))
                 .toArray(String[]::new);
+    }
+
+    @Test
+    void masksUnlockOfSkippedChunkUntilChunkserverReportsIt() {
+        assertThat(Stream.of(
+                                "CHUNKADD(100,1,9)",
+                                "NEXTCHUNKID(90000000)",
+                                "UNLOCK(100)",
+                                "UNLOCK(101)",
+                                "UNLOCK(90000000)",
+                                "CHUNKADD(101,1,9)",
+                                "UNLOCK(101)")
+                        .map(text -> filter.accept(new ChangelogEntry(version++, "1|" + text))))
+                .containsExactly(true, true, true, false, true, true, true);
     }
 
     @Test

@@ -35,7 +35,7 @@ class TakeoverEntriesTest {
         }
 
         assertThat(planner.exceededLimits()).containsExactly("locked chunks");
-        assertThat(planner.plan(planner.nextVersion(), NOW, false, true).inherited().writes())
+        assertThat(planner.plan(planner.nextVersion(), NOW, LostTail.NONE, true).inherited().writes())
                 .extracting(OpenWrite::isLocated, OpenWrite::lockTimeout)
                 .containsExactly(tuple(false, Duration.ofSeconds(110)));
         planner.accept(new ChangelogEntry(planner.nextVersion(), "1111|ACCESS(1)"));
@@ -55,7 +55,7 @@ class TakeoverEntriesTest {
     @Test
     void entriesContinueVersionSequenceWithNonDecreasingTimestamps() throws Exception {
         TakeoverEntries planner = plannerAfter(sessions(1, 2), "2000|ACCESS(1)");
-        assertThat(planner.plan(11, NOW, false, false).entries())
+        assertThat(planner.plan(11, NOW, LostTail.NONE, false).entries())
                 .containsExactly(
                         new ChangelogEntry(11, "2000|SESDISCONNECTED(1)"),
                         new ChangelogEntry(12, "2000|SESDISCONNECTED(2)"));
@@ -165,7 +165,7 @@ class TakeoverEntriesTest {
                 "996|LENGTH(5,100,0)");
 
         assertThat(plannedEntries(planner)).isEmpty();
-        assertThat(planner.plan(planner.nextVersion(), NOW, false, false)
+        assertThat(planner.plan(planner.nextVersion(), NOW, LostTail.NONE, false)
                         .inherited()
                         .writes())
                 .containsExactly(new OpenWrite(77, 5, 3, true, Duration.ofSeconds(80), Duration.ofSeconds(115)));
@@ -212,7 +212,7 @@ class TakeoverEntriesTest {
         TakeoverEntries planner =
                 plannerAfter(Map.of("CHNK 1.1", TestMetadataFiles.chunks(71, 1100, 72, 700_000, 73, 0, 74, 999)));
         assertThat(plannedEntries(planner)).isEmpty();
-        assertThat(planner.plan(planner.nextVersion(), NOW, false, false)
+        assertThat(planner.plan(planner.nextVersion(), NOW, LostTail.NONE, false)
                         .inherited()
                         .writes())
                 .extracting(OpenWrite::chunkId)
@@ -225,17 +225,37 @@ class TakeoverEntriesTest {
                 plannerAfter(Map.of(), "990|CHUNKADD(70,1,5000)", "995|WRITE(5,0,1,1):77", "996|UNLOCK(77)");
 
         assertThat(plannedEntries(planner)).isEmpty();
-        assertThat(planner.plan(planner.nextVersion(), NOW, true, false).entries())
-                .hasSize(1000)
+        assertThat(planner.plan(planner.nextVersion(), NOW, new LostTail(true, 1), false).entries())
+                .hasSize(1001)
                 .startsWith(new ChangelogEntry(13, "1000|CHUNKADD(78,1,605800)"))
-                .endsWith(new ChangelogEntry(1012, "1000|CHUNKADD(1077,1,605800)"));
+                .endsWith(new ChangelogEntry(1012, "1000|CHUNKADD(1077,1,605800)"), new ChangelogEntry(1013, "1000|NEXTCHUNKID(16778294)"));
+    }
+
+    @Test
+    void laterTakeoverSkipsChunkIdsOfTakeoverThatItHasNotSeen() {
+        assertThat(ChunkIdTracker.afterGap(5, 1_800_000_001))
+                .isGreaterThan(ChunkIdTracker.afterGap(5_000, 1_800_000_000) + 1_000_000);
+    }
+
+    @Test
+    void listsMountsAndReservesFollowingSessionIds() throws Exception {
+        TakeoverEntries planner = plannerAfter(
+                Map.of(),
+                "990|SESADD(#1,1,0,0000,0,0,999,999,1,9,0,1,0x0,167772161,/mnt/a%2Cb):4",
+                "991|SESADD(#1,1,0,0000,0,0,999,999,1,9,0,1,0x0,167772162,/gone):5",
+                "992|SESDEL(5)");
+
+        assertThat(planner.mounts()).containsExactly("10.0.0.1 /mnt/a,b");
+        assertThat(planner.plan(planner.nextVersion(), NOW, LostTail.UNBOUNDED, false).entries())
+                .extracting(ChangelogEntry::text)
+                .contains("1000|SESSION():6", "1000|SESSION():1005");
     }
 
     @Test
     void reservationStartsAtNextChunkIdOfCheckpoint() throws Exception {
         TakeoverEntries planner = plannerAfter(Map.of("CHNK 1.1", TestMetadataFiles.chunks()), "990|TRUNC(5,0):7");
 
-        assertThat(planner.plan(planner.nextVersion(), NOW, true, false).entries())
+        assertThat(planner.plan(planner.nextVersion(), NOW, new LostTail(true, 1), false).entries())
                 .extracting(ChangelogEntry::text)
                 .contains("1000|CHUNKADD(1000,1,605800)")
                 .doesNotContain("1000|CHUNKADD(999,1,605800)");
@@ -248,7 +268,7 @@ class TakeoverEntriesTest {
         chunks.putLong(72).putInt(1).putInt(1100).put((byte) 0).put((byte) 1).put(new byte[4]);
         TakeoverEntries planner = plannerAfter(Map.of("CHNK 1.2", chunks.array()));
 
-        assertThat(planner.plan(planner.nextVersion(), 0, false, false)
+        assertThat(planner.plan(planner.nextVersion(), 0, LostTail.NONE, false)
                         .inherited()
                         .writes())
                 .extracting(OpenWrite::chunkId, OpenWrite::isLocated)
@@ -302,7 +322,7 @@ class TakeoverEntriesTest {
                 plannerAfter(Map.of(), "995|TRUNC(5,0):71", "995|WRITE(5,1,1,1):72", "996|WORMSEAL(5)");
 
         assertThat(plannedEntries(planner)).isEmpty();
-        TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), NOW, false, false);
+        TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), NOW, LostTail.NONE, false);
         assertThat(plan.inherited().writes()).extracting(OpenWrite::chunkId).containsExactly(71L, 72L);
     }
 
@@ -324,9 +344,9 @@ class TakeoverEntriesTest {
                 "990|WRITEMANY(5,0,1790000000):1000,1001,1002",
                 "991|SEAL(7)");
 
-        assertThat(planner.plan(planner.nextVersion(), NOW, true, false).entries())
+        assertThat(planner.plan(planner.nextVersion(), NOW, new LostTail(true, 1), false).entries())
                 .extracting(ChangelogEntry::text)
-                .hasSize(1000)
+                .hasSize(1001)
                 .contains("1000|CHUNKADD(1003,1,605800)")
                 .doesNotContain("1000|CHUNKADD(1002,1,605800)");
     }
@@ -336,7 +356,7 @@ class TakeoverEntriesTest {
         TakeoverEntries planner =
                 plannerAfter(Map.of("CHNK 2.0", new byte[100]), "990|WRITE(5,0,1,1):7", "991|UNLOCK(7)");
 
-        TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), NOW, true, false);
+        TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), NOW, new LostTail(true, 1), false);
         assertThat(plan.entries()).isEmpty();
         assertThat(plan.idsAreSafe()).isFalse();
         assertThat(planner.unrecognized()).containsExactly("section CHNK 2.0");
@@ -357,7 +377,7 @@ class TakeoverEntriesTest {
     void reservesChunkIdsAfterThoseThatChunkserversHaveReported(String operation, long firstId) throws Exception {
         TakeoverEntries planner = plannerAfter(Map.of("CHNK 1.1", TestMetadataFiles.chunks()), "990|" + operation);
 
-        assertThat(planner.plan(planner.nextVersion(), NOW, true, false)
+        assertThat(planner.plan(planner.nextVersion(), NOW, new LostTail(true, 1), false)
                         .entries()
                         .getFirst()
                         .text())
@@ -369,7 +389,7 @@ class TakeoverEntriesTest {
         TakeoverEntries planner =
                 plannerAfter(Map.of("CHNK 2.0", new byte[100], "NODE 1.4", TestMetadataFiles.inodes(1)));
 
-        TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), NOW, true, false);
+        TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), NOW, new LostTail(true, 1), false);
 
         assertThat(plan.entries()).isNotEmpty();
         assertThat(plan.idsAreSafe()).isFalse();
@@ -413,12 +433,12 @@ class TakeoverEntriesTest {
     }
 
     private static List<String> plannedEntries(TakeoverEntries planner) {
-        return planner.plan(planner.nextVersion(), NOW, false, false).entries().stream()
+        return planner.plan(planner.nextVersion(), NOW, LostTail.NONE, false).entries().stream()
                 .map(ChangelogEntry::text)
                 .toList();
     }
 
     private static TakeoverEntries.Plan planWithProxy(TakeoverEntries planner) {
-        return planner.plan(planner.nextVersion(), NOW, false, true);
+        return planner.plan(planner.nextVersion(), NOW, LostTail.NONE, true);
     }
 }

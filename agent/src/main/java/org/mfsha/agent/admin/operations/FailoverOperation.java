@@ -2,6 +2,7 @@ package org.mfsha.agent.admin.operations;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
@@ -27,12 +28,14 @@ public final class FailoverOperation implements Operation<Api.Failover, String> 
     private final NodeId self;
     private final CoreClient core;
     private final Supplier<OptionalLong> lastChangeSeconds;
+    private final Supplier<List<String>> mounts;
 
     /** @param lastChangeSeconds supplies the timestamp of this node's last changelog entry, in seconds since 1970 */
-    public FailoverOperation(NodeId self, CoreClient core, Supplier<OptionalLong> lastChangeSeconds) {
+    public FailoverOperation(NodeId self, CoreClient core, Supplier<OptionalLong> lastChangeSeconds, Supplier<List<String>> mounts) {
         this.self = self;
         this.core = core;
         this.lastChangeSeconds = lastChangeSeconds;
+        this.mounts = mounts;
     }
 
     /** Returns a description of the changes that a failover would lose. */
@@ -45,7 +48,7 @@ public final class FailoverOperation implements Operation<Api.Failover, String> 
         Optional<Instant> lastChange = lastChangeSeconds.get().stream()
                 .mapToObj(Instant::ofEpochSecond)
                 .findFirst();
-        return new FailoverPreview(self.name(), ineligible.get().reason(), lastChange);
+        return new FailoverPreview(self.name(), ineligible.get().reason(), lastChange, mounts.get());
     }
 
     @Override

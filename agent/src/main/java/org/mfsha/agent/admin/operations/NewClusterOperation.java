@@ -41,12 +41,14 @@ public final class NewClusterOperation implements Operation<Api.NewCluster, Stri
     private final Cluster cluster;
     private final ConfigSync configSync;
     private final Supplier<OptionalLong> lastChangeSeconds;
+    private final Supplier<List<String>> mounts;
 
     /** @param lastChangeSeconds supplies the timestamp of this node's last changelog entry, in seconds since 1970 */
-    public NewClusterOperation(Cluster cluster, ConfigSync configSync, Supplier<OptionalLong> lastChangeSeconds) {
+    public NewClusterOperation(Cluster cluster, ConfigSync configSync, Supplier<OptionalLong> lastChangeSeconds, Supplier<List<String>> mounts) {
         this.cluster = cluster;
         this.configSync = configSync;
         this.lastChangeSeconds = lastChangeSeconds;
+        this.mounts = mounts;
     }
 
     /** Returns the consequences of the command, or fails with the reason why it would be refused. */
@@ -62,7 +64,8 @@ public final class NewClusterOperation implements Operation<Api.NewCluster, Stri
                 config.cluster().peers().stream().map(Node::name).toList(),
                 config.virtualIps().stream().map(VirtualIpConfig::cidr).toList(),
                 config.master().synchronous() == SynchronousStandbys.Mode.STRICT,
-                configChanges);
+                configChanges,
+                mounts.get());
     }
 
     @Override

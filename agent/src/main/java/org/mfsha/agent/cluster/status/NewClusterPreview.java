@@ -16,6 +16,7 @@ import org.mfsha.core.history.Position;
  * @param virtualIps the addresses at which the node would serve
  * @param strict whether SYNCHRONOUS is strict, which blocks the clients of a cluster without a standby
  * @param configChanges the differences between the node's files, which the new cluster uses, and its active configuration
+ * @param mounts the mounts that the node knows, one on each line
  */
 public record NewClusterPreview(
         String node,
@@ -24,7 +25,8 @@ public record NewClusterPreview(
         List<String> excluded,
         List<String> virtualIps,
         boolean strict,
-        List<String> configChanges) {
+        List<String> configChanges,
+        List<String> mounts) {
 
     /** Returns the warning that the operator sees before confirming the command. */
     public String format(Instant now) {
@@ -37,6 +39,7 @@ public record NewClusterPreview(
                 + " accept will be LOST."
                 + "\n- It uses this host's configuration files."
                 + configChanges.stream().map(change -> "\n  " + change).collect(Collectors.joining())
-                + (strict ? "\n- Clients will be blocked until you set SYNCHRONOUS = on and run `mfsha reload`." : "");
+                + (strict ? "\n- Clients will be blocked until you set SYNCHRONOUS = on and run `mfsha reload`." : "")
+                + "\n- " + FailoverPreview.describeMounts(mounts);
     }
 }

@@ -27,6 +27,7 @@ import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ReplicaDir;
+import org.mfsha.moosefs.takeover.LostTail;
 import org.mfsha.moosefs.takeover.ReplayFilter;
 import org.mfsha.moosefs.takeover.TakeoverEntries;
 
@@ -93,14 +94,15 @@ public final class Standby implements ChangelogSink, AutoCloseable {
             throws IOException, InterruptedException {
         MetadataFile checkpoint = MetadataFile.open(replica.checkpoint());
         TakeoverEntries lines = TakeoverEntries.from(checkpoint, Instant.now().getEpochSecond());
-        ReplayFilter filter = ReplayFilter.from(checkpoint, store.rejectedEntries()::isSkipped);
-        filter.applyTo(replica.changelog(), lines::accept);
-        store.chownToMaster(replica.directory());
-        ChangelogFile changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion());
+        ChangelogFile changelog = null;
         Gate gate = null;
         GuardedMaster master = null;
         boolean loaded = false;
         try {
+            ReplayFilter filter = ReplayFilter.from(checkpoint, store.rejectedEntries()::isSkipped);
+            filter.applyTo(replica.changelog(), lines::accept);
+            store.chownToMaster(replica.directory());
+            changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion());
             gate = launcher.openGate(replica, changelog);
             master = launcher.launchStandby(replica.directory());
             long pid = master.awaitPid(START_TIMEOUT);
@@ -113,7 +115,10 @@ public final class Standby implements ChangelogSink, AutoCloseable {
             return new Standby(replica, store, lineage, changelog, filter, lines, gate, master, pid);
         } finally {
             if (!loaded) {
-                changelog.close();
+                lines.close();
+                if (changelog != null) {
+                    changelog.close();
+                }
                 if (master != null) {
                     master.close();
                 }
@@ -306,20 +311,43 @@ public final class Standby implements ChangelogSink, AutoCloseable {
         return !exited().isDone() && ProcessState.of(pid) == ProcessState.STOPPED;
     }
 
+    /** Returns whether the free inode numbers are unknown until the replica is rebuilt from a newer checkpoint. */
+    public synchronized boolean needsCheckpoint() {
+        return takeoverEntries.needsCheckpoint();
+    }
+
+    /**
+     * Checks that a takeover could reserve the inode numbers that clients may hold.
+     *
+     * @throws IOException if it could not; the next replica that is built from this one will be able to
+     */
+    public void requireReservableInodes(LostTail lost) throws IOException {
+        if (lost.mayHaveReachedClients() && needsCheckpoint()) {
+            store.requestCheckpoint(replica.directory());
+            throw new IOException("the changelog does not show which inode numbers are free, so those of lost files"
+                    + " cannot be reserved; this node saves and reloads its metadata, and can then take over");
+        }
+    }
+
+    /** Returns the address and mount point of each client session, as lines for the operator. */
+    public synchronized List<String> mounts() {
+        return takeoverEntries.mounts();
+    }
+
     /**
      * Appends the takeover entries, which fix the state that a change of master would otherwise break (stale sessions,
      * locked chunks).
      *
      * @param nowSeconds the wall-clock time in Unix seconds
-     * @param tailMayBeMissing whether the previous leader may have written entries that this standby lacks
+     * @param lost the entries of the previous leader that this standby lacks
      * @param proxied whether the recovery proxy will handle the clients' requests
      * @return the appended entries, and the clients' activity for the proxy
      */
     public synchronized TakeoverEntries.Plan appendTakeoverEntries(
-            long nowSeconds, boolean tailMayBeMissing, boolean proxied) throws IOException {
+            long nowSeconds, LostTail lost, boolean proxied) throws IOException {
         abandonUnwritten();
         TakeoverEntries.Plan plan =
-                takeoverEntries.plan(changelog.nextVersion(), nowSeconds, tailMayBeMissing, proxied);
+                takeoverEntries.plan(changelog.nextVersion(), nowSeconds, lost, proxied);
         write(plan.entries()); // One batch: a thousand separate writes would take longer than the rest of the takeover.
         write(filter.corrections(changelog.nextVersion(), nowSeconds));
         LOG.log(
@@ -329,7 +357,7 @@ public final class Standby implements ChangelogSink, AutoCloseable {
         if (!plan.idsAreSafe()) {
             LOG.log(
                     Level.WARNING,
-                    "could not determine for certain which inode and chunk IDs are free; new files may reuse IDs that the previous leader assigned to files that were lost");
+                    "could not reserve all inode numbers and chunk IDs that the previous leader may have assigned; remount the clients that used it after this node had lost contact with it");
         }
         if (!proxied) {
             plan.inherited()
@@ -355,6 +383,9 @@ public final class Standby implements ChangelogSink, AutoCloseable {
     public void stop() throws IOException {
         master.close();
         gate.close();
+        synchronized (this) {
+            takeoverEntries.close();
+        }
     }
 
     /** Kills mfsmaster and closes the files, which remain on disk. */

@@ -36,6 +36,7 @@ import org.mfsha.linux.gate.Gate;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.ReplicaDir;
+import org.mfsha.moosefs.takeover.LostTail;
 
 /** Tests a standby with the real mfsmaster, gate and guard. */
 @Tag("moosefs")
@@ -341,7 +342,7 @@ final class StandbyIT {
             Standby standby = loadStandby(host.createReplica(VALID_ENTRY));
             Position before = standby.position();
 
-            standby.appendTakeoverEntries(Instant.now().getEpochSecond(), true, false);
+            standby.appendTakeoverEntries(Instant.now().getEpochSecond(), LostTail.UNACKNOWLEDGED, false);
 
             assertThat(standby.nextVersion()).isGreaterThan(before.version());
             assertThat(standby.position()).isEqualTo(before);

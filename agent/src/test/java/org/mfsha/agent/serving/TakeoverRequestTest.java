@@ -1,0 +1,52 @@
+package org.mfsha.agent.serving;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.history.EpochRecord;
+import org.mfsha.core.history.EpochRecord.Reason;
+import org.mfsha.core.history.Lineage;
+import org.mfsha.core.history.Position;
+import org.mfsha.moosefs.takeover.LostTail;
+
+final class TakeoverRequestTest {
+    /** Node a started epoch 5 at version 100, and its last heartbeat has version 9000. */
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({
+        "switchover,            b, 9000, SWITCHOVER, false, 5, 1,    0",
+        "synchronous standby,   b, 9000, LEASE_LOST, true,  5, 1,    0",
+        "host loss,             b, 9100, LEASE_LOST, false, 5, 1,    150000",
+        "lagging standby,       b, 2000, LEASE_LOST, false, 5, 1,    157000",
+        "isolation in a pause,  b, 9000, LEASE_LOST, false, 5, 3600, 360050000",
+        "no heartbeat,          b, 9000, LEASE_LOST, false, 0, 0,    700000",
+        "own log,               a, 9000, LEASE_LOST, false, 4, 3600, 200000",
+        "missing reservation,   b, 100,  LEASE_LOST, false, 5, 1,    " + Long.MAX_VALUE,
+        "missing epoch,         b, 9000, LEASE_LOST, false, 6, 1,    " + Long.MAX_VALUE,
+        "forced,                b, 9000, FORCED,     false, 5, 1,    " + Long.MAX_VALUE
+    })
+    void boundsTheLostEntries(
+            String name,
+            String node,
+            long end,
+            Reason reason,
+            boolean hasAllAcked,
+            long reportedEpoch,
+            long ageSeconds,
+            long expected) {
+        var lineage = new Lineage(List.of(
+                new EpochRecord(5, new NodeId("a"), 100, Reason.LEASE_LOST),
+                new EpochRecord(7, new NodeId(node), end, reason)));
+        Optional<Position> reported =
+                reportedEpoch == 0 ? Optional.empty() : Optional.of(new Position(reportedEpoch, 9000));
+
+        LostTail lost = new TakeoverRequest(lineage, 0, hasAllAcked, 0, new PhaseTimer())
+                .lostTail(reported, Duration.ofSeconds(ageSeconds), Duration.ofSeconds(1));
+
+        assertThat(lost).as(name).isEqualTo(new LostTail(reason != Reason.SWITCHOVER, expected));
+    }
+}
