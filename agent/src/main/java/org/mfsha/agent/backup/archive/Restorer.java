@@ -11,8 +11,12 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.mfsha.agent.config.MasterFiles;
@@ -25,11 +29,13 @@ import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterUser;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ReplicaDir;
+import org.mfsha.moosefs.takeover.IssuedIds;
 import org.mfsha.moosefs.takeover.ReplayFilter;
 
 /**
  * Restores a given version of the metadata into an empty directory, using an unmodified mfsmaster. A corrupt segment is
- * reported, and other segments are used in its place if possible. Not thread-safe.
+ * reported, and other segments are used in its place if possible. The result reserves the identifiers that were issued
+ * after that version; see {@link IssuedIds}. Not thread-safe.
  */
 public final class Restorer {
     private static final Duration TIMEOUT = Duration.ofDays(2);
@@ -138,7 +144,9 @@ public final class Restorer {
         output.accept(
                 "Applying " + (version - checkpoint.first()) + " changelog entries from " + slices.size() + " files");
         Files.createDirectory(workDir);
+        IssuedIds issued;
         try {
+            issued = issuedIds(timeline, workDir.resolve("newest"));
             try (OutputStream out = append(workDir.resolve(ReplicaDir.CHECKPOINT_NAME))) {
                 checkpoint.copy(out);
             }
@@ -158,7 +166,35 @@ public final class Restorer {
             FileTrees.delete(workDir);
             throw e;
         }
-        return run(workDir, version, checkpoint.metadataId());
+        return run(workDir, version, checkpoint.metadataId(), issued);
+    }
+
+    /** Reads the newest checkpoint, and the entries of any branch that it may not include. */
+    private static IssuedIds issuedIds(Timeline timeline, Path temporary) throws IOException {
+        List<Segment> segments = timeline.segments().stream()
+                .filter(segment -> segment.metadataId() == timeline.branch().metadataId())
+                .sorted(Comparator.comparingLong(Segment::epoch).thenComparingLong(Segment::first))
+                .toList();
+        Segment newest = segments.stream().filter(Segment::isCheckpoint).toList().getLast();
+        try (OutputStream out = append(temporary)) {
+            newest.copy(out);
+        }
+        var issued = new IssuedIds();
+        issued.add(MetadataFile.open(temporary));
+        Files.delete(temporary);
+        Map<Long, Long> readUntil = new HashMap<>(); // By epoch, because segments may overlap.
+        for (Segment segment : segments) {
+            long unread = readUntil.getOrDefault(segment.epoch(), newest.first());
+            long from = Math.max(segment.first(), unread);
+            if (from < segment.next()) {
+                segment.read(from, segment.next(), entry -> {
+                    issued.add(entry);
+                    return true;
+                });
+                readUntil.put(segment.epoch(), segment.next());
+            }
+        }
+        return issued;
     }
 
     private static OutputStream append(Path file) throws IOException {
@@ -167,7 +203,8 @@ public final class Restorer {
     }
 
     /** Runs mfsmaster, and checks that the result is complete and has exactly the requested version and metadata id. */
-    private MetadataFile run(Path workDir, long version, long metadataId) throws IOException, InterruptedException {
+    private MetadataFile run(Path workDir, long version, long metadataId, IssuedIds issued)
+            throws IOException, InterruptedException {
         output.accept("Restoring with " + master.program());
         MasterConfigFile configuration = configuration();
         Ownership ownership = Ownership.of(MasterUser.of(configuration));
@@ -186,7 +223,16 @@ public final class Restorer {
             throw new IOException(restored.path() + " contains no metadata sections");
         }
         Path file = destination.resolve("metadata.mfs");
-        Files.move(restored.path(), file, StandardCopyOption.ATOMIC_MOVE);
+        Path reserved = destination.resolve("reserved.tmp"); // mfsmaster's user can modify the working directory.
+        if (issued.reserveIn(restored, reserved, Instant.now().getEpochSecond())) {
+            ownership.apply(reserved);
+            Files.move(reserved, file, StandardCopyOption.ATOMIC_MOVE);
+        } else {
+            output.accept("WARNING: MooseFS is newer than mfsha, which cannot reserve the identifiers that were issued"
+                    + " after this version. Unmount ALL clients before you use this metadata, or they can overwrite"
+                    + " other files.");
+            Files.move(restored.path(), file, StandardCopyOption.ATOMIC_MOVE);
+        }
         Files.deleteIfExists(destination.resolve("mfsmaster-restore.cfg"));
         Files.deleteIfExists(destination.resolve("mfsmaster-restore.log"));
         FileTrees.delete(workDir);

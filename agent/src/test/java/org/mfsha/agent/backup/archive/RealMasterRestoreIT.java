@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +25,7 @@ import org.mfsha.agent.storage.progress.Progress;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.moosefs.compare.MetadataComparison;
 import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.takeover.IssuedIds;
 
 /**
  * Verifies that a restore from the archive yields exactly the requested version, by comparing the result with the
@@ -134,11 +136,46 @@ class RealMasterRestoreIT {
             MetadataFile restored = restore(Catalogue.ofNode(data), expected.version());
 
             assertThat(restored.version()).isEqualTo(expected.version());
-            var comparison = MetadataComparison.of(expected, restored);
-            assertThat(comparison.divergences())
-                    .as("version %d", expected.version())
-                    .isEmpty();
-            assertThat(comparison.sections()).hasSameSizeAs(expected.sections());
+            assertEqualExceptForReservation(expected, restored);
+        }
+    }
+
+    /** Compares the files after the same reservation has been made in both. */
+    private void assertEqualExceptForReservation(MetadataFile expected, MetadataFile restored) throws IOException {
+        var issued = new IssuedIds();
+        issued.add(expected);
+        issued.add(restored);
+        Path left = directory.resolve("left-" + restoreCount);
+        Path right = directory.resolve("right-" + restoreCount);
+        assertThat(issued.reserveIn(expected, left, 1_000)).isTrue();
+        assertThat(issued.reserveIn(restored, right, 1_000)).isTrue();
+        var comparison = MetadataComparison.of(MetadataFile.open(left), MetadataFile.open(right));
+        assertThat(comparison.divergences()).as("version %d", expected.version()).isEmpty();
+        assertThat(comparison.sections()).hasSameSizeAs(expected.sections());
+    }
+
+    @Test
+    void restoredMetadataIssuesNoIdentifierOfLaterVersions() throws Exception {
+        MetadataFile last = saved.getLast();
+        long highestInode = header(last, "NODE").getInt();
+
+        MetadataFile restored = restore(Catalogue.ofNode(data), saved.getFirst().version());
+
+        assertThat(header(restored, "CHNK").getLong()).isGreaterThan(header(last, "CHNK").getLong());
+        assertThat(header(restored, "SESS").getInt()).isGreaterThan(header(last, "SESS").getInt());
+        try (var real = new ReferenceMaster(directory.resolve("after-restore"))) {
+            Files.copy(restored.path(), real.data().resolve("metadata.mfs"), StandardCopyOption.REPLACE_EXISTING);
+            real.serve(mount -> {
+                assertThat(mount.resolve("round-0/file-1")).exists();
+                assertThat(Files.getAttribute(Files.createFile(mount.resolve("new")), "unix:ino"))
+                        .isEqualTo(highestInode + IssuedIds.SPARE_INODES + 1);
+            });
+        }
+    }
+
+    private static ByteBuffer header(MetadataFile file, String section) throws IOException {
+        try (var in = file.open(file.section(section).orElseThrow())) {
+            return ByteBuffer.wrap(in.readNBytes(Long.BYTES));
         }
     }
 
@@ -170,7 +207,7 @@ class RealMasterRestoreIT {
 
         MetadataFile restored = restore(copy, expected.version());
 
-        assertThat(MetadataComparison.of(expected, restored).isEqual()).isTrue();
+        assertEqualExceptForReservation(expected, restored);
         assertThat(output).anyMatch(line -> line.startsWith("CORRUPT: " + second));
     }
 
@@ -181,9 +218,7 @@ class RealMasterRestoreIT {
         flipBit(early);
         MetadataFile expected = saved.getLast();
 
-        assertThat(MetadataComparison.of(expected, restore(copy, expected.version()))
-                        .isEqual())
-                .isTrue();
+        assertEqualExceptForReservation(expected, restore(copy, expected.version()));
 
         assertThatThrownBy(() -> restore(copy, saved.getFirst().version() + 5))
                 .hasMessageContaining("cannot be restored; restorable versions")
@@ -197,9 +232,7 @@ class RealMasterRestoreIT {
 
         MetadataFile expected = restore(Catalogue.ofNode(data), between);
 
-        assertThat(MetadataComparison.of(expected, restore(copyArchive("elsewhere"), between))
-                        .isEqual())
-                .isTrue();
+        assertEqualExceptForReservation(expected, restore(copyArchive("elsewhere"), between));
     }
 
     @Test
