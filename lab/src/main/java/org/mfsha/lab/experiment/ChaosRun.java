@@ -20,6 +20,7 @@ import org.mfsha.lab.experiment.Schedule.PlannedFault;
 import org.mfsha.lab.experiment.Schedule.Round;
 import org.mfsha.lab.experiment.Violation.Rule;
 import org.mfsha.lab.load.LoadStats;
+import org.mfsha.lab.load.OpenDescriptors;
 import org.mfsha.lab.system.Commands;
 
 /** Executes a fault schedule on a lab that {@link DiskFaults#mount} has prepared. Not thread-safe. */
@@ -28,6 +29,8 @@ final class ChaosRun implements AutoCloseable {
 
     /** The maximum number of rounds with violations whose logs and data are saved. */
     private static final int MAX_SAVED_VIOLATIONS = 3;
+
+    private static final Duration DESCRIPTOR_INTERVAL = Duration.ofMillis(25);
 
     private static final String VIOLATION_DIRECTORY_PREFIX = "violation-";
 
@@ -75,7 +78,7 @@ final class ChaosRun implements AutoCloseable {
             if (System.nanoTime() - startNanos > runTime.toNanos()) {
                 return;
             }
-            RoundResult result = run(round);
+            RoundResult result = run(round, number);
             number++;
             listener.accept(result);
             if (!result.violations().isEmpty() && roundsWithViolations++ < MAX_SAVED_VIOLATIONS) {
@@ -90,7 +93,7 @@ final class ChaosRun implements AutoCloseable {
         }
     }
 
-    private RoundResult run(Round round) throws IOException, InterruptedException, TimeoutException {
+    private RoundResult run(Round round, int number) throws IOException, InterruptedException, TimeoutException {
         Topology topology = awaitSteadyState();
         TimeUnit.MILLISECONDS.sleep(round.idleMillis()); // random, so that faults are not always back to back
         List<String> descriptions = new ArrayList<>();
@@ -101,7 +104,8 @@ final class ChaosRun implements AutoCloseable {
         String description = topology.leader() + " is the leader; " + String.join(" + ", descriptions);
         List<String> kinds =
                 round.faults().stream().map(planned -> planned.kind().label()).toList();
-        try {
+        try (var descriptors = new OpenDescriptors(lab.mount("client1"), lab.mount("client2"), "open-" + number)) {
+            descriptors.start(1, DESCRIPTOR_INTERVAL);
             List<InjectedFault> injected = new FaultInjector(topology).run(round);
             Topology.restoreAllHosts(lab);
             if (external) {
@@ -113,8 +117,9 @@ final class ChaosRun implements AutoCloseable {
                     ? OutageBounds.KEEPALIVED_MILLIS
                             * observation.leaderHistory().takeovers().size()
                     : 0;
-            List<Violation> violations = InvariantChecker.violations(
-                    observation, replayMillis + keepalivedMillis, observer.takeLocalErrors());
+            List<Violation> violations = new ArrayList<>(InvariantChecker.violations(
+                    observation, replayMillis + keepalivedMillis, observer.takeLocalErrors()));
+            descriptors.verify().violations().forEach(detail -> violations.add(new Violation(Rule.IDS_ARE_UNIQUE, detail)));
             replayMillis +=
                     OutageBounds.replayMillis(observation); // Added last, so that a round cannot raise its own bound.
             return observation

@@ -8,6 +8,7 @@ record Violation(Rule rule, String detail) {
         NO_ERRORS("error shown to an application"),
         OPERATIONS_COMPLETE("operation that has not ended"),
         LOCKS_ARE_EXCLUSIVE("lock granted to two clients"),
+        IDS_ARE_UNIQUE("inode number issued twice"),
         SINGLE_MASTER("two masters"),
         MONITOR_SEES_LEADER("the split-brain monitor did not see the leader"),
         OUTAGE_IS_BOUNDED("outage too long"),
