@@ -16,6 +16,7 @@ import org.mfsha.agent.master.MasterVersions;
 import org.mfsha.agent.master.OfflineRestore;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.ReplicaThread;
+import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.storage.progress.FileReadTracker;
 import org.mfsha.agent.storage.progress.Progress;
@@ -32,7 +33,7 @@ import org.mfsha.moosefs.wire.Route;
 
 /**
  * Builds a new replica directory and starts a standby that loads it. This is slow, so it must not run on the core
- * thread or on the {@link ReplicaThread}.
+ * thread or on the {@link ReplicaThread}. A restart ignores the new replica until {@link StandbySwap#commit} has succeeded.
  */
 final class ReplicaBuilder {
     private static final Logger LOG = System.getLogger(ReplicaBuilder.class.getName());
@@ -243,18 +244,10 @@ final class ReplicaBuilder {
                     "loading the metadata",
                     loaded.total() + FileReadTracker.size(replica.changelog()),
                     () -> replayed.get() > 0 ? loaded.total() + replayed.get() : loaded.getAsLong());
+            DurableFile.fsyncParent(directory);
             Standby standby = Standby.load(replica, lineage, store, launcher, replayed::set);
-            try {
-                // Saving the lineage makes the replica valid. Do it last, so that a replica that failed to load is not
-                // used after a restart.
-                store.saveLineage(replica.directory(), lineage);
-                complete = true;
-                return standby;
-            } finally {
-                if (!complete) {
-                    standby.close(); // For example, the disk is full. Nothing else would stop this mfsmaster.
-                }
-            }
+            complete = true;
+            return standby;
         } finally {
             progress.stop();
             if (!complete) {

@@ -324,10 +324,10 @@ final class StandbyController {
             replicator.stop();
         }
         Optional<KnownLeader> leader = shared.followedLeader.map(FollowedLeader::leader);
-        if (!StandbySwap.copyLocalEntries(shared.state, standby, leader, inputs)) {
-            StandbySwap.discard(standby, store, "it is missing changelog entries that this node already has");
+        if (!StandbySwap.commit(shared.state, standby, leader, inputs)) {
             buildExecutor.backOff();
             coordinator.onBuildFailed();
+            StandbySwap.discard(standby, store, "it is missing changelog entries that this node already has");
             reconcile();
             return;
         }

@@ -33,13 +33,13 @@ final class StandbySwap {
     }
 
     /**
-     * Appends the committed entries that this node has and the new replica lacks. Returns whether the new replica may
-     * replace the current data.
+     * Appends the committed entries that this node has and the new replica lacks, and makes the new replica the one
+     * that a restart uses. Returns whether it may replace the current data.
      */
-    static boolean copyLocalEntries(
+    static boolean commit(
             ReplicaState current, Standby newStandby, Optional<KnownLeader> leader, ReplicaInputs inputs) {
         try {
-            return switch (current) {
+            boolean complete = switch (current) {
                 case ReplicaState.Hot(Standby oldStandby) ->
                     catchUp(current.availableLog(), oldStandby.nextVersion(), newStandby);
                 case ReplicaState.OnDisk(DiskData data)
@@ -50,8 +50,13 @@ final class StandbySwap {
                 }
                 default -> true;
             };
+            if (complete) {
+                // The lineage file makes a replica valid. It is written after the entries have been fsynced.
+                newStandby.enterEpoch(newStandby.lineage());
+            }
+            return complete;
         } catch (IOException e) {
-            LOG.log(Level.ERROR, "could not append this node's changelog entries to the new replica", e);
+            LOG.log(Level.ERROR, "could not persist this node's changelog entries in the new replica", e);
             return false;
         }
     }
@@ -91,7 +96,8 @@ final class StandbySwap {
                 standby.replica().directory(),
                 reason);
         standby.close();
-        store.archive(standby.replica().directory(), "unused");
+        // The archive needs the lineage. Before the move, that file would make the replica valid.
+        store.saveLineage(store.archive(standby.replica().directory(), "unused"), standby.lineage());
     }
 
     /** Closes the data that a new standby has replaced. A failure is only logged. */

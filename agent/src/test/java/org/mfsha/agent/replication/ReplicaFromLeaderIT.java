@@ -83,6 +83,17 @@ final class ReplicaFromLeaderIT {
     }
 
     @Test
+    void restartIgnoresBuiltReplicaThatHasNotCaughtUp() throws Exception {
+        host.run(() -> {
+            Path current = host.store().newestReplicaDir().orElseThrow();
+
+            builder(serving(FIRST), serving(FIRST)).fromLeader(following(FIRST)).close();
+
+            assertThat(host.store().newestReplicaDir()).contains(current);
+        });
+    }
+
+    @Test
     void replicaGetsLineageOfServingLeader() throws Exception {
         host.run(() -> {
             try (Standby built = builder(serving(FIRST), serving(FIRST)).fromLeader(following(FIRST))) {

@@ -59,6 +59,7 @@ final class PromotionTest {
         start(Settings.DEFAULT);
 
         assertThat(node.replica.status().hot()).isTrue();
+        assertThat(node.store.newestReplicaDir()).contains(replicaDir);
         assertThat(node.calls.all()).containsExactly("create gate", "pass replies", "install rules", "warm up");
     }
 

@@ -94,8 +94,8 @@ public final class ReplicaDirAssembler {
             try (InputStream in = Files.newInputStream(checkpoint, LinkOption.NOFOLLOW_LINKS)) {
                 Files.copy(in, target);
             }
-            force(target);
         }
+        force(target); // A linked file may not be on disk yet either.
     }
 
     private static void force(Path path) throws IOException {

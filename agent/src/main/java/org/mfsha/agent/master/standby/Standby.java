@@ -17,6 +17,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.LongConsumer;
 import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.master.MasterLauncher;
+import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.storage.RejectedEntries;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.core.history.Lineage;
@@ -111,6 +112,7 @@ public final class Standby implements ChangelogSink, AutoCloseable {
                 replayedBytes.accept(gate.passedBytes());
                 failIfExits(gate, master, replica, store.rejectedEntries());
             }
+            DurableFile.fsync(replica.directory()); // The gate has renamed the changelog and removed its own files.
             loaded = true;
             return new Standby(replica, store, lineage, changelog, filter, lines, gate, master, pid);
         } finally {
