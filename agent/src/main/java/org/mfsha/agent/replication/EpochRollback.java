@@ -41,6 +41,27 @@ final class EpochRollback {
         writePending();
     }
 
+    /**
+     * Returns the data that the agent has found at startup, without the last epoch if the previous agent exited during that
+     * takeover, before any client was served.
+     */
+    DiskData withoutInterruptedTakeover(DiskData data) throws IOException {
+        Lineage previous = data.lineage().beforeLatestLog();
+        if (previous.records().isEmpty()) {
+            return data; // There is no previous leader whose entries the epoch could supersede.
+        }
+        long epoch = data.lineage().epoch();
+        long end = data.lineage().firstVersionOf(epoch);
+        if (!store.takeoverMarker().canRollBack(data.directory(), epoch, end)) {
+            return data;
+        }
+        String reason = "the agent exited during the takeover for epoch " + epoch + ", before any client was served";
+        LOG.log(Level.WARNING, "rolling back replica {0}: {1}", data.directory(), reason);
+        add(data.directory(), new QuarantineMarker(end, reason), previous);
+        data.close();
+        return data.truncatedAt(end, previous);
+    }
+
     /** Writes all pending rollbacks. Those that fail remain queued. */
     void writePending() {
         try {

@@ -57,6 +57,7 @@ public final class ReplicaController
 
     private volatile Config config;
     private final ReplicaDirStore store;
+    private final EpochRollback rollback;
     private final DownloadLimit downloadLimit =
             new DownloadLimit(() -> config.master().downloadBytesPerSecond());
     private final ReplicaBuilder builder;
@@ -84,7 +85,7 @@ public final class ReplicaController
             Cluster cluster,
             Supplier<Optional<String>> blocker) {
         var logFetchClient = new LogFetchClient(cluster.network()::request);
-        var rollback = new EpochRollback(store);
+        this.rollback = new EpochRollback(store);
         this.config = config;
         this.store = store;
         this.builder = new ReplicaBuilder(store, launcher, logFetchClient, downloadLimit);
@@ -185,7 +186,8 @@ public final class ReplicaController
     private void loadFromDisk(Path replicaDir) {
         try {
             Lineage lineage = store.lineage(replicaDir);
-            shared.state = new ReplicaState.OnDisk(DiskData.scan(replicaDir, store.leaderLogs(lineage), lineage));
+            DiskData data = DiskData.scan(replicaDir, store.leaderLogs(lineage), lineage);
+            shared.state = new ReplicaState.OnDisk(rollback.withoutInterruptedTakeover(data));
         } catch (IOException e) {
             shared.notReadyReason = "could not use the newest replica on disk: " + e.getMessage();
             LOG.log(Level.ERROR, shared.notReadyReason, e);

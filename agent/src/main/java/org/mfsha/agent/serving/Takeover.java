@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.Optional;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.storage.TakeoverMarker;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.linux.BootClock;
@@ -101,6 +102,13 @@ public final class Takeover {
             throw new IOException("the lease expired before the takeover could start for epoch " + epoch.epoch());
         }
         standby.requireReservableInodes(lost);
+        TakeoverMarker marker = standby.takeoverMarker();
+        Path replicaDir = standby.replica().directory();
+        // Not so after an adoption: the unmanaged master may have acknowledged entries after the epoch's first version.
+        boolean revocable = !standby.lineage().records().isEmpty();
+        if (revocable) {
+            marker.begin(replicaDir, epoch.epoch());
+        }
         // Persist the epoch before serving in it. If a leader's data has an older epoch, that proves that it never
         // served in this one.
         standby.enterEpoch(lineage);
@@ -113,6 +121,9 @@ public final class Takeover {
 
         TakeoverEntries.Plan plan = standby.appendTakeoverEntries(
                 System.currentTimeMillis() / MILLIS_PER_SECOND, lost, proxied);
+        if (revocable) {
+            marker.openGate(replicaDir, epoch.epoch(), standby.changelog().sizeBytes());
+        }
         // All steps that can fail must precede the opening of the gate: once clients are served, entries can be
         // salvaged but not rolled back.
         ChangelogFile leaderLog = ChangelogFile.open(leaderLogFile, standby.nextVersion());
@@ -125,6 +136,7 @@ public final class Takeover {
                     .filter(entry -> entry.text().contains("|SNAPSHOT("))
                     .count();
             awaitListeningOrServed(standby, startTimeout.plus(SNAPSHOT_TIMEOUT.multipliedBy(snapshots)));
+            clear(marker);
             listening = true;
         } finally {
             if (!listening) {
@@ -137,6 +149,15 @@ public final class Takeover {
         virtualIp.announce();
         phases.endPhase("announce");
         return new TakeoverResult(leaderLog, plan.inherited());
+    }
+
+    /** Must succeed before other nodes get the takeover entries. An {@link IOException} would signal that no client was served. */
+    private static void clear(TakeoverMarker marker) {
+        try {
+            marker.clear();
+        } catch (IOException e) {
+            throw new UncheckedIOException("could not record the end of the takeover", e);
+        }
     }
 
     /**

@@ -71,11 +71,16 @@ public final class ReplicaDirStore {
     }
 
     /**
-     * Returns the directory for files that are not needed after a restart, such as generated configuration files and
+     * Returns the directory for files that are not needed after a reboot, such as generated configuration files and
      * logs.
      */
     public Path runDirectory() {
         return root.resolve("run");
+    }
+
+    /** Returns the marker of a takeover in progress. */
+    public TakeoverMarker takeoverMarker() {
+        return new TakeoverMarker(runDirectory().resolve("takeover"));
     }
 
     /** Returns the root directory of the archive. */

@@ -139,7 +139,7 @@ final class CandidateFixture implements AutoCloseable {
         }
     }
 
-    /** Creates the candidate in an empty directory, and returns when its standby is hot. */
+    /** Creates the candidate in a directory that is empty or has the data of another one, and returns when its standby is hot. */
     CandidateFixture(Path root, Settings settings) throws Exception {
         this.root = root;
         this.settings = settings;
@@ -153,7 +153,9 @@ final class CandidateFixture implements AutoCloseable {
         Files.writeString(root.resolve("mfsmaster.cfg"), cfg);
         Config config = config(settings);
         this.store = new ReplicaDirStore(root.resolve("data"), TestOwnership.of(root));
-        append(ArchiveFixtures.writeReplica(store.nextReplicaDir(), BEFORE, 1, END - 1), END - 1, SESSION);
+        if (store.newestReplicaDir().isEmpty()) {
+            append(ArchiveFixtures.writeReplica(store.nextReplicaDir(), BEFORE, 1, END - 1), END - 1, SESSION);
+        }
         this.virtualIp = new FakeVirtualIp(calls, config.master().ports());
         this.launcher = new MasterLauncher(config, store.runDirectory(), () -> false, new FakeKernel());
         this.cluster = cluster(config);

@@ -20,6 +20,7 @@ import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.storage.RejectedEntries;
 import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.agent.storage.TakeoverMarker;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.linux.ProcessState;
@@ -368,6 +369,11 @@ public final class Standby implements ChangelogSink, AutoCloseable {
                             Level.WARNING, "chunk stays locked until its write ends or the lock expires: {0}", write));
         }
         return plan;
+    }
+
+    /** Returns the marker with which a takeover by this standby records its progress. */
+    public TakeoverMarker takeoverMarker() {
+        return store.takeoverMarker();
     }
 
     /** Opens the gate, so that mfsmaster reaches the end of the changelog and starts listening. */
