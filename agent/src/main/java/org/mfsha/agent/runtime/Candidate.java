@@ -99,6 +99,7 @@ final class Candidate implements LocalNode {
         // Only now, because the old rules keep the kernel from retransmitting replies that no standby has confirmed.
         this.virtualIp = VirtualIp.open(config.virtualIps(), config.master().ports(), connections);
         virtualIp.allowMetaloggers(config.metadataReaders());
+        virtualIp.restrictLocalUsers(store.masterUid());
         this.virtualIpMonitor = new VirtualIpMonitor(
                 config.virtualIps(),
                 virtualIp,

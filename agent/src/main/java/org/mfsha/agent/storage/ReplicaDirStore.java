@@ -180,6 +180,13 @@ public final class ReplicaDirStore {
         }
     }
 
+    /** Returns the numeric id of mfsmaster's user, which Java reveals only as the owner of a file. */
+    public int masterUid() throws IOException {
+        Path probe = Files.write(runDirectory().resolve("master-uid"), new byte[0]);
+        ownership.apply(probe);
+        return (int) Files.getAttribute(probe, "unix:uid");
+    }
+
     /** Moves a directory or file into the archive, and appends a timestamp and the label to its name. */
     public Path archive(Path source, String label) throws IOException {
         String name = source.getFileName() + "-" + TIMESTAMP_FORMAT.format(Instant.now()) + "-" + label;

@@ -166,4 +166,7 @@ final class FakeVirtualIp implements VirtualIp {
 
     @Override
     public void allowMetaloggers(List<Subnet> sources) {}
+
+    @Override
+    public void restrictLocalUsers(int uid) {}
 }

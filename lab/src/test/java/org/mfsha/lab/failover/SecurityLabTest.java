@@ -92,6 +92,20 @@ class SecurityLabTest extends SharedClusterTests {
         }
     }
 
+    @Test
+    void admitsOnlyRootAndMooseFsUserOfCandidatesToMetaloggerPort() throws Exception {
+        for (String host : List.of(leader, standby)) {
+            for (String address : List.of(cluster.lab().host(leader).address(), Cluster.VIRTUAL_IP)) {
+                for (String user : List.of("root", "mfs", "65534")) {
+                    String connect = "timeout 5 setpriv --reuid $0 bash -c \"</dev/tcp/$1/9419 && echo connected\" 2>&1; true";
+                    assertThat(cluster.on(host, "sh", "-c", connect, user, address).output())
+                            .as("%s on %s to %s", user, host, address)
+                            .contains(user.equals("65534") ? "refused" : "connected");
+                }
+            }
+        }
+    }
+
     private boolean connects(String host, String address) throws IOException, InterruptedException {
         return cluster.on(host, "sh", "-c", "timeout 2 bash -c '</dev/tcp/" + address + "/9419' || exit 1")
                         .exit()

@@ -87,6 +87,7 @@ public final class Firewall implements AutoCloseable {
     private String connected = "";
     private String hosted = "";
     private List<String> metaloggers = List.of();
+    private OptionalInt metadataUser = OptionalInt.empty();
     private boolean mayHaveHostedRules;
     private boolean hasOrphanRules;
     private String newOrphans = "";
@@ -149,6 +150,7 @@ public final class Firewall implements AutoCloseable {
     public static void checkRules() throws IOException {
         var dummy = new Firewall(List.of(Inet4Address.ofLiteral("0.0.0.0")), new Ports(1, 2, 3));
         dummy.dropsUnqueuedReplies = true;
+        dummy.restrictLocalUsers(0);
         dummy.resetOrphaned(Set.of(new InetSocketAddress(Inet4Address.ofLiteral("0.0.0.0"), 1)));
         Nft.check(dummy.tableScript(EnumSet.allOf(Rule.class)));
     }
@@ -189,6 +191,16 @@ public final class Firewall implements AutoCloseable {
      */
     public void allowMetaloggers(List<String> sources) {
         metaloggers = List.copyOf(sources);
+    }
+
+    /**
+     * Refuses the connections that local users, except for root and the given user, open to the metalogger port of any host,
+     * because the leader admits every connection from a standby's address. Takes effect with the next {@link #apply}.
+     *
+     * @param uid the id of mfsmaster's user, as which a local metalogger runs too
+     */
+    public void restrictLocalUsers(int uid) {
+        metadataUser = OptionalInt.of(uid);
     }
 
     private static String elements(Set<InetSocketAddress> peers) {
@@ -315,6 +327,9 @@ public final class Firewall implements AutoCloseable {
                     source -> text.append("add rule " + name + " metaloggers ip saddr " + source + " return\n"));
             text.append("add rule " + name + " metaloggers meta l4proto tcp reject with tcp reset\n");
         }
+        metadataUser.ifPresent(uid -> text.append("add rule " + name + " outgoing tcp dport " + ports.metaloggers
+                + " tcp flags & (syn | ack) == syn meta skuid != 0 meta skuid != " + Integer.toUnsignedString(uid)
+                + " reject with tcp reset\n"));
         if (rules.contains(Rule.REFUSE_OTHER_ADDRESSES)) {
             text.append("add rule " + name + " incoming tcp dport " + ports.clients + " ip daddr != " + virtualIp
                     + " reject with tcp reset\n");

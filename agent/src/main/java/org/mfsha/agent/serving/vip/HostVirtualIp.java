@@ -232,6 +232,12 @@ final class HostVirtualIp implements VirtualIp {
     }
 
     @Override
+    public synchronized void restrictLocalUsers(int uid) throws IOException {
+        firewall.restrictLocalUsers(uid);
+        firewall.apply(rules);
+    }
+
+    @Override
     public synchronized void allowMetaloggers(List<Subnet> sources) throws IOException {
         firewall.allowMetaloggers(sources.stream().map(Subnet::toString).toList());
         if (rules.contains(Firewall.Rule.RESTRICT_METALOGGERS)) {

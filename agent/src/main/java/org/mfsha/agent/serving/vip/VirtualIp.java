@@ -105,6 +105,9 @@ public interface VirtualIp extends AutoCloseable {
      */
     void allowMetaloggers(List<Subnet> sources) throws IOException;
 
+    /** Immediately denies local users, except for root and the given user, access to the metalogger port of any host. */
+    void restrictLocalUsers(int uid) throws IOException;
+
     /** Reinstalls the firewall rules if they are missing, for example after {@code nft flush ruleset}. */
     void restoreRules() throws IOException;
 
