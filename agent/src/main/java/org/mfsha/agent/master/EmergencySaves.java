@@ -12,16 +12,17 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.mfsha.linux.CreationWatch;
 import org.mfsha.moosefs.config.MasterUser;
 
 /**
- * Renames emergency metadata files before mfsmaster starts, so that mfsmaster does not load them.
+ * Renames emergency metadata files before mfsmaster starts, and detects those that appear while it starts.
  *
  * <p>An mfsmaster that cannot save to its data directory writes the metadata to its user's home directory or to another
  * writable directory (metadata.c, meta_emergency_saves, 3.0.117 and 4.59.2). Every later mfsmaster on this host,
  * including {@code mfsmaster restore}, searches these directories and loads such a file instead of its replica if the
  * file is newer (meta_loadall). It would then load entries that were never committed, or the current state instead of
- * the requested earlier one.
+ * the requested earlier one. mfsmaster does not check the owner, so any user could forge the file in /tmp.
  */
 public final class EmergencySaves {
     private static final Logger LOG = System.getLogger(EmergencySaves.class.getName());
@@ -42,12 +43,67 @@ public final class EmergencySaves {
         this.user = user;
     }
 
+    /** Watches for emergency files during the start of one mfsmaster. Not thread-safe. */
+    public static final class Watch implements AutoCloseable {
+        private final Optional<CreationWatch> creations;
+
+        private Watch(Optional<CreationWatch> creations) {
+            this.creations = creations;
+        }
+
+        /**
+         * Must be called after mfsmaster has loaded its metadata, and should also be called while it does so.
+         *
+         * @throws IOException if it may have loaded an emergency file; the caller must kill it and discard its result
+         */
+        public void check() throws IOException {
+            Optional<Path> file = creations.isPresent() ? creations.get().poll() : Optional.empty();
+            if (file.isPresent()) {
+                throw new IOException("mfsmaster may have loaded " + file.get() + ", which appeared during its start;"
+                        + " if this recurs and no disk is full, find the user who creates that file");
+            }
+        }
+
+        @Override
+        public void close() throws IOException {
+            if (creations.isPresent()) {
+                creations.get().close();
+            }
+        }
+    }
+
     /**
-     * Renames all emergency files that mfsmaster would find. No file is deleted.
+     * Renames all emergency files that mfsmaster would find, and starts watching for new ones. No file is deleted.
      *
      * @throws IOException if a file cannot be renamed; the caller must not start mfsmaster in that case
      */
-    void hide() throws IOException {
+    Watch hideAndWatch() throws IOException {
+        var watch = new Watch(tryWatch());
+        try {
+            hide();
+        } catch (IOException e) {
+            watch.close();
+            throw e;
+        }
+        return watch;
+    }
+
+    /** Only root can exhaust root's inotify limits, and that must not leave the cluster without a master. */
+    private Optional<CreationWatch> tryWatch() {
+        try {
+            return Optional.of(new CreationWatch(
+                    directories().stream().filter(Files::isDirectory).toList(), NAME));
+        } catch (IOException e) {
+            LOG.log(
+                    Level.WARNING,
+                    "cannot detect a forged {0} while mfsmaster starts; raise the limits in /proc/sys/fs/inotify: {1}",
+                    NAME,
+                    e.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    private void hide() throws IOException {
         for (Path directory : directories()) {
             Path save = directory.resolve(NAME);
             if (Files.exists(save, LinkOption.NOFOLLOW_LINKS)) {

@@ -187,6 +187,11 @@ public final class MasterLauncher {
         }
     }
 
+    /** Hides the emergency metadata files of this host and watches for new ones. Must precede {@link #launchStandby}. */
+    public EmergencySaves.Watch excludeEmergencySaves() throws IOException {
+        return new EmergencySaves(Path.of("/"), user()).hideAndWatch();
+    }
+
     /** Creates the gate for a replica's changelog. Must precede {@link #launchStandby}. */
     public Gate openGate(ReplicaDir replica, ChangelogFile changelog) throws IOException {
         return kernel.openGate(files.gate(replica.directory()), changelog, replica.checkpointVersion());
@@ -198,7 +203,6 @@ public final class MasterLauncher {
      * @param replicaDir must belong to mfsmaster's user
      */
     public GuardedMaster launchStandby(Path replicaDir) throws IOException {
-        new EmergencySaves(Path.of("/"), user()).hide();
         files.deleteStaleFiles(requireNonNull(replicaDir.toAbsolutePath().getParent()));
         Path cfg = files.configuration(replicaDir);
         revisionsRead.keySet().removeIf(Files::notExists);

@@ -101,7 +101,13 @@ public final class OfflineRestore {
      */
     public Path run(Path directory, Duration timeout, BooleanSupplier shouldContinue)
             throws IOException, InterruptedException {
-        new EmergencySaves(Path.of("/"), MasterUser.of(template)).hide();
+        try (var emergencySaves = new EmergencySaves(Path.of("/"), MasterUser.of(template)).hideAndWatch()) {
+            return run(directory, timeout, shouldContinue, emergencySaves);
+        }
+    }
+
+    private Path run(Path directory, Duration timeout, BooleanSupplier shouldContinue, EmergencySaves.Watch watch)
+            throws IOException, InterruptedException {
         chownToMaster(directory);
         Files.writeString(
                 configuration,
@@ -122,13 +128,14 @@ public final class OfflineRestore {
             if (priority == RestorePriority.BACKGROUND) {
                 raiseOomScore(restore.pid());
             }
-            await(restore, timeout, shouldContinue);
+            await(restore, timeout, shouldContinue, watch);
         } finally {
             restore.destroyForcibly();
         }
         if (restore.exitValue() != 0) {
             throw new IOException("mfsmaster restore failed (exit status " + restore.exitValue() + "): " + cause());
         }
+        watch.check();
         return directory.resolve(RESULT_FILE);
     }
 
@@ -141,10 +148,12 @@ public final class OfflineRestore {
         }
     }
 
-    private static void await(Process restore, Duration timeout, BooleanSupplier shouldContinue)
+    private static void await(
+            Process restore, Duration timeout, BooleanSupplier shouldContinue, EmergencySaves.Watch watch)
             throws IOException, InterruptedException {
         long deadline = System.nanoTime() + timeout.toNanos();
         while (!restore.waitFor(POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
+            watch.check();
             if (!shouldContinue.getAsBoolean()) {
                 throw new IOException("mfsmaster restore was aborted because this node is no longer a hot standby");
             }

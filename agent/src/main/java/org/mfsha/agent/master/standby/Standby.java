@@ -106,12 +106,17 @@ public final class Standby implements ChangelogSink, AutoCloseable {
             store.chownToMaster(replica.directory());
             changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion());
             gate = launcher.openGate(replica, changelog);
-            master = launcher.launchStandby(replica.directory());
-            long pid = master.awaitPid(START_TIMEOUT);
-            connect(gate, master);
-            while (!gate.poll(pid)) {
-                replayedBytes.accept(gate.passedBytes());
-                failIfExits(gate, master, replica, store.rejectedEntries());
+            long pid;
+            try (var emergencySaves = launcher.excludeEmergencySaves()) {
+                master = launcher.launchStandby(replica.directory());
+                pid = master.awaitPid(START_TIMEOUT);
+                connect(gate, master);
+                while (!gate.poll(pid)) {
+                    emergencySaves.check();
+                    replayedBytes.accept(gate.passedBytes());
+                    failIfExits(gate, master, replica, store.rejectedEntries());
+                }
+                emergencySaves.check();
             }
             DurableFile.fsync(replica.directory()); // The gate has renamed the changelog and removed its own files.
             loaded = true;

@@ -131,8 +131,13 @@ public final class PrivateHost implements AutoCloseable {
 
     /** Returns a launcher that starts mfsmaster through a shell script with the given redirection. */
     public MasterLauncher launcherWithRedirection(String redirection) throws IOException {
+        return launcherWithScript("exec \"$@\" " + redirection);
+    }
+
+    /** Returns a launcher that runs a shell script with mfsmaster's command line as its arguments. */
+    public MasterLauncher launcherWithScript(String script) throws IOException {
         Path program = root.resolve("wrapped-mfsmaster");
-        Files.writeString(program, "#!/bin/bash\nexec " + config.master().program() + " \"$@\" " + redirection + "\n");
+        Files.writeString(program, "#!/bin/bash\nset -- " + config.master().program() + " \"$@\"\n" + script + "\n");
         execute("chmod", "755", program.toString());
         return new MasterLauncher(config(program), root.resolve("data/run"), () -> false, Kernel.ofThisHost());
     }
@@ -271,7 +276,7 @@ public final class PrivateHost implements AutoCloseable {
                 List.of());
     }
 
-    private static String execute(String... command) throws IOException {
+    static String execute(String... command) throws IOException {
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         try {
