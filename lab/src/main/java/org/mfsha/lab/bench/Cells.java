@@ -32,8 +32,9 @@ final class Cells {
             stall(Tool.MFSHA, Case.HOST_LOSS, 10 * MILLION, 4, 50, "-50-mounts"),
             stall(Tool.MFSHA, Case.SWITCHOVER, 10 * MILLION, 16, 2, "-16-chunkservers"),
             stall(Tool.MFSHA, Case.SWITCHOVER, 10 * MILLION, 4, 50, "-50-mounts"),
-            losses(Case.HOST_LOSS, true),
-            losses(Case.HOST_LOSS, false),
+            losses("host-loss", "--hosts", true),
+            losses("partition", "--partitions", true),
+            losses("host-loss", "--hosts", false),
             new Cell(
                     "overhead",
                     "overhead",
@@ -44,8 +45,8 @@ final class Cells {
             sizes(2 * MILLION),
             sizes(5 * MILLION),
             sizes(10 * MILLION),
-            losses(Case.PROCESS_KILL, false),
-            losses(Case.SWITCHOVER, false));
+            losses("process-kill", "--kills", false),
+            losses("switchover", "--switchovers", false));
 
     static final List<Cell> ALL =
             Stream.concat(DEFAULT.stream(), OPTIONAL.stream()).toList();
@@ -114,14 +115,14 @@ final class Cells {
                 (runner, _) -> runner.sizes(files));
     }
 
-    private static Cell losses(Case fault, boolean synchronous) {
+    private static Cell losses(String fault, String option, boolean synchronous) {
         return new Cell(
-                "losses-" + Trial.id(fault) + (synchronous ? "-synchronous" : "-asynchronous"),
+                "losses-" + fault + (synchronous ? "-synchronous" : "-asynchronous"),
                 Cell.LOSSES,
                 LOSS_TRIALS,
                 150,
-                Map.of("fault", Trial.id(fault), "synchronous", synchronous, "faults", FAULTS_PER_TRIAL),
-                (runner, _) -> runner.losses(fault, synchronous, FAULTS_PER_TRIAL));
+                Map.of("fault", fault, "synchronous", synchronous, "faults", FAULTS_PER_TRIAL),
+                (runner, _) -> runner.losses(option, synchronous, FAULTS_PER_TRIAL));
     }
 
     private static String size(long files) {

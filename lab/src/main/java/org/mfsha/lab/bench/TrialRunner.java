@@ -19,7 +19,6 @@ import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabCleanup;
 import org.mfsha.lab.LabSpec;
-import org.mfsha.lab.bench.Trial.Case;
 import org.mfsha.lab.experiment.Demo;
 import org.mfsha.lab.experiment.Experiment;
 import org.mfsha.lab.experiment.Losses;
@@ -101,16 +100,18 @@ public final class TrialRunner extends Experiment {
                 : Result.failed("the demo did not pass:\n" + transcript);
     }
 
-    /** Violations and clusters that did not recover are part of the result. */
-    Result losses(Case fault, boolean synchronous, int faults) throws IOException {
+    /**
+     * Violations and clusters that did not recover are part of the result.
+     *
+     * @param option the option of {@link Losses} that selects the fault
+     */
+    Result losses(String option, boolean synchronous, int faults) throws IOException {
         Path directory = output().resolve("losses-" + nextCluster().name());
         new CommandLine(new Losses())
                 .execute(
                         "--output=" + directory,
                         "--synchronous=" + synchronous,
-                        "--hosts=" + (fault == Case.HOST_LOSS ? faults : 0),
-                        "--kills=" + (fault == Case.PROCESS_KILL ? faults : 0),
-                        "--switchovers=" + (fault == Case.SWITCHOVER ? faults : 0));
+                        option + "=" + faults);
         List<Map<String, Object>> records = new ArrayList<>();
         for (String line : Files.readAllLines(directory.resolve("takeovers.jsonl"))) {
             records.add(JSON.std.mapFrom(line));

@@ -59,13 +59,13 @@ public final class Losses extends Experiment {
 
     @Option(
             names = "--kills",
-            defaultValue = "200",
+            defaultValue = "0",
             description = "number of times to kill the leader's mfsmaster with SIGKILL (default: ${DEFAULT-VALUE})")
     private int kills;
 
     @Option(
             names = "--hosts",
-            defaultValue = "200",
+            defaultValue = "0",
             description = "number of times to power off the leader's host (default: ${DEFAULT-VALUE})")
     private int hostLosses;
 
@@ -74,6 +74,9 @@ public final class Losses extends Experiment {
             defaultValue = "0",
             description = "number of planned switchovers (default: ${DEFAULT-VALUE})")
     private int switchovers;
+
+    @Option(names = "--partitions", description = "number of times to cut the leader from its peers only (default: 0)")
+    private int partitions;
 
     /** Reproduces docs/benchmarks/appends-synchronous.jsonl. No cell uses it. */
     @Option(names = "--appends-only", description = "run only the O_APPEND writers: less load and shorter rounds")
@@ -105,7 +108,7 @@ public final class Losses extends Experiment {
     @Override
     public Integer call() throws IOException, InterruptedException {
         List<FaultKind> plan = plan(Map.of(
-                FaultKind.MASTER_KILLED, kills, FaultKind.HOST_LOST, hostLosses, FaultKind.SWITCHOVER, switchovers));
+                FaultKind.MASTER_KILLED, kills, FaultKind.HOST_LOST, hostLosses, FaultKind.SWITCHOVER, switchovers, FaultKind.CUT_FROM_PEERS, partitions));
         settings.put("processors", Runtime.getRuntime().availableProcessors());
         settings.put("moosefs", MooseFs.selected().version().toString());
         settings.put("synchronous", synchronous);
