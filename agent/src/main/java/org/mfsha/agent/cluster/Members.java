@@ -37,7 +37,7 @@ public final class Members {
     private static final Logger LOG = System.getLogger(Members.class.getName());
     private static final Problem REMOVED = new Problem(
             ProblemId.NODE_REMOVED,
-            "this node was removed from the cluster: stop its agent (`systemctl disable --now mfsha`), or add it again"
+            "this node was removed from the cluster, or its addition did not finish: stop its agent (`systemctl disable --now mfsha`), or add it again"
                     + " (run `mfsha member add` on another node)");
 
     private final Object fileLock = new Object();
@@ -86,7 +86,7 @@ public final class Members {
             memberSet = accepted;
             config = withMembers(config, accepted);
             if (isRemoved()) {
-                LOG.log(Level.WARNING, REMOVED);
+                LOG.log(Level.INFO, "this node is not a member: it was removed, or is about to be added");
             } else {
                 LOG.log(
                         Level.INFO,

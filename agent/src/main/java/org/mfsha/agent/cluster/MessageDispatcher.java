@@ -25,6 +25,7 @@ public final class MessageDispatcher implements Consumer<Received> {
     private final SenderFilter filter;
     private final PeerTable nonMembers = new PeerTable();
     private final HealthTable health = new HealthTable();
+    private final VoterTable voters = new VoterTable();
     private volatile Consumer<Event> electionListener = _ -> {};
 
     private volatile BiConsumer<String, String> keyListener = (_, _) -> {};
@@ -48,6 +49,11 @@ public final class MessageDispatcher implements Consumer<Received> {
         this.connections = connections;
         this.recoveries = recoveries;
         this.filter = filter;
+    }
+
+    /** Returns the table of received voter reports. */
+    public VoterTable voters() {
+        return voters;
     }
 
     /** Returns the table of received health reports. */
@@ -122,6 +128,7 @@ public final class MessageDispatcher implements Consumer<Received> {
                         health.acceptSettings(from.name(), values);
                     }
                 }
+                case PeerMessage.VoterReport report -> voters.accept(from.name(), report);
                 case PeerMessage.NewestKey(String fingerprint) -> keyListener.accept(from.name(), fingerprint);
                 case PeerMessage.Connections message -> connections.accept(message);
             }

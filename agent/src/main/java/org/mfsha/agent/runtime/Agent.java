@@ -28,6 +28,7 @@ import org.mfsha.agent.cluster.PeerFilter;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.RecoveryTracker;
 import org.mfsha.agent.cluster.TakeoverHistory;
+import org.mfsha.agent.cluster.VoterTable;
 import org.mfsha.agent.cluster.crypto.KeyException;
 import org.mfsha.agent.cluster.crypto.KeyFile;
 import org.mfsha.agent.cluster.crypto.KeyRing;
@@ -47,6 +48,7 @@ import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.NodeKind;
 import org.mfsha.core.Timing;
+import org.mfsha.core.election.BlankVoterFilter;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.election.ElectionStateMachine;
 import org.mfsha.core.election.UnmanagedMasterVeto;
@@ -103,7 +105,7 @@ public final class Agent implements AutoCloseable {
         var settings = new ElectionSettings(
                 config.cluster().voters().stream().map(Node::name).toList(),
                 config.timing().leaseMillis());
-        ElectionSettingsChange settingsChange = checkSettingsChange(settings, voterState);
+        checkSettingsChange(settings, voterState);
 
         ElectionStateMachine stateMachine = createStateMachine(voterState);
         var view = new CurrentView(stateMachine.view(BootClock.nanos()));
@@ -141,20 +143,21 @@ public final class Agent implements AutoCloseable {
                 ServiceManager.fromEnvironment(System.getenv()),
                 () -> members.cluster().self().kind());
         var takeoverTimer = new TakeoverTimer();
+        ElectionStateMachine voter = VoterTable.isBlankVoter(members.cluster(), voterState)
+                ? new BlankVoterFilter(
+                        stateMachine, self(), () -> dispatcher.voters().isNew(members.cluster()))
+                : stateMachine;
         this.core = new CoreLoop(
                 cluster.events(),
                 candidate
                         .map(local -> (ElectionStateMachine) new UnmanagedMasterVeto(
-                                stateMachine,
-                                local.unmanagedMaster()::isRunning,
-                                local.replica()::isImportingInstallation))
-                        .orElse(stateMachine),
+                                voter, local.unmanagedMaster()::isRunning, local.replica()::isImportingInstallation))
+                        .orElse(voter),
                 () -> replica.map(ReplicaController::status).orElse(ReplicaStatus.EMPTY),
                 new ActionRunner(
                         changed -> {
                             voterStateFile.save(changed);
                             members.onEpochAccepted(changed.memberSet());
-                            settingsChange.onEpochAccepted(changed.accepted().epoch());
                         },
                         cluster.network()::send,
                         replica,
@@ -169,10 +172,10 @@ public final class Agent implements AutoCloseable {
                 },
                 failed::countDown);
 
-        this.heartbeats = new HeartbeatSender(cluster, node, pauses, recoveries);
+        this.heartbeats = new HeartbeatSender(cluster, node, pauses, recoveries, dispatcher.voters());
         var status = new StatusCollector(cluster, node, pauses, recoveries, this::localProblems);
         this.operations = new AgentOperations(config, cluster, node, status, readiness.settings()::reloaded);
-        operations.addRouted(pauses, peerFilter, dispatcher.nonMembers());
+        operations.addRouted(pauses, peerFilter, dispatcher.nonMembers(), dispatcher.voters());
         this.web = new WebServer(members.config(), new MetricsCollector(status, cluster, node, inSyncWriter)::collect);
         members.setListener(this::membersChanged);
     }
@@ -194,14 +197,14 @@ public final class Agent implements AutoCloseable {
         }
     }
 
-    private ElectionSettingsChange checkSettingsChange(ElectionSettings settings, VoterState voterState)
-            throws IOException {
+    private void checkSettingsChange(ElectionSettings settings, VoterState voterState) throws IOException {
         try {
-            return ElectionSettingsChange.check(
+            ElectionSettingsChange.check(
                     new ElectionSettingsFile(config.local().dataPath().resolve("election-settings")),
                     settings,
                     config.timing().driftMarginMillis(),
                     voterState,
+                    config.cluster().isExternal(),
                     Thread::sleep);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -304,6 +307,12 @@ public final class Agent implements AutoCloseable {
                         node.problems().stream(),
                         cluster.network().problems().stream(),
                         web.problems().stream(),
+                        dispatcher
+                                .voters()
+                                .problems(
+                                        cluster.members().cluster(),
+                                        cluster.view().get().voterState())
+                                .stream(),
                         readiness.settings().problems().stream(),
                         failures.problem().stream(),
                         upgradeDetector.problem().stream(),

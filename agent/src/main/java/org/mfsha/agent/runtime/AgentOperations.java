@@ -30,6 +30,7 @@ import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.PauseTracker;
 import org.mfsha.agent.cluster.PeerFilter;
 import org.mfsha.agent.cluster.PeerTable;
+import org.mfsha.agent.cluster.VoterTable;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.rpc.OperationTable;
@@ -99,7 +100,7 @@ final class AgentOperations {
      *
      * @param nonMembers the nodes that send heartbeats but are not cluster members
      */
-    void addRouted(PauseTracker pauses, PeerFilter peerFilter, PeerTable nonMembers) {
+    void addRouted(PauseTracker pauses, PeerFilter peerFilter, PeerTable nonMembers, VoterTable voters) {
         CoreClient core = cluster.core();
         Members members = cluster.members();
         PeerTable peers = cluster.peers();
@@ -110,7 +111,7 @@ final class AgentOperations {
                 Api.MAINTENANCE,
                 new MaintenanceOperation(
                         members::cluster, node.maintenance(), core, switchover, node.hooks(), peers::hasHotStandby));
-        var member = new MemberOperation(members, peerFilter, peers, nonMembers, core);
+        var member = new MemberOperation(members, peerFilter, peers, nonMembers, core, voters, cluster.network()::send);
         router.add(Api.MEMBER_ADD, member);
         router.add(Api.MEMBER_REMOVE, member);
         router.add(Api.MEMBER_PREFER, member);

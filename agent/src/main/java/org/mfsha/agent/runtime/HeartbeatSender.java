@@ -6,6 +6,7 @@ import java.util.Optional;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.PauseTracker;
 import org.mfsha.agent.cluster.RecoveryTracker;
+import org.mfsha.agent.cluster.VoterTable;
 import org.mfsha.agent.cluster.codec.PauseNotice;
 import org.mfsha.agent.cluster.codec.PeerMessage;
 import org.mfsha.agent.cluster.codec.PeerStatus;
@@ -20,17 +21,26 @@ final class HeartbeatSender {
     private final LocalNode node;
     private final PauseTracker pauses;
     private final RecoveryTracker recoveries;
+    private final VoterTable voters;
 
-    HeartbeatSender(Cluster cluster, LocalNode node, PauseTracker pauses, RecoveryTracker recoveries) {
+    HeartbeatSender(
+            Cluster cluster, LocalNode node, PauseTracker pauses, RecoveryTracker recoveries, VoterTable voters) {
         this.cluster = cluster;
         this.node = node;
         this.pauses = pauses;
         this.recoveries = recoveries;
+        this.voters = voters;
     }
 
     /** Sends one round of messages. A failure is only logged, so that the next round still runs. */
     void send() {
         try {
+            PeerMessage.VoterReport voter = voters.localReport(
+                    cluster.members().cluster(), cluster.view().get().voterState());
+            cluster.network().broadcast(_ -> voter);
+            if (voter.lost()) {
+                return; // Commands such as step-down would count a node that sends heartbeats towards the quorum.
+            }
             PeerStatus now = node.heartbeat();
             PeerMessage health = node.healthReport();
             Config config = cluster.members().config();

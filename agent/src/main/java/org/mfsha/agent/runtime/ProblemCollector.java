@@ -145,7 +145,7 @@ final class ProblemCollector {
             return new Problem(
                     ProblemId.STALE_PEER,
                     "ignoring messages from " + source + " (" + peer.count()
-                            + " so far): its agent was started from an old copy of DATA_PATH and has lost its promises, or another agent uses the same node name. See \"A node with a lost disk\" in /usr/share/doc/mfsha/docs/how-to/troubleshooting.md");
+                            + " so far): its agent was started from an empty disk or an old copy of DATA_PATH and has lost its promises, or another agent uses the same node name. See \"A node with a lost disk\" in /usr/share/doc/mfsha/docs/how-to/troubleshooting.md");
         }
         if (cluster.hasNodeAt(peer.source())) {
             return new Problem(

@@ -4,7 +4,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.HashSet;
 import java.util.List;
 
 /**
@@ -41,16 +40,5 @@ public record ElectionSettings(List<String> voters, long leaseMillis) {
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("SHA-256 is not available in this Java runtime", e);
         }
-    }
-
-    /** Returns whether every quorum under these settings shares a voter with every quorum under the other settings. */
-    public boolean overlaps(ElectionSettings other) {
-        var all = new HashSet<>(voters);
-        all.addAll(other.voters);
-        return quorum() + other.quorum() > all.size();
-    }
-
-    private int quorum() {
-        return voters.size() / 2 + 1;
     }
 }

@@ -17,7 +17,6 @@ import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.protocol.Action.VoterState;
-import org.mfsha.core.protocol.Pause;
 
 final class ElectionSettingsChangeTest {
     private static final ElectionSettings THREE = new ElectionSettings(List.of("a", "b", "c"), 500);
@@ -45,29 +44,20 @@ final class ElectionSettingsChangeTest {
     }
 
     @Test
-    void rejectsAddingTwoVotersInOneStep() throws Exception {
+    void rejectsEditedVotersOnceTheNodeHasVoted() throws Exception {
         startWith(THREE, 0);
 
-        assertThatThrownBy(() -> startWith(FIVE, 7))
+        assertThatThrownBy(() -> startWith(FOUR, 7))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("one node at a time")
-                .hasMessageContaining(file.path().toString());
+                .hasMessageContainingAll("[a, b, c]", "mfsha member");
         assertThat(file.load()).contains(THREE);
     }
 
     @Test
-    void rejectsSecondVoterChangeWithoutElectionInBetween() throws Exception {
+    void acceptsEditedVotersBeforeTheFirstVote() throws Exception {
         startWith(THREE, 0);
-        startWith(FOUR, 7).onEpochAccepted(7);
-
-        assertThatThrownBy(() -> startWith(FIVE, 7)).isInstanceOf(IOException.class);
-    }
-
-    @Test
-    void acceptsSecondVoterChangeAfterElection() throws Exception {
-        startWith(THREE, 0);
-        startWith(FOUR, 7).onEpochAccepted(8);
-        startWith(FIVE, 8).onEpochAccepted(9);
+        startWith(FIVE, 0);
+        startWith(FIVE, 1);
 
         assertThat(file.load()).contains(FIVE);
     }
@@ -84,10 +74,9 @@ final class ElectionSettingsChangeTest {
     @Test
     void repeatsInterruptedWaitAtNextStart() throws Exception {
         startWith(new ElectionSettings(THREE.voters(), 10_000), 0);
-        assertThatThrownBy(
-                        () -> ElectionSettingsChange.check(file, THREE, MARGIN_MILLIS, voterState(7, Pause.NONE), _ -> {
-                            throw new InterruptedException();
-                        }))
+        assertThatThrownBy(() -> ElectionSettingsChange.check(file, THREE, MARGIN_MILLIS, voterState(7), false, _ -> {
+                    throw new InterruptedException();
+                }))
                 .isInstanceOf(InterruptedException.class);
         startWith(THREE, 7);
 
@@ -104,26 +93,20 @@ final class ElectionSettingsChangeTest {
     }
 
     @Test
-    void rejectsVoterChangeDuringPause() throws Exception {
+    void acceptsEditedCandidatesWithExternalElection() throws Exception {
         startWith(THREE, 0);
-        var paused = voterState(7, new Pause(1, 1_000_000_000, "root@a: a new switch"));
 
-        assertThatThrownBy(() -> ElectionSettingsChange.check(file, FOUR, MARGIN_MILLIS, paused, sleeps::add))
-                .isInstanceOf(IOException.class)
-                .hasMessageContaining("a new switch")
-                .hasMessageContaining("mfsha resume");
-        ElectionSettingsChange.check(file, THREE, MARGIN_MILLIS, paused, sleeps::add);
-        ElectionSettingsChange.check(file, FOUR, MARGIN_MILLIS, voterState(7, new Pause(2, 0, "")), sleeps::add);
+        ElectionSettingsChange.check(file, FOUR, MARGIN_MILLIS, voterState(7), true, sleeps::add);
+
+        assertThat(file.load()).contains(FOUR);
     }
 
-    private static VoterState voterState(long epoch, Pause pause) {
+    private static VoterState voterState(long epoch) {
         var record = new EpochRecord(Math.max(1, epoch), new NodeId("a"), 1, EpochRecord.Reason.FIRST_START);
-        return new VoterState(epoch, epoch == 0 ? Lineage.EMPTY : new Lineage(List.of(record)), pause);
+        return new VoterState(epoch, epoch == 0 ? Lineage.EMPTY : new Lineage(List.of(record)));
     }
 
-    private ElectionSettingsChange startWith(ElectionSettings electionSettings, long epoch)
-            throws IOException, InterruptedException {
-        return ElectionSettingsChange.check(
-                file, electionSettings, MARGIN_MILLIS, voterState(epoch, Pause.NONE), sleeps::add);
+    private void startWith(ElectionSettings electionSettings, long epoch) throws IOException, InterruptedException {
+        ElectionSettingsChange.check(file, electionSettings, MARGIN_MILLIS, voterState(epoch), false, sleeps::add);
     }
 }

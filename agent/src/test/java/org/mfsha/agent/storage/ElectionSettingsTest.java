@@ -9,31 +9,10 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 final class ElectionSettingsTest {
     @TempDir
     private Path directory;
-
-    @ParameterizedTest
-    @CsvSource({
-        "a b c,     a b c,     true",
-        "a b c,     a b c d,   true",
-        "a b c d,   a b c,     true",
-        "a b c,     a b,       true",
-        "a b c d e, a b c d,   true",
-        "a b c,     a b c d e, false",
-        "a b c,     a b d,     false",
-        "a b c,     a,         false",
-        "a b c,     d e f,     false",
-    })
-    void settingsOverlapOnlyIfAllQuorumsIntersect(String left, String right, boolean overlap) {
-        assertThat(electionSettings(left, 500).overlaps(electionSettings(right, 500)))
-                .isEqualTo(overlap);
-        assertThat(electionSettings(right, 500).overlaps(electionSettings(left, 500)))
-                .isEqualTo(overlap);
-    }
 
     @Test
     void settingsHashDependsOnVotersAndLeaseButNotOnVoterOrder() {

@@ -5,9 +5,12 @@ import static org.mfsha.core.election.ScriptedNode.A;
 import static org.mfsha.core.election.ScriptedNode.B;
 import static org.mfsha.core.election.ScriptedNode.W;
 
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.mfsha.core.MemberSet;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.Message;
@@ -76,6 +79,47 @@ final class LostDiskTest {
 
         assertThat(a.view().leaseUntil()).isPresent();
         assertThat(b.view().leaseUntil()).isPresent();
+    }
+
+    private static ScriptedNode blank(NodeId self, boolean clusterIsNew) {
+        return new ScriptedNode(self, VoterState.INITIAL)
+                .filteredBy(node -> new BlankVoterFilter(node, self, () -> clusterIsNew));
+    }
+
+    @Test
+    void filteredWipedVoterGivesNoLeaseToOldLeader() {
+        wPromisesToB();
+
+        aRequestsLease(W, blank(W, false));
+
+        assertThat(a.view().leaseUntil()).isEmpty();
+    }
+
+    @Test
+    void blankVoterPromisesOnlyInNewCluster() {
+        var propose = new Propose(1, false, ScriptedNode.hot(0, 100));
+
+        assertThat(blank(W, false).receive(A, propose).actions()).isEmpty();
+        assertThat(blank(W, true).receive(A, propose).sent(Message.Promise.class))
+                .hasSize(1);
+    }
+
+    @Test
+    void blankVoterVotesOnlyAfterAcceptingMembershipWithoutIt() {
+        var leader = new MemberSet.Member(A, NodeKind.CANDIDATE, "a");
+        var withW = new MemberSet(List.of(leader, new MemberSet.Member(W, NodeKind.WITNESS, "w")));
+        ScriptedNode node = blank(W, false);
+        for (MemberSet members : List.of(MemberSet.CONFIGURED, withW)) {
+            assertThat(node.receive(A, new Accept(1, 1, FIRST, ReplicaStatus.EMPTY, members))
+                            .actions())
+                    .isEmpty();
+        }
+
+        node.receive(A, new Accept(1, 1, FIRST, ReplicaStatus.EMPTY, new MemberSet(List.of(leader))));
+
+        assertThat(node.receive(A, new Propose(2, false, ScriptedNode.hot(1, 200)))
+                        .sent(Message.Promise.class))
+                .hasSize(1);
     }
 
     @Test

@@ -3,6 +3,7 @@ package org.mfsha.core.election;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
@@ -31,6 +32,7 @@ final class ScriptedNode {
     final Coordinator node;
     private long now = 1_000 * MILLI;
     private List<Action> actions = List.of();
+    private UnaryOperator<ElectionStateMachine> filter = UnaryOperator.identity();
 
     ScriptedNode(NodeId self, VoterState voterState) {
         this(new Membership(self, List.of(A, B), List.of(W)), voterState);
@@ -86,8 +88,14 @@ final class ScriptedNode {
         return this;
     }
 
+    /** Passes all further events through a stateless wrapper. */
+    ScriptedNode filteredBy(UnaryOperator<ElectionStateMachine> wrapper) {
+        filter = wrapper;
+        return this;
+    }
+
     ScriptedNode on(Event event) {
-        actions = node.handle(event, now);
+        actions = filter.apply(node).handle(event, now);
         return this;
     }
 

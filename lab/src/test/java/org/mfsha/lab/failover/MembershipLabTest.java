@@ -62,6 +62,32 @@ class MembershipLabTest {
     }
 
     @Test
+    void wipedWitnessDoesNotVoteAndIsReplacedUnderNewName() throws Exception {
+        String leader = cluster.leader().node();
+        cluster.stopAgent(WITNESS);
+        Files.move(lab.host(WITNESS).var("mfsha"), lab.host(WITNESS).var("mfsha.old"));
+        lab.start(WITNESS);
+        cluster.awaitProblem(WITNESS, "empty voter state", "A node with a lost disk");
+        cluster.awaitProblem(leader, "empty disk", "A node with a lost disk");
+
+        runExpectingSuccess(leader, "member", "remove", WITNESS);
+        cluster.stopAgent(WITNESS);
+        String replacement = "w2@" + lab.host(WITNESS).address();
+        cluster.set(WITNESS, "NODE_NAME", "w2");
+        cluster.set(WITNESS, "WITNESSES", replacement);
+        lab.start(WITNESS);
+        Await.until(
+                "w2 to be added",
+                Cluster.TIMEOUT,
+                () -> attempt(leader, "member", "add", replacement, "--witness").exit() == 0);
+
+        cluster.awaitHot(cluster.otherCandidate(leader));
+        long epoch = cluster.leader().epoch();
+        lab.powerOff(leader);
+        assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(cluster.otherCandidate(leader));
+    }
+
+    @Test
     void addsAndRemovesNodesWithoutAffectingClients() throws Exception {
         AgentStatus first = cluster.leader();
         String leader = first.node();

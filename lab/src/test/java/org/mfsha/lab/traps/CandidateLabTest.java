@@ -54,9 +54,10 @@ class CandidateLabTest extends SharedClusterTests {
         Files.createDirectory(mount.resolve("kept"));
     }
 
-    /** Regression test for {@code ReplicaCoordinator}: only a node of a new cluster may create empty metadata. */
+    /** Only a node of a new cluster may create empty metadata, or vote without a voter state. */
     @Test
-    void wipedNodeDoesNotBecomeLeaderAndRejoinsAsStandby() throws Exception {
+    void wipedNodeNeitherVotesNorLeadsUntilItIsRemovedAndAdded() throws Exception {
+        switchOverTo("m2");
         for (String host : List.of("m1", "m2", "w1")) {
             cluster.lab().powerOff(host);
         }
@@ -74,7 +75,29 @@ class CandidateLabTest extends SharedClusterTests {
                         && status.node("w1").filter(AgentStatus.Node::reachable).isPresent());
         assertThat(cluster.lab().leader()).isEmpty();
 
+        cluster.lab().powerOff("w1");
+        int logStart = cluster.log("m2").length();
         cluster.lab().powerOn("m2");
+        Await.until(
+                "m2 to win or to lose an election",
+                Cluster.TIMEOUT,
+                () -> cluster.lab().leader().isPresent()
+                        || cluster.log("m2").substring(logStart).contains("not enough voters replied"));
+        assertThat(cluster.lab().leader()).as(Cluster.SAFETY_VIOLATION).isEmpty();
+        cluster.awaitProblem("m2", "m1 has lost its voter state");
+        cluster.awaitProblem("m1", "m1 has lost its voter state");
+
+        cluster.lab().powerOn("w1");
+        cluster.leader();
+        assertThat(cluster.lab().host("m1").var("mfsha").resolve("voter-state"))
+                .content()
+                .contains("promised 0\n");
+        assertThat(cluster.mfsha("m2", "member", "remove", "m1").output()).contains("m1 is now removed");
+        String member = "m1@" + cluster.lab().host("m1").address();
+        Await.until(
+                "m1 to be added",
+                Cluster.TIMEOUT,
+                () -> cluster.mfsha("m2", "member", "add", member).exit() == 0);
         cluster.restoreSteadyState();
         assertThat(cluster.leader().node()).isEqualTo("m2");
         assertThat(mount.resolve("kept")).isDirectory();

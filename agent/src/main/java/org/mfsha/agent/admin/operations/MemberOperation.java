@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -12,6 +13,7 @@ import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.PeerFilter;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.Role;
+import org.mfsha.agent.cluster.VoterTable;
 import org.mfsha.agent.cluster.codec.MemberSetCodec;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.rpc.Api;
@@ -25,6 +27,8 @@ import org.mfsha.core.NodeId;
 import org.mfsha.core.NodeKind;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.protocol.Event;
+import org.mfsha.core.protocol.Message;
+import org.mfsha.linux.BootClock;
 
 /**
  * Implements {@code mfsha member}. It is executed on the leader, which commits the new membership with an epoch bump.
@@ -32,6 +36,7 @@ import org.mfsha.core.protocol.Event;
  */
 public final class MemberOperation implements RoutedOperation<Api.MemberChange, String> {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration RESEND_INTERVAL = Duration.ofMillis(100);
     private static final int MIN_NODES = 3;
 
     private final Members members;
@@ -39,15 +44,25 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
     private final PeerTable peers;
     private final PeerTable nonMembers;
     private final CoreClient core;
+    private final VoterTable voterTable;
+    private final BiConsumer<NodeId, Message> send;
 
     /** @param nonMembers the nodes that send heartbeats but are not cluster members */
     public MemberOperation(
-            Members members, PeerFilter peerFilter, PeerTable peers, PeerTable nonMembers, CoreClient core) {
+            Members members,
+            PeerFilter peerFilter,
+            PeerTable peers,
+            PeerTable nonMembers,
+            CoreClient core,
+            VoterTable voterTable,
+            BiConsumer<NodeId, Message> send) {
         this.members = members;
         this.peerFilter = peerFilter;
         this.peers = peers;
         this.nonMembers = nonMembers;
         this.core = core;
+        this.voterTable = voterTable;
+        this.send = send;
     }
 
     @Override
@@ -267,6 +282,12 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
         if (!changedOnline) { // Commit the current membership first, as the fallback if the change fails.
             propose(Members.toMemberSet(nodes()), dryRun);
         }
+        for (Node voter : voters(nodes)) {
+            if (!dryRun && members.cluster().node(voter.name()).isEmpty()) {
+                propose(memberSet, true); // A change that would be refused must leave the node blank.
+                admit(voter);
+            }
+        }
         if (changedOnline || !dryRun) {
             propose(memberSet, dryRun);
         }
@@ -275,6 +296,27 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
                     + ". Clients would not be affected. Nothing was changed";
         }
         return name + " is now " + change + ". The members are " + outcome;
+    }
+
+    /**
+     * Has a new voter accept the current epoch before it becomes a member. This distinguishes it from a member that has
+     * lost its disk; see {@link org.mfsha.core.election.BlankVoterFilter}.
+     */
+    private void admit(Node node) throws OperationException {
+        long deadline = BootClock.nanos() + TIMEOUT.toNanos();
+        while (!voterTable.isEstablished(node)) {
+            Coordinator.View view = core.view();
+            MemberSet current = view.voterState().memberSet();
+            if (BootClock.nanos() - deadline >= 0 || view.leaseUntil().isEmpty() || !isCommitted(view, current)) {
+                throw new OperationException(
+                        node.name()
+                                + " was not added because it has not accepted the leader's epoch: check `mfsha status` and that node's log, then try again");
+            }
+            send.accept(
+                    new NodeId(node.name()),
+                    new Message.Accept(view.leaderEpoch(), 1, view.lineage(), view.localStatus(), current));
+            core.await(_ -> voterTable.isEstablished(node), RESEND_INTERVAL);
+        }
     }
 
     /**

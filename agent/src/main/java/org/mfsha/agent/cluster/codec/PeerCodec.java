@@ -47,6 +47,7 @@ public final class PeerCodec {
     private static final int HEALTH = 6;
     private static final int NEWEST_KEY = 7;
     private static final int SETTINGS = 8;
+    private static final int VOTER = 9;
     private static final HexFormat MAC = HexFormat.ofDelimiter(":");
     private static final int MAC_BYTES = 6;
     private static final int IPV4_BYTES = 4;
@@ -103,6 +104,11 @@ public final class PeerCodec {
                         out.writeUTF(setting.getValue());
                     }
                 }
+                case PeerMessage.VoterReport(boolean established, boolean lost) -> {
+                    out.writeByte(VOTER);
+                    out.writeBoolean(established);
+                    out.writeBoolean(lost);
+                }
                 case Connections connections -> {
                     out.writeByte(CONNECTIONS);
                     writeConnections(out, connections);
@@ -134,6 +140,7 @@ public final class PeerCodec {
                 case CONNECTIONS -> readConnections(in);
                 case NEWEST_KEY -> new PeerMessage.NewestKey(in.readUTF());
                 case SETTINGS -> readSettings(in);
+                case VOTER -> new PeerMessage.VoterReport(in.readBoolean(), in.readBoolean());
                 case PAUSE -> new PauseUpdate(in.readLong(), readNotice(in));
                 case RECOVERY -> new RecoveryReport(in.readLong(), readRecovery(in));
                 default -> throw new IOException("unknown message type " + kind);

@@ -70,6 +70,14 @@ public sealed interface PeerMessage {
      */
     record NewestKey(String fingerprint) implements PeerMessage {}
 
+    /**
+     * A summary of the sender's voter state, sent at the interval of the heartbeats.
+     *
+     * @param established whether the sender has ever accepted an epoch
+     * @param lost whether the sender has no voter state although it is a voter of an existing cluster
+     */
+    record VoterReport(boolean established, boolean lost) implements PeerMessage {}
+
     /** The cluster-wide settings in effect on the sender, by key; sent with each of its heartbeats. */
     record SettingsReport(Map<String, String> values) implements PeerMessage {
         public SettingsReport {

@@ -23,6 +23,7 @@ import org.mfsha.agent.cluster.PeerStatuses;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.Role;
 import org.mfsha.agent.cluster.Views;
+import org.mfsha.agent.cluster.VoterTable;
 import org.mfsha.agent.cluster.crypto.KeyFile;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Caller;
@@ -86,7 +87,13 @@ final class MemberOperationTest {
 
     private MemberOperation operation(Coordinator.View view) {
         return new MemberOperation(
-                members, filter, peers, nonMembers, new CoreClient(new EventQueue(), new CurrentView(view)));
+                members,
+                filter,
+                peers,
+                nonMembers,
+                new CoreClient(new EventQueue(), new CurrentView(view)),
+                new VoterTable(),
+                (_, _) -> {});
     }
 
     private String configText() {

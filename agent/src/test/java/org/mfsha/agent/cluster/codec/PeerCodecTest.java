@@ -103,7 +103,7 @@ final class PeerCodecTest {
             message[1] = (byte) type;
             byte[] electionMessage = bytes.clone();
             electionMessage[2 + 2 * Long.BYTES] = (byte) type;
-            if (type == 0 || type > 8) {
+            if (type == 0 || type > 9) {
                 assertThatThrownBy(() -> PeerCodec.decode(message))
                         .isInstanceOf(IOException.class)
                         .hasMessageContaining("unknown message type");

@@ -61,6 +61,7 @@ final class RandomPeerMessages {
         all.add(heartbeat());
         all.add(new PeerMessage.NewestKey("53022ff9"));
         all.add(new PeerMessage.SettingsReport(Map.of("SYNCHRONOUS", "on", "LEASE_MILLIS", "500")));
+        all.add(new PeerMessage.VoterReport(true, false));
         all.add(connections());
         all.add(pauseUpdate());
         all.add(new PeerMessage.RecoveryReport(anyLong(), StatusExamples.registering(anyLong())));

@@ -1,0 +1,82 @@
+package org.mfsha.agent.cluster;
+
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.mfsha.agent.cluster.codec.PeerMessage.VoterReport;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.config.Node;
+import org.mfsha.core.protocol.Action.VoterState;
+import org.mfsha.linux.BootClock;
+
+/**
+ * Holds the peers' latest {@link VoterReport}s, from which a node without a voter state learns whether the cluster is
+ * new or its own disk was lost. Thread-safe.
+ */
+public final class VoterTable {
+    private static final String GUIDE =
+            "\"A node with a lost disk\" in /usr/share/doc/mfsha/docs/how-to/troubleshooting.md";
+
+    private record Received(VoterReport report, long atNanos) {}
+
+    private final Map<String, Received> reports = new ConcurrentHashMap<>();
+
+    void accept(String node, VoterReport report) {
+        reports.put(node, new Received(report, BootClock.nanos()));
+    }
+
+    private boolean reports(Node node, Predicate<VoterReport> condition) {
+        Received latest = reports.get(node.name());
+        return latest != null
+                && BootClock.nanos() - latest.atNanos() < PeerTable.HEARTBEAT_TIMEOUT_NANOS
+                && condition.test(latest.report());
+    }
+
+    /** Returns whether a node, which need not be a member, is reachable and has accepted an epoch. */
+    public boolean isEstablished(Node node) {
+        return reports(node, VoterReport::established);
+    }
+
+    /** Returns whether all other voters are reachable, and none has ever accepted an epoch. */
+    public boolean isNew(ClusterConfig cluster) {
+        return otherVoters(cluster).allMatch(node -> reports(node, report -> !report.established()));
+    }
+
+    private static Stream<Node> otherVoters(ClusterConfig cluster) {
+        return cluster.peers().stream().filter(node -> node.kind().votes());
+    }
+
+    /** Returns whether this node counts towards a quorum but has never made a promise. */
+    public static boolean isBlankVoter(ClusterConfig cluster, VoterState state) {
+        return !cluster.isExternal() && cluster.self().kind().votes() && state.promised() == 0;
+    }
+
+    /** Returns this node's report. Only members receive reports, so a node that is not added yet is not lost. */
+    public VoterReport localReport(ClusterConfig cluster, VoterState state) {
+        return new VoterReport(
+                state.accepted().epoch() > 0,
+                isBlankVoter(cluster, state) && otherVoters(cluster).anyMatch(this::isEstablished));
+    }
+
+    /** Returns a problem for each node that does not vote because it has no voter state. */
+    public List<Problem> problems(ClusterConfig cluster, VoterState state) {
+        boolean lost = localReport(cluster, state).lost();
+        if (!lost && isBlankVoter(cluster, state) && !isNew(cluster)) {
+            // Peers that remember a higher session number drop this node's messages, so it cannot know which case
+            // applies.
+            return List.of(ProblemId.NO_VOTER_STATE.problem(
+                    "this node has an empty voter state, and does not vote until all nodes of a new cluster are running or"
+                            + " `mfsha member add` adds it. If it was a member before, see " + GUIDE));
+        }
+        return cluster.voters().stream()
+                .filter(node -> node.equals(cluster.self()) ? lost : reports(node, VoterReport::lost))
+                .map(node -> ProblemId.NO_VOTER_STATE.problem(node.name()
+                        + " has lost its voter state and does not vote: mount its DATA_PATH, or replace the node; see "
+                        + GUIDE))
+                .toList();
+    }
+}
