@@ -177,6 +177,9 @@ final class HostFiles {
         }
         Files.write(host.etc("mfsha.cfg"), lines);
         Files.createDirectories(host.var("mfsha"));
+        if (host.name().equals(HostKind.CANDIDATE.hostName(1))) {
+            Files.createFile(host.var("mfsha").resolve("import-permit")); // as after mfsha init
+        }
     }
 
     private void writeChunkserverFiles(Host host) throws IOException {

@@ -17,6 +17,11 @@ final class DataLossOptions {
 
     /** Prints what would be lost, and fails unless {@code --yes} is given or the operator types the node's name. */
     void confirm(String preview, String node) throws CommandException {
+        confirm(command, yes, preview, node);
+    }
+
+    /** Obtains the confirmation for a command that defines {@code --yes} itself. */
+    static void confirm(CommandSpec command, boolean yes, String preview, String node) throws CommandException {
         PrintWriter out = command.commandLine().getOut();
         out.println(preview);
         out.flush();
@@ -26,14 +31,14 @@ final class DataLossOptions {
         Console console = Optional.ofNullable(System.console())
                 .filter(Console::isTerminal)
                 .orElseThrow(() ->
-                        cancelled("there is no terminal to ask for confirmation; use --yes to accept the data loss"));
+                        cancelled(command, "there is no terminal to ask for confirmation; use --yes to accept the data loss"));
         String typed = console.readLine("Type %s to accept the data loss: ", node);
         if (typed == null || !typed.strip().equals(node)) {
-            throw cancelled("the data loss was not confirmed");
+            throw cancelled(command, "the data loss was not confirmed");
         }
     }
 
-    private CommandException cancelled(String reason) {
+    private static CommandException cancelled(CommandSpec command, String reason) {
         return new CommandException(ExitStatus.FAILED, command.name() + " cancelled: " + reason);
     }
 }

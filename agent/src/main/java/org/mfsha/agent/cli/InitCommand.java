@@ -13,12 +13,15 @@ import java.util.concurrent.Callable;
 import org.mfsha.agent.cli.setup.ClusterInit;
 import org.mfsha.agent.cli.setup.HostNetwork;
 import org.mfsha.agent.cli.setup.InitOptions;
+import org.mfsha.agent.cli.setup.MetadataImport;
 import org.mfsha.agent.cli.setup.NewNode;
 import org.mfsha.agent.cli.setup.SetupException;
 import org.mfsha.agent.cli.setup.SetupReport;
 import org.mfsha.agent.cluster.crypto.KeyException;
 import org.mfsha.agent.cluster.crypto.KeyFile;
+import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
+import org.mfsha.agent.config.ConfigReader;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -62,6 +65,12 @@ final class InitCommand implements Callable<Integer> {
             description = "a host that votes but does not run mfsmaster; may be repeated")
     private List<String> witnesses = List.of();
 
+    @Option(
+            names = "--import",
+            description =
+                    "only declare that MASTER_DATA_PATH on this host has the current metadata, so that the agent imports it once; for a configuration that was written by hand, or to import outdated metadata deliberately")
+    private boolean importOnly;
+
     @Spec
     private CommandSpec spec;
 
@@ -69,6 +78,10 @@ final class InitCommand implements Callable<Integer> {
     public Integer call() throws CommandException {
         PrintWriter out = spec.commandLine().getOut();
         try {
+            if (importOnly) {
+                permitImport(new ConfigReader().read(setupOptions.configFile()), out);
+                return ExitStatus.OK;
+            }
             NewNode.requireUnconfigured(setupOptions.configFile());
             HostNetwork network = HostNetwork.ofThisHost();
             InitOptions options = new InitOptions(name, candidates, witnesses, virtualIp, setupOptions.extraSettings());
@@ -77,6 +90,7 @@ final class InitCommand implements Callable<Integer> {
                     ClusterInit.settings(network, yes ? options : promptForMissing(options, network, out)),
                     file -> KeyFile.read(file).getFirst(),
                     file -> KeyFile.create(file, new SecureRandom()));
+            MetadataImport.permit(node.config());
             out.print(SetupReport.forFirstNode(node, setupOptions.configFile()));
             out.flush();
             return ExitStatus.OK;
@@ -85,6 +99,16 @@ final class InitCommand implements Callable<Integer> {
         } catch (SetupException | IOException e) {
             throw new CommandException(ExitStatus.FAILED, e);
         }
+    }
+
+    private void permitImport(Config config, PrintWriter out) throws IOException, CommandException {
+        Optional<String> warning = MetadataImport.warning(config);
+        if (warning.isPresent()) {
+            DataLossOptions.confirm(spec, yes, warning.get(), config.cluster().self().name());
+        }
+        MetadataImport.force(config);
+        out.println("The agent on this host will import the metadata in " + config.master().dataPath() + " once.");
+        out.flush();
     }
 
     private static InitOptions promptForMissing(InitOptions given, HostNetwork network, PrintWriter out)

@@ -22,6 +22,18 @@ public final class InstallationFiles {
         return metadata && sizeOf(file) > EMPTY_METADATA_BYTES;
     }
 
+    /**
+     * Returns the metadata files and changelogs that mfsmaster has written to a directory, which need not exist. A
+     * chunkserver or a metalogger may use the same directory; their files are omitted.
+     */
+    public static List<Path> masterFiles(Path directory) throws IOException {
+        try (Stream<Path> files = Files.isDirectory(directory) ? Files.list(directory) : Stream.empty()) {
+            return files.filter(file -> file.getFileName().toString().matches("(metadata|changelog)\\..*(?<!\\.empty)"))
+                    .sorted()
+                    .toList();
+        }
+    }
+
     /** Returns the changelogs in a directory, oldest first. */
     public static List<Path> changelogs(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {

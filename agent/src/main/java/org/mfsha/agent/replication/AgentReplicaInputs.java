@@ -90,6 +90,11 @@ final class AgentReplicaInputs implements ReplicaInputs {
     }
 
     @Override
+    public boolean hasImportPermit() {
+        return unmanagedMaster.hasImportPermit();
+    }
+
+    @Override
     public boolean hasInstallation() {
         return unmanagedMaster.hasInstallation();
     }

@@ -332,6 +332,7 @@ public final class ReplicaController
     public boolean isImportingInstallation() {
         return shared.state instanceof ReplicaState.NoData
                 && unmanagedMaster.mayImportData()
+                && unmanagedMaster.hasImportPermit()
                 && unmanagedMaster.hasInstallation();
     }
 

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.MasterConfig;
+import org.mfsha.agent.master.ImportPermit;
 import org.mfsha.agent.master.InstallationFiles;
 import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.master.standby.Standby;
@@ -30,6 +31,7 @@ public final class UnmanagedMaster {
 
     private final MasterConfig config;
     private final boolean requiresApproval;
+    private final ImportPermit permit;
     private volatile boolean adoptable;
     private volatile boolean adoptionAllowed;
     private volatile String lastAdoptionFailure = "";
@@ -42,6 +44,7 @@ public final class UnmanagedMaster {
 
     public UnmanagedMaster(Config config) {
         this.config = config.master();
+        this.permit = ImportPermit.of(config);
         // With an external failover manager, its promotion request counts as approval.
         this.requiresApproval = !config.cluster().isExternal();
     }
@@ -55,6 +58,9 @@ public final class UnmanagedMaster {
         Optional<Path> replicaDir = store.newestReplicaDir();
         // The replica's lineage takes precedence: an epoch may have been accepted without any leader serving in it.
         adoptable = replicaDir.isPresent() ? hasEmptyLineage(store, replicaDir.get()) : newMember;
+        if (!adoptable) {
+            revokePermit(); // The previous agent may have exited during the first takeover.
+        }
         master().ifPresent(found -> LOG.log(
                 Level.INFO,
                 "found unmanaged mfsmaster (pid {0}) serving from {1}; it keeps running until this node is allowed to adopt it",
@@ -77,6 +83,20 @@ public final class UnmanagedMaster {
     /** Returns whether this node may import the metadata of an existing MooseFS installation into the cluster. */
     boolean mayImportData() {
         return adoptable;
+    }
+
+    /** Returns whether the operator has chosen this node's installation as the source of the cluster's metadata. */
+    boolean hasImportPermit() {
+        return permit.isGranted();
+    }
+
+    private void revokePermit() {
+        try {
+            permit.revoke();
+        } catch (IOException e) {
+            // While DATA_PATH exists, its replicas prevent another import. The next start of the agent tries again.
+            LOG.log(Level.WARNING, "could not mark the metadata in {0} as outdated: {1}", installation(), e);
+        }
     }
 
     /** Returns the data directory of the existing MooseFS installation. */
@@ -142,6 +162,9 @@ public final class UnmanagedMaster {
      */
     Optional<MasterProcess> disableAdoption() {
         Optional<MasterProcess> running = master();
+        if (adoptable) {
+            revokePermit();
+        }
         adoptable = false;
         adoptionTarget = Optional.empty();
         return running;

@@ -194,6 +194,10 @@ public final class ReplicaCoordinator {
         if (!inputs.mayImportMetadata()) {
             return new Step.Wait("the local metadata is lost, and there is no leader to download it from");
         }
+        if (inputs.hasInstallation() && !inputs.hasImportPermit()) {
+            return new Step.Wait("there is no leader, and the metadata in MASTER_DATA_PATH is not imported because it"
+                    + " may be outdated; only if it is the current metadata, run `mfsha init --import` on that host");
+        }
         if (inputs.hasUnfollowedUnmanagedMaster()) {
             return new Step.BuildReplica(Step.Source.UNMANAGED_MASTER, lost);
         }

@@ -35,6 +35,9 @@ public interface ReplicaInputs {
      */
     boolean mayImportMetadata();
 
+    /** Returns whether the operator has chosen this node's installation as the source of the cluster's metadata. */
+    boolean hasImportPermit();
+
     /** Returns whether MooseFS's own data directory contains metadata or is in use by an mfsmaster. */
     boolean hasInstallation();
 

@@ -49,6 +49,7 @@ final class ReplicaCoordinatorTest {
         FROM_UNMANAGED_MASTER,
         HAS_UNFOLLOWED_UNMANAGED_MASTER,
         MAY_IMPORT_METADATA,
+        NO_IMPORT_PERMIT,
         HAS_INSTALLATION,
         MAY_CREATE_METADATA
     }
@@ -87,6 +88,11 @@ final class ReplicaCoordinatorTest {
         @Override
         public boolean mayImportMetadata() {
             return facts.contains(Fact.MAY_IMPORT_METADATA);
+        }
+
+        @Override
+        public boolean hasImportPermit() {
+            return !facts.contains(Fact.NO_IMPORT_PERMIT);
         }
 
         @Override
@@ -326,5 +332,15 @@ final class ReplicaCoordinatorTest {
     @Test
     void servingNodeNeedsNoChange() {
         assertThat(next(new LocalData.Served(), SECOND, given())).isEqualTo(new NoChange());
+    }
+
+    @Test
+    void nodeWithoutPermitNeitherImportsNorReplacesItsInstallation() {
+        for (Fact other : List.of(Fact.MAY_CREATE_METADATA, Fact.HAS_UNFOLLOWED_UNMANAGED_MASTER)) {
+            ReplicaInputs inputs = given(Fact.MAY_IMPORT_METADATA, Fact.HAS_INSTALLATION, Fact.NO_IMPORT_PERMIT, other);
+
+            assertThat(next(new LocalData.None(), NO_LEADER, inputs)).isInstanceOf(Wait.class);
+            assertThat(next(files(Lineage.EMPTY), NO_LEADER, inputs)).isInstanceOf(Wait.class);
+        }
     }
 }

@@ -421,6 +421,11 @@ final class SimStandbyController implements ReplicaInputs {
     }
 
     @Override
+    public boolean hasImportPermit() {
+        return true;
+    }
+
+    @Override
     public boolean hasInstallation() {
         return false;
     }

@@ -55,6 +55,8 @@ final class DiskFaults {
             if (host.hasAgent()) {
                 String image = host.directory().resolve("disk").toString();
                 String store = host.var("mfsha").toString();
+                Path permit = host.var("mfsha").resolve("import-permit");
+                boolean imports = Files.exists(permit);
                 Commands.run("truncate", "-s", SIZE, image);
                 Commands.run("mkfs.ext4", "-q", "-m", "0", "-E", "nodiscard", image);
                 if (Commands.tryRun(List.of("mount", "-o", "loop", image, store))
@@ -67,6 +69,9 @@ final class DiskFaults {
                     Commands.run("chown", "--reference=" + host.var("mfs"), store);
                 }
                 Files.deleteIfExists(host.var("mfsha").resolve("lost+found"));
+                if (imports) {
+                    Files.createFile(permit); // The mount hides the original.
+                }
             }
         }
     }

@@ -28,7 +28,7 @@ import org.mfsha.lab.system.HostProcess;
 
 /**
  * Tests the conversion of a single-master MooseFS installation into a cluster. All files must survive, and the original
- * data directories must remain unchanged.
+ * metadata must remain unchanged.
  */
 @Tag("moosefs")
 @RequiresLab
@@ -66,7 +66,7 @@ class AdoptionLabTest {
     }
 
     @Test
-    void filesSurviveAdoptionAndTakeoverAndOriginalDirectoryIsUnchanged() throws Exception {
+    void filesSurviveAdoptionAndTakeoverAndOriginalMetadataIsUnchanged() throws Exception {
         prepare("m1");
         Map<String, String> before = contents(cluster.lab().host("m1").var("mfs"));
 
@@ -80,7 +80,35 @@ class AdoptionLabTest {
         cluster.awaitLeaderAbove(status.epoch());
         assertThat(mount).satisfies(AdoptionLabTest::assertAllFilesPresent);
         Files.writeString(mount.resolve("new"), "new");
-        assertThat(contents(cluster.lab().host("m1").var("mfs"))).isEqualTo(before);
+        assertThat(contents(cluster.lab().host("m1").var("mfs")))
+                .containsAllEntriesOf(before)
+                .containsKey("mfsha.outdated")
+                .hasSize(before.size() + 1);
+    }
+
+    @Tag("long")
+    @Test
+    void adoptedMetadataIsImportedAgainOnlyAfterConfirmation() throws Exception {
+        prepare("m1");
+        cluster.restoreSteadyState();
+        assertThat(cluster.mfsha("m1", "init", "--import", "--yes").output()).contains("already had a leader");
+        List<String> nodes = List.of("m2", "w1", "m1");
+        for (String node : nodes) {
+            cluster.stopAgent(node);
+            Host host = cluster.lab().host(node);
+            Files.move(host.var("mfsha"), host.var("mfsha.lost"));
+        }
+        for (String node : nodes) {
+            cluster.lab().start(node);
+        }
+
+        cluster.awaitProblem("m1", "m1 is not a hot standby", "may be outdated");
+        assertThat(cluster.mfsha("m1", "init", "--import").output()).contains("OUTDATED", "cancelled");
+        assertThat(cluster.lab().leader()).isEmpty();
+
+        assertThat(cluster.mfsha("m1", "init", "--import", "--yes").exit()).isZero();
+        cluster.lab().startAll();
+        assertThat(cluster.lab().mount("client1")).satisfies(AdoptionLabTest::assertAllFilesPresent);
     }
 
     @Tag("long")
@@ -119,6 +147,7 @@ class AdoptionLabTest {
     void otherCandidateDoesNotCreateEmptyFileSystemWhileExistingMetadataIsLoading(@TempDir Path directory)
             throws Exception {
         prepare("m2");
+        assertThat(cluster.mfsha("m2", "init", "--import").exit()).isZero();
         Path slowMaster = directory.resolve("mfsmaster");
         Files.writeString(
                 slowMaster, "#!/bin/sh\nsleep 3\nexec mfsmaster \"$@\"\n"); // simulates loading large metadata

@@ -13,11 +13,11 @@ import org.mfsha.agent.master.InstallationFiles;
 import org.mfsha.agent.master.SaveRequest;
 
 /**
- * Checks the existing MooseFS metadata on this node before the cluster's first election. Only the first candidate may
- * bring metadata or a running mfsmaster into the cluster.
+ * Checks the existing MooseFS metadata on this node before the cluster's first election. Only the node with the
+ * import permit may bring metadata or a running mfsmaster into the cluster.
  *
  * @param dataPath MooseFS's own data directory
- * @param firstCandidate whether this node is the first candidate
+ * @param permitted whether this node has the import permit
  * @param hasSavedMetadata whether the directory contains a saved metadata file
  * @param masterRunning whether an unmanaged mfsmaster is running in the directory
  * @param supportsSaveRequest whether that mfsmaster can save its metadata on request
@@ -25,17 +25,17 @@ import org.mfsha.agent.master.SaveRequest;
  */
 public record ExistingMetadataCheck(
         Path dataPath,
-        boolean firstCandidate,
+        boolean permitted,
         boolean hasSavedMetadata,
         boolean masterRunning,
         boolean supportsSaveRequest,
         Instant now)
         implements Check {
-    static ExistingMetadataCheck of(MasterConfig master, boolean firstCandidate, boolean masterRunning)
+    static ExistingMetadataCheck of(MasterConfig master, boolean permitted, boolean masterRunning)
             throws IOException {
         return new ExistingMetadataCheck(
                 master.dataPath(),
-                firstCandidate,
+                permitted,
                 hasMetadata(master.dataPath()),
                 masterRunning,
                 new SaveRequest(master.program()).isSupported(),
@@ -53,7 +53,7 @@ public record ExistingMetadataCheck(
 
     @Override
     public String subject() {
-        if (firstCandidate) {
+        if (permitted) {
             return masterRunning
                     ? "an mfsmaster to adopt"
                     : hasSavedMetadata ? "metadata to adopt" : "a new file system";
@@ -63,17 +63,17 @@ public record ExistingMetadataCheck(
 
     @Override
     public List<Finding> findings() {
-        if (!firstCandidate && masterRunning) {
+        if (!permitted && masterRunning) {
             return List.of(
                     Finding.critical(
-                            "an unmanaged mfsmaster is running on this node, which is not the first candidate",
-                            "only the first candidate can adopt a running mfsmaster, and this node does not vote while that process is running",
-                            "list this node first in CANDIDATES on every node, or stop this mfsmaster if it is not the file system's current master"));
+                            "an unmanaged mfsmaster is running on this node, which may not import it",
+                            "only the node on which `mfsha init` was run can adopt a running mfsmaster, and this node does not vote while that process is running",
+                            "run `mfsha init --import` if this mfsmaster is the file system's current master; otherwise stop it"));
         }
-        if (!firstCandidate && hasSavedMetadata) {
+        if (!permitted && hasSavedMetadata) {
             return List.of(Finding.critical(
-                    "MooseFS metadata exists in " + dataPath + " on this node, which is not the first candidate",
-                    "an outdated copy could become the cluster's metadata",
+                    "MooseFS metadata exists in " + dataPath + " on this node, which may not import it",
+                    "it is probably outdated; if it is the current metadata, run `mfsha init --import` instead",
                     "mv " + dataPath + " " + dataPath + ".aside && install -d -o mfs -g mfs " + dataPath));
         }
         if (masterRunning && !hasSavedMetadata && !supportsSaveRequest) {

@@ -20,6 +20,7 @@ import java.util.stream.Stream;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.agent.master.ImportPermit;
 import org.mfsha.agent.master.InstallationFiles;
 import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.master.MasterProgram;
@@ -141,14 +142,11 @@ public final class HostChecks {
             checkStrandedPeers();
         }
         if (!agentState.isRunning() && agentState.beforeFirstLeader()) {
-            boolean first = config.cluster()
-                    .candidates()
-                    .getFirst()
-                    .equals(config.cluster().self());
+            boolean permitted = ImportPermit.of(config).isGranted();
             tryCheck(
                     "metadata",
                     () -> ExistingMetadataCheck.of(
-                            config.master(), first, unmanagedMasterPid().isPresent()));
+                            config.master(), permitted, unmanagedMasterPid().isPresent()));
         }
     }
 

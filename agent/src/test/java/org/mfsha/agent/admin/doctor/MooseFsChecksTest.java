@@ -212,7 +212,7 @@ final class MooseFsChecksTest {
         private static final Instant HALF_PAST = Instant.parse("2026-12-17T09:30:30Z");
 
         @Test
-        void acceptsExistingMetadataOnFirstCandidate() {
+        void acceptsExistingMetadataWithImportPermit() {
             assertThat(new ExistingMetadataCheck(DIRECTORY, true, true, true, false, HALF_PAST).findings())
                     .isEmpty();
         }

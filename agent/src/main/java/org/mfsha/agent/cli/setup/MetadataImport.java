@@ -1,0 +1,45 @@
+package org.mfsha.agent.cli.setup;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.master.ImportPermit;
+import org.mfsha.agent.storage.VoterStateFile;
+
+/** Grants the {@link ImportPermit} for {@code mfsha init}. */
+public final class MetadataImport {
+    private MetadataImport() {}
+
+    /** Permits the import on a new node. Metadata that is marked as outdated remains excluded. */
+    public static void permit(Config config) throws IOException {
+        ImportPermit.of(config).grant();
+    }
+
+    /** Permits the import even if the metadata is marked as outdated. */
+    public static void force(Config config) throws IOException {
+        ImportPermit.of(config).clearOutdated();
+        permit(config);
+    }
+
+    /**
+     * Returns the warning that the operator must confirm before {@link #force}, if there is one.
+     *
+     * @throws IOException if the node cannot import metadata at all
+     */
+    public static Optional<String> warning(Config config) throws IOException {
+        ImportPermit permit = ImportPermit.of(config);
+        Path voterState = permit.dataPath().resolve("voter-state");
+        if (Files.exists(voterState)
+                && new VoterStateFile(voterState).load().accepted().epoch() > 0) {
+            throw new IOException("this cluster has already had a leader, so it cannot import metadata");
+        }
+        if (!config.cluster().self().kind().hasReplica()) {
+            throw new IOException("a witness cannot import metadata: run this command on a candidate");
+        }
+        return Optional.of("The metadata in " + permit.installation() + " is OUTDATED: a cluster has served since it"
+                        + " was written. If you import it, all changes of that cluster are LOST.")
+                .filter(_ -> permit.isOutdated());
+    }
+}

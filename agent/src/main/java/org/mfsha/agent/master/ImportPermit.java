@@ -1,0 +1,66 @@
+package org.mfsha.agent.master;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.storage.DurableFile;
+
+/**
+ * Permits one import of the metadata in mfsmaster's own data directory. {@code mfsha init} grants the permit, and the
+ * agent revokes it when the cluster has a leader. From then on that metadata is outdated. A marker beside it records
+ * this, so that it is known even if DATA_PATH and the configuration are lost. Only one thread may modify it.
+ *
+ * @param dataPath the agent's DATA_PATH, which contains the permit
+ * @param installation MASTER_DATA_PATH
+ */
+public record ImportPermit(Path dataPath, Path installation) {
+    /** Returns the permit of the configured node, which need not be granted. */
+    public static ImportPermit of(Config config) {
+        return new ImportPermit(config.local().dataPath(), config.master().dataPath());
+    }
+
+    /** Returns whether this node may import the metadata. */
+    public boolean isGranted() {
+        return Files.exists(permit()) && !isOutdated();
+    }
+
+    /** Returns whether a cluster has served since the metadata was written. */
+    public boolean isOutdated() {
+        return Files.exists(marker());
+    }
+
+    /** Grants the permit. It has no effect while the metadata is marked as outdated. */
+    public void grant() throws IOException {
+        Files.createDirectories(dataPath);
+        DurableFile.write(permit(), List.of("This node may import the metadata in " + installation + " once."));
+    }
+
+    /** Revokes the permit, and marks the metadata as outdated if there is any. */
+    public void revoke() throws IOException {
+        delete(permit());
+        if (!isOutdated() && !InstallationFiles.masterFiles(installation).isEmpty()) {
+            DurableFile.write(marker(), List.of("This metadata is outdated. The current metadata is in " + dataPath));
+        }
+    }
+
+    /** Removes the marker, because the metadata was replaced or the operator has confirmed that it is current. */
+    public void clearOutdated() throws IOException {
+        delete(marker());
+    }
+
+    private Path permit() {
+        return dataPath.resolve("import-permit");
+    }
+
+    private Path marker() {
+        return installation.resolve("mfsha.outdated");
+    }
+
+    private static void delete(Path file) throws IOException {
+        if (Files.deleteIfExists(file)) {
+            DurableFile.fsyncParent(file);
+        }
+    }
+}
