@@ -32,6 +32,13 @@ final class ArchiveOptions {
             description = "read from a copy of an archive or of an entire DATA_PATH (default: this node's DATA_PATH)")
     private Optional<Path> from = Optional.empty();
 
+    /** Selects the archive of the node with the given configuration. */
+    static ArchiveOptions ofNode(Path configFile) {
+        var options = new ArchiveOptions();
+        options.configFile = configFile;
+        return options;
+    }
+
     /** An action that reads the archive through its catalogue. */
     interface CatalogueAction<T> {
         T apply(Catalogue catalogue) throws IOException, InterruptedException;

@@ -106,6 +106,8 @@ public final class Cli {
                 new VerifyCommand(),
                 new ArchiveCommand(),
                 new RestoreCommand(),
+                new RollbackCommand(),
+                new ReinitCommand(),
                 new KeygenCommand(),
                 new RotateKeyCommand(),
                 new VersionCommand(),

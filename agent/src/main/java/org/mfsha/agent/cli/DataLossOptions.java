@@ -7,9 +7,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Obtains the operator's confirmation for a command that loses data. */
+/** Obtains the operator's confirmation for a command that loses or replaces data. */
 final class DataLossOptions {
-    @Option(names = "--yes", description = "accept the data loss without asking for confirmation")
+    @Option(names = "--yes", description = "do not ask for confirmation")
     private boolean yes;
 
     @Spec(Spec.Target.MIXEE)
@@ -31,10 +31,10 @@ final class DataLossOptions {
         Console console = Optional.ofNullable(System.console())
                 .filter(Console::isTerminal)
                 .orElseThrow(() ->
-                        cancelled(command, "there is no terminal to ask for confirmation; use --yes to accept the data loss"));
-        String typed = console.readLine("Type %s to accept the data loss: ", node);
+                        cancelled(command, "there is no terminal to ask for confirmation; use --yes to confirm"));
+        String typed = console.readLine("Type %s to confirm: ", node);
         if (typed == null || !typed.strip().equals(node)) {
-            throw cancelled(command, "the data loss was not confirmed");
+            throw cancelled(command, "the input was not the node's name");
         }
     }
 

@@ -74,4 +74,9 @@ public record Config(
             List<ConfigProblem> warnings) {
         this(cluster, virtualIps, timing, master, local, http, archive, hooks, warnings, ConfigSource.NONE);
     }
+
+    /** Returns the paths that a restore needs. */
+    public MasterFiles masterFiles() {
+        return new MasterFiles(local.dataPath(), master.program(), master.cfg());
+    }
 }

@@ -19,8 +19,10 @@ import org.mfsha.agent.backup.archive.ArchiveService;
 import org.mfsha.agent.backup.verify.VerifyService;
 import org.mfsha.agent.backup.verify.VerifyTarget;
 import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
+import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
@@ -35,6 +37,7 @@ import org.mfsha.agent.serving.ReplicaThread;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.storage.RejectedEntries;
 import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
@@ -70,6 +73,7 @@ public final class ReplicaController
     private final StandbyReadiness readiness;
     private final StandbyController standbyController;
     private final LeaderController leaderController;
+    private final Rollback metadataRollback;
 
     /**
      * @param blocker supplies the reason why this node must not become leader even though its data is ready, or empty
@@ -114,6 +118,7 @@ public final class ReplicaController
                 rollback,
                 readiness,
                 cluster);
+        this.metadataRollback = new Rollback(shared, thread, store, cluster, knownConnections);
         var roleChange = new RoleChange(
                 shared, thread, standbyController, unmanagedMaster, rollback, virtualIp, knownConnections);
         this.leaderController = new LeaderController(
@@ -123,6 +128,43 @@ public final class ReplicaController
     /** Returns the rate limit that all of this node's checkpoint downloads share. */
     public DownloadLimit downloadLimit() {
         return downloadLimit;
+    }
+
+    /** Returns the executor of {@code mfsha rollback}. */
+    public Rollback rollback() {
+        return metadataRollback;
+    }
+
+    /** Executes {@code mfsha reinit}: quarantines the standby's replica, so that a new one is built from the leader. */
+    public String reinit(boolean dryRun) throws OperationException {
+        try {
+            return thread.call(Duration.ofSeconds(30), () -> quarantineForReinit(dryRun));
+        } catch (IOException e) {
+            throw new OperationException(Failures.message(e));
+        } catch (InterruptedException e) {
+            throw CoreClient.interrupted();
+        }
+    }
+
+    private String quarantineForReinit(boolean dryRun) throws IOException {
+        if (shared.state instanceof ReplicaState.Serving) {
+            throw new IOException("this node is the leader: run `mfsha switchover` first");
+        }
+        NodeId leader = cluster.view()
+                .get()
+                .leader()
+                .filter(_ -> cluster.peers().leaderPosition().isPresent())
+                .orElseThrow(() -> new IOException("no leader is serving, so this node's replica may be the only copy"));
+        Standby standby = shared.state
+                .ifHot()
+                .orElseThrow(() -> new IOException("the replica is already being rebuilt: " + notReadyReason()));
+        if (dryRun) {
+            return "This node's replica will be moved to " + store.archiveDirectory() + " and downloaded again from "
+                    + leader + ".\nUntil the new replica is loaded, this node cannot take over.";
+        }
+        standbyController.quarantine(standby, "reinit", "the operator ran `mfsha reinit`");
+        standbyController.reconcile();
+        return "downloading the metadata from " + leader + "; `mfsha status` shows the progress";
     }
 
     /** Returns the owner of the leader role. */

@@ -78,7 +78,9 @@ final class ReplicaSources {
 
     private Standby buildFromLocalFiles(DiskData data, Optional<Step.Lost> lost)
             throws IOException, InterruptedException {
-        boolean hasLostEntries = lost.isPresent() && reportLostChanges(data, lost.get());
+        // The checkpoint of a cancelled rollback is beyond the end of the history, although it has no entries.
+        boolean hasLostEntries = lost.isPresent()
+                && (reportLostChanges(data, lost.get()) || data.nextVersion() > lost.get().fromVersion());
         return builder.fromLocal(
                 data, hasLostEntries ? OptionalLong.of(lost.get().fromVersion()) : OptionalLong.empty());
     }

@@ -61,7 +61,7 @@ final class RoleChange implements LocalReplica {
 
     @Override
     public Position position() {
-        return shared.state.position();
+        return shared.finalPosition();
     }
 
     @Override
@@ -133,8 +133,10 @@ final class RoleChange implements LocalReplica {
 
     @Override
     public void onStoppedServing(ActiveMaster activeMaster, String reason) {
-        shared.state = new ReplicaState.OnDisk(DiskData.of(activeMaster));
-        shared.notReadyReason = "stopped serving: " + reason;
+        DiskData data = DiskData.of(activeMaster);
+        shared.state = new ReplicaState.OnDisk(data);
+        shared.notReadyReason = shared.rollback.isPresent() ? "rolling the metadata back" : "stopped serving: " + reason;
+        shared.rollback.ifPresent(pending -> pending.stopped().complete(data));
     }
 
     @Override

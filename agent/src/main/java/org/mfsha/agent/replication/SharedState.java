@@ -1,8 +1,10 @@
 package org.mfsha.agent.replication;
 
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.serving.ReplicaThread;
+import org.mfsha.core.history.Position;
 
 /**
  * The state that the standby and leader roles share: this node's metadata and the leader that it follows. Written only
@@ -20,6 +22,15 @@ final class SharedState {
      */
     volatile Optional<FollowedLeader> followedLeader = Optional.empty();
 
+    /** Present from the moment at which a {@link Rollback} stops mfsmaster until the metadata is restored. */
+    volatile Optional<PendingRollback> rollback = Optional.empty();
+
+    /**
+     * @param version the version that the restored metadata will have
+     * @param stopped completed when this node has stopped serving
+     */
+    record PendingRollback(long version, CompletableFuture<DiskData> stopped) {}
+
     private final PeerTable peers;
 
     SharedState(PeerTable peers) {
@@ -29,5 +40,12 @@ final class SharedState {
     /** Returns the MooseFS version of the followed leader's mfsmaster, or empty if it is unknown. */
     Optional<String> leaderMasterVersion() {
         return followedLeader.map(leader -> leader.leader().id()).flatMap(peers::masterVersion);
+    }
+
+    /** Returns the position to report once mfsmaster has stopped. During a rollback, it keeps other nodes waiting. */
+    Position finalPosition() {
+        Position position = state.position();
+        return rollback.map(pending -> new Position(position.epoch(), pending.version()))
+                .orElse(position);
     }
 }

@@ -115,6 +115,7 @@ final class StandbyController {
                         unmanaged.get().directory());
                 launcher.removeStaleVirtualIp();
             }
+            shared.rollback = Optional.empty();
             readiness.onNewLeader();
             store.rejectedEntries().clear();
             reconcile();
@@ -167,7 +168,7 @@ final class StandbyController {
     }
 
     private void executeSteps() throws IOException {
-        boolean more = true;
+        boolean more = shared.rollback.isEmpty();
         while (more) {
             more = switch (nextStep()) {
                 case Step.NoChange _ -> false;
@@ -237,7 +238,7 @@ final class StandbyController {
      * Stops the standby and quarantines its replica, which is not part of the committed history. The replica must not
      * be used for a takeover or as a source of changelog entries.
      */
-    private void quarantine(Standby standby, String label, String reason) throws IOException {
+    void quarantine(Standby standby, String label, String reason) throws IOException {
         replicator.stop();
         shared.state = new ReplicaState.NoData();
         shared.notReadyReason = "rebuilding the replica: " + reason;
@@ -458,7 +459,7 @@ final class StandbyController {
      */
     ReplicaStatus status() {
         ReplicaStatus status = shared.state.status();
-        Position appended = status.position();
+        Position appended = shared.state instanceof ReplicaState.OnDisk ? shared.finalPosition() : status.position();
         long received = replicator.ackService().ackSender().receivedVersion();
         return new ReplicaStatus(
                 new Position(appended.epoch(), Math.max(appended.version(), received)),

@@ -237,6 +237,10 @@ final class Candidate implements LocalNode {
         var newCluster = new NewClusterOperation(cluster, configSync, this::lastEntryTimeSeconds, this::mounts);
         operations.add(Api.NEW_CLUSTER_PREVIEW, (_, _) -> newCluster.preview());
         operations.add(Api.NEW_CLUSTER, newCluster);
+        operations.add(Api.REINIT, (request, _) -> replica.reinit(request.dryRun()));
+        operations.add(Api.ROLLBACK_PREVIEW, (_, _) -> replica.rollback().preview());
+        operations.add(Api.ROLLBACK, (request, _) -> replica.rollback().start(request));
+        operations.add(Api.ROLLBACK_STATE, (_, _) -> replica.rollback().state());
         operations.add(Api.SKIP_ENTRY, new SkipEntryOperation(replica.rejectedEntries()));
     }
 

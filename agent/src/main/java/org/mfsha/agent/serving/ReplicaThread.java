@@ -1,14 +1,19 @@
 package org.mfsha.agent.serving;
 
+import static java.util.Objects.requireNonNull;
+
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 
 /**
@@ -64,6 +69,27 @@ public final class ReplicaThread {
                 done.complete(null);
             }
         });
+    }
+
+    /**
+     * Runs a task and waits for it. Must be called from another thread.
+     *
+     * @throws IOException if the task fails or has not finished in time; it is not started after the timeout
+     */
+    public <T> T call(Duration timeout, Callable<T> task) throws IOException, InterruptedException {
+        Future<T> result = executor.submit(task);
+        try {
+            return result.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof Error) {
+                exitAgent.run();
+            }
+            throw new IOException(Failures.message(requireNonNull(e.getCause())), e);
+        } catch (TimeoutException e) {
+            throw new IOException("the replica controller did not respond in time: check `mfsha status`", e);
+        } finally {
+            result.cancel(false);
+        }
     }
 
     private void execute(String description, Work work, boolean awaited) {

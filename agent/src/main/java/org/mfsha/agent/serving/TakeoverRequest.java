@@ -16,6 +16,7 @@ import org.mfsha.agent.serving.proxy.Recovery;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
+import org.mfsha.core.history.RollbackVersion;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.takeover.LostTail;
 import org.mfsha.moosefs.takeover.TakeoverEntries;
@@ -77,6 +78,15 @@ public record TakeoverRequest(
         return mayLackReservation ? LostTail.UNBOUNDED : LostTail.of(missing, reportAge.plus(REPORT_DELAY));
     }
 
+    /** A rollback discards acknowledged changes, although the node had received all of them. */
+    public TakeoverRequest {
+        hasAllAcked = hasAllAcked && !isRollback(lineage);
+    }
+
+    private static boolean isRollback(Lineage lineage) {
+        return RollbackVersion.matches(lineage.firstVersionOf(lineage.epoch()));
+    }
+
     /** Returns the epoch to serve in. */
     public long epoch() {
         return lineage.epoch();
@@ -124,7 +134,7 @@ public record TakeoverRequest(
                 epoch(),
                 lineage.last().orElseThrow().leader().name(),
                 previousLeader(),
-                adopted ? ADOPTION : RecordJson.label(reason()),
+                adopted ? ADOPTION : isRollback(lineage) ? TakeoverRecord.ROLLBACK : RecordJson.label(reason()),
                 Instant.ofEpochMilli(startedAtMillis),
                 Optional.of(listeningAt),
                 phases.phases(),

@@ -12,6 +12,7 @@ import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
+import org.mfsha.core.history.RollbackVersion;
 import org.mfsha.core.protocol.InSyncSet;
 import org.mfsha.core.protocol.Message.Promise;
 import org.mfsha.core.protocol.ReplicaStatus;
@@ -165,6 +166,11 @@ public final class LogComparison {
     private Verdict verdictWhenBehind(Position local, Holder best) {
         if (history.relationOf(local) instanceof Lineage.Relation.DivergesAt(long version)) {
             return diverged(version);
+        }
+        if (RollbackVersion.matches(best.position().version())) {
+            return new Verdict.Ineligible(
+                    "only node " + best.node() + " has the metadata that `mfsha rollback` restores: wait for that node",
+                    history.relationOf(local) instanceof Lineage.Relation.Prefix);
         }
         // Fetching from a node that never followed the latest epoch does not move this node into that epoch.
         var upTo = new Position(

@@ -4,6 +4,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.mfsha.core.history.Lineage.Relation;
 import org.mfsha.core.history.Position;
+import org.mfsha.core.history.RollbackVersion;
 
 /**
  * Decides the next step for a candidate's replica. A follower's replica must be a prefix of the leader's history, but a
@@ -89,11 +90,20 @@ public final class ReplicaCoordinator {
             return new Step.NoChange();
         }
         return switch (relation) {
+            // The standby must not enter the leader's epoch with metadata from before a rollback.
+            case Relation.Prefix _
+            when RollbackVersion.follows(standby.position(), leader.lineage()) ->
+                inputs.isServing(leader) ? discardAfterRollback() : new Step.NoChange();
             case Relation.Prefix _ -> replicateFrom(Optional.of(leader));
             case Relation.DivergesAt(long version) ->
                 new Step.Discard("the standby's changelog has diverged from the leader's at version " + version, true);
             case Relation.Unrelated _ -> new Step.Discard("the standby's history is unrelated to the leader's", false);
         };
+    }
+
+    private Step discardAfterRollback() {
+        preferLocalFiles = false;
+        return new Step.Discard("the metadata was rolled back", true);
     }
 
     private Step followUnmanagedMaster(LocalData.Standby standby, ReplicaInputs inputs) {

@@ -14,6 +14,7 @@ import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.EpochRecord.Reason;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
+import org.mfsha.core.history.RollbackVersion;
 import org.mfsha.core.replica.Step.BuildReplica;
 import org.mfsha.core.replica.Step.Discard;
 import org.mfsha.core.replica.Step.Lost;
@@ -342,5 +343,20 @@ final class ReplicaCoordinatorTest {
             assertThat(next(new LocalData.None(), NO_LEADER, inputs)).isInstanceOf(Wait.class);
             assertThat(next(files(Lineage.EMPTY), NO_LEADER, inputs)).isInstanceOf(Wait.class);
         }
+    }
+
+    @Test
+    void standbyFromBeforeRollbackIsKeptUntilLeaderServesAndThenRebuiltFromLeader() {
+        Optional<KnownLeader> leader = Optional.of(new KnownLeader(
+                M1, SEVEN.followedBy(new EpochRecord(8, M1, RollbackVersion.after(100), Reason.MASTER_LOST))));
+
+        assertThat(next(standby(7, 100, false), leader, given())).isEqualTo(new NoChange());
+        assertThat(next(standby(7, 100, false), leader, given(Fact.LEADER_SERVES)))
+                .isEqualTo(new Discard("the metadata was rolled back", true));
+        assertThat(next(files(SEVEN), leader, given(Fact.LEADER_SERVES)))
+                .isInstanceOfSatisfying(
+                        BuildReplica.class, step -> assertThat(step.source()).isEqualTo(Source.LEADER));
+        assertThat(next(standby(8, RollbackVersion.after(100), false), leader, given(Fact.LEADER_SERVES)))
+                .isEqualTo(new Replicate());
     }
 }

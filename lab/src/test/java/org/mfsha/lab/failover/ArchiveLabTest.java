@@ -21,6 +21,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
+import org.mfsha.lab.Host;
+import org.mfsha.lab.Lab;
+import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
@@ -40,6 +43,21 @@ class ArchiveLabTest extends SharedClusterTests {
     private static final int FILE_COUNT = 20;
 
     private Path tree;
+
+    /** The start of mfsmaster is delayed for as long as the script {@code hold} exists and succeeds. */
+    @Override
+    protected Cluster startCluster() throws Exception {
+        Path program = directory.resolve("mfsmaster");
+        Files.writeString(program, """
+                #!/bin/sh
+                while [ $# -gt 1 ] && sh %s/hold 2>/dev/null; do sleep 0.1; done
+                exec mfsmaster "$@"
+                """.formatted(directory));
+        Commands.run("chmod", "755", directory.toString(), program.toString());
+        return Cluster.start(Cluster.spec(), prepared -> {
+            prepared.setOnCandidates("MASTER_PROGRAM", program.toString());
+        });
+    }
 
     @BeforeAll
     void mount() throws Exception {
@@ -86,44 +104,114 @@ class ArchiveLabTest extends SharedClusterTests {
         // Restore on the standby while the cluster keeps running, into a directory of the first candidate.
         Commands.Result result = cluster.mfsha(standby, "restore", "--at", before, "--into", restored.toString());
 
-        assertThat(result.output()).contains("At " + before).contains("Stop the agents on ALL nodes");
+        assertThat(result.output()).contains("At " + before).contains("mfsha rollback");
         Matcher version = RESTORED_VERSION.matcher(result.output());
         assertThat(version.find()).as(result.output()).isTrue();
         assertThat(java.nio.ByteBuffer.wrap(Files.readAllBytes(restored.resolve("metadata.mfs")))
                         .getLong(8))
                 .isEqualTo(Long.parseLong(version.group(1)));
 
-        restartClusterFrom(restored, firstCandidate);
+        assertThat(cluster.mfsha(standby, "rollback", "--yes", "--at", before).output())
+                .contains("run the command on the leader");
+        assertThat(cluster.mfsha(leader, "rollback", "--at", before).output())
+                .contains("UNDONE", cluster.lab().host("client1").address(), "cancelled");
+        assertThat(cluster.leader().epoch()).isEqualTo(epoch);
 
+        Commands.Result rollback = cluster.mfsha(leader, "rollback", "--yes", "--at", before);
+
+        assertThat(rollback.exit()).as(rollback.output()).isZero();
         cluster.restoreSteadyState();
+        assertThat(cluster.mfsha("w1", "status").output())
+                .contains(", rollback, ", "UNDONE")
+                .doesNotContain("no acknowledged change was lost");
+        cluster.lab().switchover(Optional.of(standby));
         for (int i = 0; i < FILE_COUNT; i++) {
             Path file = tree.resolve("directory-" + i % 4).resolve("file-" + i);
             assertThat(awaitContent(file)).isEqualTo("content " + i + "\n");
         }
+
+        cluster.restoreSteadyState();
+        String undone = rollback.output().strip().replaceFirst("(?s).*--version ", "");
+        Commands.Result undo = cluster.mfsha(standby, "rollback", "--yes", "--version", undone);
+        assertThat(undo.exit()).as(undo.output()).isZero();
+        assertThat(exists("tree")).isFalse();
     }
 
-    /** Restarts the cluster from the restored metadata, following the steps that {@code mfsha restore} prints. */
-    private void restartClusterFrom(Path restored, String firstCandidate) throws Exception {
-        for (String host : List.of("m1", "m2", "w1")) {
-            cluster.lab().kill(host, org.mfsha.lab.ProcessSelector.AGENT);
+    @Test
+    void rollbackThatIsInterruptedBeforeRestoreChangesNothing() throws Exception {
+        interruptRollback("early", "stops serving as the leader");
+        cluster.restoreSteadyState();
+
+        assertThat(exists("early")).isTrue();
+    }
+
+    @Test
+    void rollbackThatIsInterruptedAfterRestoreCompletesAtNextStart() throws Exception {
+        interruptRollback("late", "building a replica");
+        cluster.restoreSteadyState();
+
+        assertThat(exists("late")).isFalse();
+        assertThat(cluster.mfsha(leader, "status").output()).contains(", rollback, ");
+    }
+
+    @Test
+    void forcedFailoverCancelsInterruptedRollbackAndFormerLeaderRejoins() throws Exception {
+        interruptRollback("cancelled", "building a replica");
+        Commands.Result failover = cluster.mfsha(standby, "failover", "--yes");
+        assertThat(failover.exit()).as(failover.output()).isZero();
+        cluster.restoreSteadyState();
+        cluster.lab().switchover(Optional.of(leader));
+
+        assertThat(exists("cancelled")).isTrue();
+    }
+
+    /** Creates a directory, starts a rollback that removes it, and kills the leader's processes at a log message. */
+    private void interruptRollback(String name, String message) throws Exception {
+        String before = awaitNextSecond();
+        awaitNextSecond();
+        try (Lab.TemporaryMount mount = cluster.lab().mountTemporarily("client2")) {
+            Files.createDirectory(mount.path().resolve(name));
         }
-        for (String host : List.of("m1", "m2", "w1")) {
-            Await.until(
-                    "all processes to exit on " + host,
-                    TIMEOUT,
-                    () -> cluster.lab()
-                            .processes(host, org.mfsha.lab.ProcessSelector.ALL)
-                            .isEmpty());
-            Path data = cluster.lab().host(host).var("mfsha");
-            Files.move(data, data.resolveSibling("mfsha.before"));
+        int start = cluster.log(leader).length();
+        Host host = cluster.lab().host(leader);
+        Path hold = Files.writeString(
+                directory.resolve("hold"),
+                "tail -c +%s %s/agent.log | grep -q '%s'".formatted(start, host.logDirectory(), message));
+        try {
+            String program = cluster.lab().spec().agentProgram().toString();
+            String config = host.etc("mfsha.cfg").toString();
+            Commands.start(
+                    host.namespace().inside(List.of(program, "rollback", "--yes", "--at", before, "-c", config)),
+                    host.logDirectory().resolve("rollback.log"));
+            Await.until(message, TIMEOUT, () -> cluster.log(leader).indexOf(message, start) >= 0);
+            cluster.awaitProblem(standby, "only node " + leader, "mfsha rollback");
+            cluster.lab().kill(leader, ProcessSelector.ALL);
+        } finally {
+            Files.delete(hold);
         }
-        Path installation = cluster.lab().host(firstCandidate).var("mfs");
-        if (Files.exists(installation)) {
-            Files.move(installation, installation.resolveSibling("mfs.before"));
-        }
-        Commands.run("cp", "-a", restored.toString(), installation.toString());
-        for (String host : List.of("m1", "m2", "w1")) {
-            cluster.lab().start(host);
+        cluster.stopAgent(leader);
+    }
+
+    @Test
+    void reinitArchivesReplicaAndDownloadsAnotherButRefusesWithoutLeader() throws Exception {
+        assertThat(cluster.mfsha(leader, "reinit", "--yes").output()).contains("this node is the leader");
+        int start = cluster.log(standby).length();
+
+        assertThat(cluster.mfsha(standby, "reinit", "--yes").exit()).isZero();
+
+        cluster.awaitHot(standby);
+        assertThat(cluster.log(standby).substring(start)).contains("building a replica from " + leader);
+        assertThat(cluster.lab().host(standby).var("mfsha/archive")).isDirectoryContaining("glob:**-reinit");
+        cluster.restoreSteadyState();
+        cluster.stopAgent("w1");
+        cluster.stopAgent(leader);
+        cluster.awaitStatus(standby, "no leader", status -> status.leader().isEmpty());
+        assertThat(cluster.mfsha(standby, "reinit", "--yes").output()).contains("may be the only copy");
+    }
+
+    private boolean exists(String name) throws Exception {
+        try (Lab.TemporaryMount mount = cluster.lab().mountTemporarily("client2")) {
+            return Files.exists(mount.path().resolve(name));
         }
     }
 

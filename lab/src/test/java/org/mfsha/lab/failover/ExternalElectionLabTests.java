@@ -10,9 +10,12 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.ProcessSelector;
@@ -29,6 +32,7 @@ import org.mfsha.lab.watch.SplitBrainMonitor;
  */
 @RequiresLab
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 abstract class ExternalElectionLabTests {
     /** The packaging directory of this checkout. */
     static final Path PACKAGING =
@@ -168,6 +172,22 @@ abstract class ExternalElectionLabTests {
         cluster.lab().kill(second, new ProcessSelector.Named("perl"));
         resetCluster();
         assertThat(leader).isEqualTo(third);
+    }
+
+    @Tag("long")
+    @Test
+    @Order(Integer.MAX_VALUE) // It ends the workload.
+    void rollbackKeepsLeaderAndRebuildsStandbys() throws Exception {
+        workload.close();
+        workload = null;
+        String version = cluster.mfsha(leader, "status").output().replaceFirst("(?s).*?\\(here\\).*?:([0-9]+).*", "$1");
+        Path mistake = Files.createDirectory(cluster.lab().mount("client1").resolve("mistake"));
+
+        Commands.Result result = cluster.mfsha(leader, "rollback", "--yes", "--version", version);
+
+        assertThat(result.output()).contains(leader + " serves the restored metadata");
+        Await.until("the directory to disappear", Cluster.TIMEOUT, () -> Files.notExists(mistake));
+        cluster.restoreSteadyState();
     }
 
     final String leader() {

@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
@@ -91,6 +92,21 @@ public record MetadataFile(Path path, String format, long version, long metadata
     public static boolean isNeverSaved(Path path) throws IOException {
         return Files.size(path) == NEVER_SAVED.length()
                 && Files.readString(path, StandardCharsets.ISO_8859_1).equals(NEVER_SAVED);
+    }
+
+    /**
+     * Overwrites the version in the header, and fsyncs the file. No section depends on the version (metadata.c,
+     * meta_store, 3.0.117 to 4.59.2). Does not follow a symbolic link.
+     */
+    public void writeVersion(long newVersion) throws IOException {
+        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)) {
+            ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES).putLong(0, newVersion);
+            channel.position(HEADER_BYTES - 2 * Long.BYTES);
+            while (bytes.hasRemaining()) {
+                channel.write(bytes);
+            }
+            channel.force(true);
+        }
     }
 
     /** Returns all sections. Reads only their headers. */

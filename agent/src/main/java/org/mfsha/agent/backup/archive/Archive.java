@@ -202,7 +202,9 @@ public record Archive(Path root, CompressionThrottle throttle) {
      */
     public Closeable lockShared() throws IOException {
         FileChannel channel = lockFile();
-        channel.lock(0, Long.MAX_VALUE, true);
+        synchronized (Archive.class) { // A file lock does not wait for another thread of this process.
+            channel.lock(0, Long.MAX_VALUE, true);
+        }
         return channel;
     }
 
@@ -213,13 +215,15 @@ public record Archive(Path root, CompressionThrottle throttle) {
 
     /** Runs an action unless a reader holds the lock, so that no file is deleted while a restore needs it. */
     public void runIfNoReaders(ExclusiveAction action) throws IOException {
-        try (FileChannel channel = lockFile()) {
+        synchronized (Archive.class) {
+ try (FileChannel channel = lockFile()) {
             if (channel.tryLock() != null) {
                 action.run();
             }
         } catch (OverlappingFileLockException _) {
             // A reader in this process holds the lock.
         }
+ }
     }
 
     private FileChannel lockFile() throws IOException {

@@ -79,6 +79,21 @@ public final class Restorer {
     public MetadataFile restore(Timeline timeline, RestoreTarget restoreTarget, Path destination)
             throws IOException, InterruptedException {
         requireUnwritableForMaster(destination.toAbsolutePath());
+        return restoreInto(timeline, restoreTarget, destination);
+    }
+
+    /**
+     * Like {@link #restore}, for a working directory under DATA_PATH, whose permissions the agent controls. Deletes the
+     * files of an earlier attempt.
+     */
+    public MetadataFile restoreInDataPath(Timeline timeline, RestoreTarget restoreTarget, Path destination)
+            throws IOException, InterruptedException {
+        FileTrees.delete(destination);
+        return restoreInto(timeline, restoreTarget, destination);
+    }
+
+    private MetadataFile restoreInto(Timeline timeline, RestoreTarget restoreTarget, Path destination)
+            throws IOException, InterruptedException {
         Path target = Files.createDirectories(destination.toAbsolutePath());
         List<Path> existing = Archive.list(target);
         if (!existing.isEmpty()) {

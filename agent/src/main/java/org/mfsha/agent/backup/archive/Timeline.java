@@ -80,6 +80,11 @@ public final class Timeline {
         return slices;
     }
 
+    /** Returns the highest version that a segment of this branch reaches, whether or not it can be restored. */
+    public long end() {
+        return segments.stream().mapToLong(branch::endIn).max().orElse(0);
+    }
+
     /** Returns the version of the first missing entry at or after the given version. */
     public long contiguousEnd(long from) {
         List<Slice> slices = slices(from, Long.MAX_VALUE);
@@ -138,7 +143,7 @@ public final class Timeline {
     }
 
     /** Returns an exception that reports that a target cannot be restored and lists the restorable ranges. */
-    IOException notRestorable(String target) {
+    public IOException notRestorable(String target) {
         return new IOException(target + " cannot be restored; "
                 + restorableRanges().stream()
                         .map(each -> each.first() + " to " + each.last() + " (" + Timestamps.format(each.from())

@@ -47,6 +47,13 @@ public final class Api {
     public static final OperationType<Empty, String> FINISH_KEY_ROTATION = ofText("finish-key-rotation", Empty.class);
     public static final OperationType<Apply, String> APPLY = ofText("apply", Apply.class);
     public static final OperationType<SkipEntry, String> SKIP_ENTRY = ofText("skip-entry", SkipEntry.class);
+    public static final OperationType<Reinit, String> REINIT = ofText("reinit", Reinit.class);
+    public static final OperationType<Empty, RollbackPreview> ROLLBACK_PREVIEW =
+            ofRecord("rollback-preview", Empty.class, RollbackPreview.class);
+    public static final OperationType<Rollback, RollbackState> ROLLBACK =
+            ofRecord("rollback", Rollback.class, RollbackState.class);
+    public static final OperationType<Empty, RollbackState> ROLLBACK_STATE =
+            ofRecord("rollback-state", Empty.class, RollbackState.class);
 
     // Requested by guard/hook-client, which sends no arguments and accepts only text as a result.
 
@@ -119,6 +126,31 @@ public final class Api {
 
     /** Requests that the standby skip the changelog entry with this version. */
     public record SkipEntry(long version) {}
+
+    /**
+     * Requests that the standby's replica be replaced with the leader's metadata.
+     *
+     * @param dryRun whether only to report what would happen
+     */
+    public record Reinit(boolean dryRun) {}
+
+    /**
+     * Requests that the cluster continue from an archived version of the metadata.
+     *
+     * @param epoch the last epoch of the history that contains the version
+     * @param skipped the versions of the changelog entries to skip
+     */
+    public record Rollback(long epoch, long version, List<Long> skipped) {}
+
+    /** The node that would execute a rollback, and the addresses from which mounts are connected to it. */
+    public record RollbackPreview(String node, List<String> mounts) {}
+
+    /**
+     * The state of the current or latest rollback.
+     *
+     * @param message the current step, the result or the error
+     */
+    public record RollbackState(boolean running, boolean succeeded, String message) {}
 
     /**
      * Requests a planned change of leader.

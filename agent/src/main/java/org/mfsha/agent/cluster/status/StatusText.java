@@ -179,6 +179,9 @@ public final class StatusText {
     }
 
     private static String lossSummary(TakeoverRecord takeover) {
+        if (takeover.reason().equals(TakeoverRecord.ROLLBACK)) {
+            return "all changes after the restored version were UNDONE";
+        }
         long count = takeover.lostCount();
         if (takeover.hasAllAcked()) {
             return "no acknowledged change was lost"

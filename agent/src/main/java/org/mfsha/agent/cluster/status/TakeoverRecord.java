@@ -32,6 +32,9 @@ public record TakeoverRecord(
         long lostCount,
         boolean hasAllAcked,
         Optional<RecoveryRecord> recovery) {
+    /** The reason of a takeover that undid changes at the operator's request. */
+    public static final String ROLLBACK = "rollback";
+
     public TakeoverRecord {
         phases = List.copyOf(phases);
         lost = List.copyOf(lost);

@@ -1,0 +1,83 @@
+package org.mfsha.agent.cli;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.mfsha.agent.backup.archive.Timeline;
+import org.mfsha.agent.cluster.rpc.Api;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+@Command(
+        name = "rollback",
+        description =
+                "Return the whole file system to an earlier time or version, UNDOING ALL LATER CHANGES. Run it on the leader. Clients wait while the metadata is restored and loaded. The undone changes stay in the archive. If the command is interrupted, the agent continues; run it again to see the progress.")
+final class RollbackCommand implements Callable<Integer> {
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    @Mixin
+    private RestoreOptions options;
+
+    @Mixin
+    private EpochOption epochOption;
+
+    @Mixin
+    private AgentOptions agent;
+
+    @Mixin
+    private DataLossOptions dataLoss;
+
+    @Spec
+    private CommandSpec spec;
+
+    @Override
+    public Integer call() throws CommandException {
+        Api.RollbackState state = agent.request(Api.ROLLBACK_STATE, Api.EMPTY, TIMEOUT);
+        if (state.running()) {
+            print("A rollback is already in progress. Waiting for it instead of starting another.");
+        } else {
+            state = agent.request(Api.ROLLBACK, confirmedRequest(), TIMEOUT);
+        }
+        String shown = "";
+        while (state.running()) { // The agent limits the duration of each step.
+            if (!state.message().equals(shown)) {
+                shown = state.message();
+                print(shown + " ...");
+            }
+            state = agent.request(Api.ROLLBACK_STATE, Api.EMPTY, TIMEOUT);
+        }
+        if (!state.succeeded()) {
+            throw new CommandException(ExitStatus.FAILED, state.message());
+        }
+        print(state.message());
+        return ExitStatus.OK;
+    }
+
+    private Api.Rollback confirmedRequest() throws CommandException {
+        Api.RollbackPreview preview = agent.request(Api.ROLLBACK_PREVIEW, Api.EMPTY, TIMEOUT);
+        Api.Rollback request = ArchiveOptions.ofNode(agent.configFile()).withCatalogue(catalogue -> {
+            catalogue.problems().forEach(problem -> print("Note: " + problem));
+            Timeline timeline = epochOption.timelineOf(catalogue);
+            long version = options.target(this::print).resolve(timeline);
+            if (timeline.checkpointFor(version).isEmpty()) {
+                throw timeline.notRestorable("version " + version);
+            }
+            return new Api.Rollback(timeline.branch().epoch(), version, List.copyOf(options.skipped()));
+        });
+        dataLoss.confirm(
+                "ALL changes by all users from version " + request.version() + " on will be UNDONE.\n"
+                        + "File contents that were overwritten or purged from the trash since then are not restored.\n"
+                        + (preview.mounts().isEmpty()
+                                ? "No mount is connected."
+                                : "Unmount the file system on these hosts first: " + String.join(", ", preview.mounts())),
+                preview.node());
+        return request;
+    }
+
+    private void print(String line) {
+        spec.commandLine().getOut().println(line);
+        spec.commandLine().getOut().flush();
+    }
+}
