@@ -108,6 +108,7 @@ public final class Cli {
                 new RestoreCommand(),
                 new RollbackCommand(),
                 new ReinitCommand(),
+                new LeaveCommand(),
                 new KeygenCommand(),
                 new RotateKeyCommand(),
                 new VersionCommand(),

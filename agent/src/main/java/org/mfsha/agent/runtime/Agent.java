@@ -41,6 +41,7 @@ import org.mfsha.agent.config.TimingConfig;
 import org.mfsha.agent.replication.ReplicaController;
 import org.mfsha.agent.storage.ElectionSettings;
 import org.mfsha.agent.storage.ElectionSettingsFile;
+import org.mfsha.agent.storage.InstanceLock;
 import org.mfsha.agent.storage.SessionNumber;
 import org.mfsha.agent.storage.VoterStateFile;
 import org.mfsha.agent.workers.Workers;

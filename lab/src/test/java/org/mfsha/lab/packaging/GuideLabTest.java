@@ -64,9 +64,7 @@ class GuideLabTest {
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss", Locale.ROOT);
 
     /** Maps example values in the guide to the real values that a reader would substitute. */
-    private final Map<String, String> substitutions = new LinkedHashMap<>(Map.of(
-            "replicas/000003/",
-            "replicas/$(cd /var/lib/mfsha/replicas && dirname $(ls */mfsha.lineage | tail -n 1))/"));
+    private final Map<String, String> substitutions = new LinkedHashMap<>();
 
     private final List<String> failures = new ArrayList<>();
     private Hosts hosts;

@@ -75,7 +75,7 @@ public record UnitsCheck(
      * Returns the agent's unit name. {@code mfsha@NAME} reads {@code /etc/mfs/NAME/mfsha.cfg}; see
      * {@code packaging/build}.
      */
-    private static String unitOf(Path configuration) {
+    public static String unitOf(Path configuration) {
         return instanceName(configuration).map(name -> "mfsha@" + name).orElse("mfsha");
     }
 

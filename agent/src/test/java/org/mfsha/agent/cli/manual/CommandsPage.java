@@ -72,6 +72,7 @@ public final class CommandsPage {
                         "DATA_PATH/voter-state, in-sync, election-settings, session",
                         "persistent election state, including the promises that this node has made to other nodes")
                 .item("DATA_PATH/import-permit", "exists from `mfsha init` until the cluster has had a leader")
+                .item("DATA_PATH/left-TIME", "the former content of `DATA_PATH`, archived by `mfsha leave`")
                 .item("DATA_PATH/maintenance", "exists while this node is in maintenance mode (`mfsha maintenance`)")
                 .item(
                         "DATA_PATH/replicas/N",

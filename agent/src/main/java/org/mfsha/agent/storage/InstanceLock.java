@@ -1,4 +1,4 @@
-package org.mfsha.agent.runtime;
+package org.mfsha.agent.storage;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -7,15 +7,19 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /** A file lock that allows only one agent per data directory. The kernel releases it when the process exits. */
-final class InstanceLock implements AutoCloseable {
+public final class InstanceLock implements AutoCloseable {
     private final FileChannel channel;
 
     private InstanceLock(FileChannel channel) {
         this.channel = channel;
     }
 
-    /** @throws IOException if another agent holds the lock */
-    static InstanceLock acquire(Path dataPath) throws IOException {
+    /**
+     * Acquires the lock without waiting.
+     *
+     * @throws IOException if an agent holds the lock
+     */
+    public static InstanceLock acquire(Path dataPath) throws IOException {
         Files.createDirectories(dataPath);
         Path file = dataPath.resolve("lock");
         FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
