@@ -21,7 +21,7 @@ static const struct command {
         "Returns when the node is serving, and fails if it cannot be promoted."},
     {"demote", 15000,
         "Makes this node stop serving because the virtual IP is leaving this host.\n"
-        "Returns when the node has stopped serving. No acknowledged change is lost."},
+        "Returns when the node has stopped serving."},
     {"external-check", 3000, "Fails if the virtual IP should move to another host."},
 };
 

@@ -34,6 +34,7 @@ import org.mfsha.agent.serving.AckSubscription;
 import org.mfsha.agent.serving.ActiveMaster;
 import org.mfsha.agent.serving.LeaderController;
 import org.mfsha.agent.serving.ReplicaThread;
+import org.mfsha.agent.serving.ReservationTransfer;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.storage.RejectedEntries;
 import org.mfsha.agent.storage.ReplicaDirStore;
@@ -398,13 +399,15 @@ public final class ReplicaController
 
     /** Returns whether {@link #handle} handles requests with this name. */
     public boolean canHandle(String request) {
-        return request.equals(LogFetchHandler.REQUEST) || request.equals(AckSubscription.REQUEST);
+        return request.equals(LogFetchHandler.REQUEST) || request.equals(AckSubscription.REQUEST) || request.equals(ReservationTransfer.REQUEST);
     }
 
-    /** Handles another agent's request to fetch changelog entries or to subscribe to acknowledgements. */
+    /** Handles another agent's request for changelog entries, acknowledgements or append reservations. */
     public void handle(String request, InputStream body, OutputStream response) throws IOException {
         if (request.equals(AckSubscription.REQUEST)) {
             standbyController.replicator().ackService().handle(body, response);
+        } else if (request.equals(ReservationTransfer.REQUEST)) {
+            leaderController.reservations().handle(body, response);
         } else {
             new LogFetchHandler(() -> shared.state.availableLog()).handle(body, response);
         }

@@ -70,13 +70,13 @@ final class RoleChange implements LocalReplica {
         standbyController.leaveStandbyRole();
         Optional<Standby> standby = shared.state.ifHot();
         Optional<MasterProcess> unmanaged = standby.flatMap(unmanagedMaster::sourceOf);
-        if (unmanaged.isPresent()) {
-            adopt(unmanaged.get(), standby.orElseThrow(), request, leaseUntilNanos);
-        }
+        Optional<Adoption.Result> adoption = unmanaged.isPresent()
+                ? Optional.of(adopt(unmanaged.get(), standby.orElseThrow(), request, leaseUntilNanos))
+                : Optional.empty();
         standbyController.replicator().stop();
         return new Detached(
                 standby.orElseThrow(() -> new IOException("this node no longer has a hot standby")),
-                unmanaged.isPresent());
+                adoption);
     }
 
     /**
@@ -85,7 +85,7 @@ final class RoleChange implements LocalReplica {
      * @throws IOException if the adoption fails or is no longer approved; the unmanaged mfsmaster keeps serving if it
      *     is still alive
      */
-    private void adopt(MasterProcess unmanaged, Standby standby, TakeoverRequest request, LongSupplier leaseUntilNanos)
+    private Adoption.Result adopt(MasterProcess unmanaged, Standby standby, TakeoverRequest request, LongSupplier leaseUntilNanos)
             throws IOException, InterruptedException {
         try {
             ReplicationSession session =
@@ -94,7 +94,7 @@ final class RoleChange implements LocalReplica {
             if (blocker.isPresent()) {
                 throw new IOException("the adoption is no longer approved for this node: " + blocker.get());
             }
-            new Adoption(unmanaged, session, virtualIp, knownConnections)
+            return new Adoption(unmanaged, session, virtualIp, knownConnections)
                     .run(standby, request.epoch(), leaseUntilNanos, request.phases());
         } catch (IOException | RuntimeException e) {
             LOG.log(Level.ERROR, "could not adopt the unmanaged mfsmaster", e);

@@ -14,6 +14,7 @@ import org.mfsha.agent.admin.doctor.MasterConfigCheck;
 import org.mfsha.agent.admin.doctor.VersionsCheck;
 import org.mfsha.agent.cluster.Role;
 import org.mfsha.agent.cluster.crypto.DropReason;
+import org.mfsha.agent.cluster.status.AppendOutcome;
 import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.PauseStatus;
@@ -113,6 +114,11 @@ final class ProblemCollector {
                             "there is no hot standby: if the leader fails now, no node can take over until a standby is ready"));
         }
         rejectedPeers(transport.get().rejectedPeers(), config.cluster()).forEach(problems::add);
+        lastTakeover
+                .filter(takeover -> System.currentTimeMillis() - takeover.startedAt().toEpochMilli() < LOSS_REPORT_MILLIS)
+                .flatMap(TakeoverRecord::appends)
+                .flatMap(AppendOutcome::fileWarning)
+                .ifPresent(warning -> problems.add(ProblemId.APPENDS_AT_RISK.problem("after the latest takeover, " + warning + "; check these files")));
         lastTakeover
                 .filter(takeover -> takeover.lostCount() > 0
                         && !takeover.hasAllAcked() // Otherwise none of them was acknowledged to clients.

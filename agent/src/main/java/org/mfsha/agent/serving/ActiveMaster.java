@@ -74,6 +74,7 @@ public final class ActiveMaster implements AutoCloseable {
     private final SyncController sync;
     private final ConnectionMonitor connections;
     private volatile Lineage lineage;
+    private volatile Optional<Position> drainedAt = Optional.empty();
 
     /**
      * Starts the leader log, the preallocation and the health check. Called as soon as mfsmaster is listening, and
@@ -252,6 +253,9 @@ public final class ActiveMaster implements AutoCloseable {
      * @return the final log position
      */
     Position drain(long requestedNanos) throws IOException, InterruptedException {
+        if (drainedAt.isPresent()) {
+            return drainedAt.get();
+        }
         long deadline = requestedNanos + DRAIN_TIMEOUT.toNanos();
         recovery.paused(Recovery.Pause.DRAINING, true);
         clientBlocker.block();
@@ -262,7 +266,13 @@ public final class ActiveMaster implements AutoCloseable {
         // A reply to a proxied client is held twice: on its way to the proxy, and on its way from there.
         recovery.awaitRelayed(deadline);
         awaitReleasedReplies(deadline);
+        drainedAt = Optional.of(end);
         return end;
+    }
+
+    /** See {@link Recovery#sessionsWithUnknownReservations}. */
+    Set<Long> sessionsWithUnknownReservations() {
+        return recovery.sessionsWithUnknownReservations();
     }
 
     private void awaitReleasedReplies(long deadline) throws InterruptedException {
@@ -300,6 +310,7 @@ public final class ActiveMaster implements AutoCloseable {
 
     /** Unblocks the clients after a drain. */
     void undrain() {
+        drainedAt = Optional.empty();
         clientBlocker.unblock();
         recovery.paused(Recovery.Pause.DRAINING, false);
     }

@@ -13,6 +13,7 @@ import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.Firewall;
+import org.mfsha.moosefs.wire.AppendReservations;
 
 /**
  * Stops the unmanaged mfsmaster on this host so that a {@link Takeover} can replace it. Its clients notice only a short
@@ -32,6 +33,15 @@ public final class Adoption {
     private final ReplicationSource replication;
     private final VirtualIp virtualIp;
     private final KnownConnections knownConnections;
+
+    /**
+     * The final state of the unmanaged mfsmaster.
+     *
+     * @param drained whether the standby is guaranteed to have every entry that was acknowledged to clients
+     */
+    public record Result(boolean drained, AppendReservations reservations) {
+        static final Result NOT_DRAINED = new Result(false, AppendReservations.UNKNOWN);
+    }
 
     /** The replication stream from the unmanaged mfsmaster to the standby. */
     public interface ReplicationSource extends AutoCloseable {
@@ -68,31 +78,31 @@ public final class Adoption {
      * @param phases records the duration of each step
      * @throws IOException if the adoption fails; if the unmanaged mfsmaster is still alive, it keeps serving unaffected
      */
-    public void run(Standby standby, long epoch, LongSupplier lease, PhaseTimer phases)
+    public Result run(Standby standby, long epoch, LongSupplier lease, PhaseTimer phases)
             throws IOException, InterruptedException {
-        boolean hasAllAcked = master.isAlive() && drainAndKill(standby, epoch, lease, phases);
+        Result result = master.isAlive() ? drainAndKill(standby, epoch, lease, phases) : Result.NOT_DRAINED;
         // No master is serving from here on, so the failure of an optional step must not abort the takeover.
         runAndLogFailure(
                 "block clients until the new mfsmaster is listening",
                 () -> virtualIp.blockClientsUntilTakeover(knownConnections.all()));
         replication.close();
-        if (!hasAllAcked || !tryFreePorts()) {
+        if (!result.drained || !tryFreePorts()) {
             master.awaitExit(EXIT_TIMEOUT);
             Salvage.appendTail(master.directory(), standby::nextVersion, standby::append);
         }
         phases.endPhase("free-ports");
+        return result;
     }
 
     /**
      * Blocks the clients, drains the remaining entries and kills the unmanaged mfsmaster.
-     *
-     * @return whether the standby is guaranteed to have every entry that was acknowledged to clients
      */
-    private boolean drainAndKill(Standby standby, long epoch, LongSupplier lease, PhaseTimer phases)
+    private Result drainAndKill(Standby standby, long epoch, LongSupplier lease, PhaseTimer phases)
             throws IOException, InterruptedException {
         master.prepareKill();
         long blockedUntil = BootClock.nanos() + Firewall.BLOCK_TIMEOUT.toNanos();
         boolean killed = false;
+        AppendReservations reservations;
         try {
             virtualIp.blockClients();
             phases.endPhase("block-clients");
@@ -103,6 +113,9 @@ public final class Adoption {
             // Collect entries that mfsmaster has generated on its own in the meantime, so that no metalogger is ahead.
             replication.drain(deadline);
             phases.endPhase("drain");
+            requireBefore(lease.getAsLong(), "the lease of this node has expired");
+            reservations = ReservationTransfer.read(virtualIp); // Last, because mfsmaster should not serve afterwards.
+            phases.endPhase("read-reservations");
             requireBefore(blockedUntil, "the agent stalled, and the firewall rule that blocks clients has expired");
             requireBefore(lease.getAsLong(), "the lease of this node has expired");
             master.kill();
@@ -117,7 +130,7 @@ public final class Adoption {
         LOG.log(Level.INFO, "killed the unmanaged mfsmaster (pid {0}) to take over from it", master.pid());
         // Use a platform thread: waiting for a process would pin the carrier of a virtual thread.
         Workers.start("unmanaged-master-exit", this::awaitExit);
-        return blockedThroughout;
+        return blockedThroughout ? new Result(true, reservations) : Result.NOT_DRAINED;
     }
 
     private boolean tryFreePorts() {

@@ -47,10 +47,7 @@ import org.mfsha.moosefs.takeover.LostTail;
  */
 public final class LeaderController {
     private static final Logger LOG = System.getLogger(LeaderController.class.getName());
-    /**
-     * Excludes the start timeout of mfsmaster, which is added to it. Only an unresponsive disk makes a takeover take
-     * longer.
-     */
+    /** The start timeout of mfsmaster is added. Only an unresponsive disk makes a takeover take longer. */
     private static final Duration TAKEOVER_TIMEOUT = Duration.ofSeconds(30);
 
     private static final Duration TERMINATION_REPORT_PERIOD = Duration.ofDays(1);
@@ -67,6 +64,7 @@ public final class LeaderController {
     private final KnownConnections knownConnections;
     private final Cluster cluster;
     private final EventQueue events;
+    private final ReservationTransfer reservations;
     private final TakeoverBackoff backoff = new TakeoverBackoff();
 
     /** Empty while this node is not the leader. The core thread writes it, and the takeover reads it. */
@@ -105,6 +103,12 @@ public final class LeaderController {
         this.knownConnections = knownConnections;
         this.cluster = cluster;
         this.events = cluster.events();
+        this.reservations = new ReservationTransfer(virtualIp, cluster.network());
+    }
+
+    /** Returns the component that passes the append reservations to this node's successor. */
+    public ReservationTransfer reservations() {
+        return reservations;
     }
 
     /**
@@ -165,7 +169,7 @@ public final class LeaderController {
         }
         Standby standby = detached.standby();
         try {
-            replica.onServing(promote(standby, request, detached.adopted()));
+            replica.onServing(promote(standby, request, detached.adoption()));
             backoff.recordSuccess();
             return Optional.empty();
         } catch (IOException | RuntimeException e) {
@@ -186,11 +190,13 @@ public final class LeaderController {
      * Promotes a standby and starts the leader's tasks. Returns when mfsmaster is listening and the virtual IP has been
      * announced.
      *
-     * @param adopted whether this takeover replaces an unmanaged mfsmaster
+     * @param adoption present if this takeover replaces an unmanaged mfsmaster
      * @throws IOException if the takeover failed before any client was served
      */
-    private ActiveMaster promote(Standby standby, TakeoverRequest request, boolean adopted)
+    private ActiveMaster promote(Standby standby, TakeoverRequest request, Optional<Adoption.Result> adoption)
             throws IOException, InterruptedException {
+        boolean adopted = adoption.isPresent();
+        var fetched = reservations.fetch(request, adoption);
         MasterConfig settings = config.get().master(); // A concurrent reload takes effect after the takeover.
         GuardedMaster master = standby.master();
         process = Optional.of(master);
@@ -225,7 +231,8 @@ public final class LeaderController {
                     request.phases());
             listening = true;
             Instant listeningAt = Instant.ofEpochMilli(System.currentTimeMillis());
-            recovery.start(result.inherited(), adopted || request.hasAllAcked(), () -> {
+            Set<Long> carriedOver = recovery.isProxying() ? reservations.restore(fetched) : Set.of();
+            recovery.start(result.inherited(), carriedOver, adopted || request.hasAllAcked(), () -> {
                 launcher.allowReplication(standby.replica().directory());
                 master.reload();
             });
@@ -240,10 +247,9 @@ public final class LeaderController {
                     knownConnections,
                     cluster);
             activeMaster.start(settings.synchronous());
-            // Do not wait for the exit: a killed process that is blocked on disk I/O exits only when the disk responds
-            // again.
+            // Do not wait for the exit: a killed process that is blocked on disk I/O waits for the disk.
             var _ = master.stopped().thenRun(() -> onMasterStopped(master, epoch));
-            cluster.history().add(request.toRecord(adopted, listeningAt));
+            cluster.history().add(request.toRecord(adoption, listeningAt));
             scheduleInodeReuse(standby.replica().directory(), epoch);
             return activeMaster;
         } finally {
@@ -388,14 +394,16 @@ public final class LeaderController {
         replica.activeMaster().ifPresent(activeMaster -> activeMaster.onInSyncSetAgreed(standbys));
     }
 
-    /** Blocks the clients and determines the final log position. */
-    public void drain(long epoch) {
+    /** Blocks the clients and determines the final log position. A final drain also reads the reservations. */
+    public void drain(long epoch, boolean isFinal) {
         long requestedNanos = BootClock.nanos();
         thread.run("drain the clients", () -> {
             try {
-                Position end = replica.activeMaster()
-                        .orElseThrow(() -> new IOException("this node is not serving"))
-                        .drain(requestedNanos);
+                var master = replica.activeMaster().orElseThrow(() -> new IOException("this node is not serving"));
+                Position end = master.drain(requestedNanos);
+                if (isFinal) {
+                    reservations.offer(master);
+                }
                 events.selfChanged();
                 events.post(new Event.Drained(epoch, end));
             } catch (IOException e) {

@@ -15,9 +15,9 @@ public interface LocalReplica {
     /**
      * A hot standby that no longer receives changelog entries.
      *
-     * @param adopted whether its source was an unmanaged mfsmaster, which is no longer running
+     * @param adoption present if its source was an unmanaged mfsmaster, which is no longer running
      */
-    record Detached(Standby standby, boolean adopted) {}
+    record Detached(Standby standby, Optional<Adoption.Result> adoption) {}
 
     /** Abandons the fetch of changelog entries that is in progress, if any. May be called on any thread. */
     void abandonFetch();

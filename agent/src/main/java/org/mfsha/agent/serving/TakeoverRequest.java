@@ -97,7 +97,7 @@ public record TakeoverRequest(
         return lineage.beforeLatestLog().last().map(epoch -> epoch.leader().name());
     }
 
-    private EpochRecord.Reason reason() {
+    EpochRecord.Reason reason() {
         return lineage.latestLogStart().orElseThrow().reason();
     }
 
@@ -127,20 +127,21 @@ public record TakeoverRequest(
     /**
      * Returns the history record for this takeover after it has succeeded.
      *
-     * @param adopted whether the takeover replaced an unmanaged mfsmaster
+     * @param adoption present if the takeover replaced an unmanaged mfsmaster
      */
-    TakeoverRecord toRecord(boolean adopted, Instant listeningAt) {
+    TakeoverRecord toRecord(Optional<Adoption.Result> adoption, Instant listeningAt) {
         return new TakeoverRecord(
                 epoch(),
                 lineage.last().orElseThrow().leader().name(),
                 previousLeader(),
-                adopted ? ADOPTION : isRollback(lineage) ? TakeoverRecord.ROLLBACK : RecordJson.label(reason()),
+                adoption.isPresent() ? ADOPTION : isRollback(lineage) ? TakeoverRecord.ROLLBACK : RecordJson.label(reason()),
                 Instant.ofEpochMilli(startedAtMillis),
                 Optional.of(listeningAt),
                 phases.phases(),
                 List.of(),
                 0,
-                adopted || hasAllAcked,
+                // A first start cannot know whether the metadata that it found is the latest.
+                adoption.map(Adoption.Result::drained).orElse(hasAllAcked && reason() != EpochRecord.Reason.FIRST_START),
                 Optional.empty());
     }
 }

@@ -1,8 +1,10 @@
 package org.mfsha.agent.runtime;
 
 import java.io.IOException;
+import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -101,6 +103,17 @@ final class FakeVirtualIp implements VirtualIp {
     public void restoreRules() {
         throw new UnsupportedOperationException();
     }
+
+    @Override
+    public Socket connectAs(Inet4Address source, Duration timeout) throws IOException {
+        throw new IOException("no transparent sockets");
+    }
+
+    @Override
+    public void removeAgentRouting() {}
+
+    @Override
+    public void muteClients() {}
 
     @Override
     public TransparentProxy interceptClients() throws IOException {

@@ -76,6 +76,7 @@ final class Leader extends Role {
             when now >= deadline -> switchover.cancel("could not collect the last changelog entries in time");
             case Stage.AwaitingSuccessor(NodeId target, Position _, long deadline)
             when now >= deadline -> switchover.cancel(target + " did not catch up in time");
+            case Stage.Resigning stage when now >= stage.deadline() -> switchover.resignIfDecided();
             case Stage.Salvaging(long deadline)
             when now >= deadline ->
                 resign(
@@ -106,6 +107,7 @@ final class Leader extends Role {
         return switch (leadership.stage()) {
             case Stage.Draining(NodeId _, long deadline) -> Optional.of(deadline);
             case Stage.AwaitingSuccessor(NodeId _, var _, long deadline) -> Optional.of(deadline);
+            case Stage.Resigning stage -> Optional.of(stage.deadline());
             case Stage.Salvaging(long deadline) -> Optional.of(deadline);
             default -> Optional.empty();
         };

@@ -65,6 +65,9 @@ record LeaderState(
         /** The switchover target is fetching the last entries. Ends when it has them, or at the deadline. */
         record AwaitingSuccessor(NodeId target, Position end, long deadline) implements Stage {}
 
+        /** The switchover can no longer be cancelled. Ends with the final drain, or at the deadline. */
+        record Resigning(NodeId target, Position end, long deadline) implements Stage {}
+
         /** mfsmaster has exited during a pause, so no action may be taken. Ends when the pause ends. */
         record Down(String reason) implements Stage {}
 
@@ -79,15 +82,16 @@ record LeaderState(
             return switch (next) {
                 case Elected _ -> false;
                 case Starting _ -> this instanceof Elected;
-                case Serving _ -> this instanceof Starting || isSwitchingOver();
+                case Serving _ -> this instanceof Starting || isCancellableSwitchover();
                 case Draining _ -> this instanceof Serving;
                 case AwaitingSuccessor _ -> this instanceof Draining;
+                case Resigning _ -> this instanceof AwaitingSuccessor;
                 case Down _ -> !(this instanceof Down || this instanceof Salvaging);
                 case Salvaging _ -> !(this instanceof Salvaging);
             };
         }
 
-        default boolean isSwitchingOver() {
+        default boolean isCancellableSwitchover() {
             return this instanceof Draining || this instanceof AwaitingSuccessor;
         }
     }

@@ -114,6 +114,8 @@ final class Switchover extends Role {
                         leadership.withStage(new Stage.AwaitingSuccessor(target, event.end(), deadline)));
                 context.leader.renew();
                 tryComplete();
+            } else {
+                resignIfDecided();
             }
         });
     }
@@ -121,23 +123,33 @@ final class Switchover extends Role {
     void onDrainFailed(Event.DrainFailed event) {
         if (state.leadershipIncluding(event.epoch()).isPresent()) {
             cancel(event.reason());
+            resignIfDecided();
         }
     }
 
     void tryComplete() {
         LeaderState leadership = state.leadership.orElseThrow();
-        if (leadership.stage() instanceof Stage.AwaitingSuccessor(NodeId target, Position end, long _)
+        if (leadership.stage() instanceof Stage.AwaitingSuccessor(NodeId target, Position end, long deadline)
                 && Optional.ofNullable(leadership.peers().get(target))
                         .filter(status -> isHotFollower(leadership, status)
                                 && status.position().version() >= end.version())
                         .isPresent()) {
+            context.updateLeadership(leadership.withStage(new Stage.Resigning(target, end, deadline)));
+            context.emit(new Action.FinalDrain(leadership.epoch()));
+        }
+    }
+
+    /** Completes a switchover that can no longer be cancelled, whatever the result of its final drain. */
+    void resignIfDecided() {
+        LeaderState leadership = state.leadership.orElseThrow();
+        if (leadership.stage() instanceof Stage.Resigning(NodeId target, Position end, long _)) {
             context.leader.resign(leadership, end, Optional.of(target), "switchover to " + target);
         }
     }
 
     void cancel(String reason) {
         LeaderState leadership = state.leadership.orElseThrow();
-        if (leadership.stage().isSwitchingOver()) {
+        if (leadership.stage().isCancellableSwitchover()) {
             context.updateLeadership(leadership.withStage(new Stage.Serving()));
             context.emit(new Action.Undrain(leadership.epoch()));
             context.log("switchover cancelled: " + reason);

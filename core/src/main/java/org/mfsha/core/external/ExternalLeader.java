@@ -182,7 +182,7 @@ final class ExternalLeader extends ExternalRole {
         Leading ending = leading.withPhase(LeaderStage.SWITCHING_OVER, now + timing.switchoverNanos());
         if (leading.phase() == LeaderStage.SERVING) {
             state.stage = ending;
-            context.emit(new Action.Drain(leading.epoch()));
+            context.emit(new Action.FinalDrain(leading.epoch()));
         } else {
             kill(ending, reason);
         }

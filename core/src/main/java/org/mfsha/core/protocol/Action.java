@@ -84,6 +84,12 @@ public sealed interface Action {
      */
     record Drain(long epoch) implements Action {}
 
+    /**
+     * Like {@link Drain}, which may have preceded it, but no {@link Undrain} can follow. The agent may therefore read
+     * state for the successor in ways that leave mfsmaster unable to serve correctly.
+     */
+    record FinalDrain(long epoch) implements Action {}
+
     /** Unblocks clients after a switchover was cancelled. */
     record Undrain(long epoch) implements Action {}
 

@@ -162,11 +162,20 @@ final class LeaderStagesTest {
         assertThat(a.runFor(10).sent(Message.Renew.class)).isNotEmpty();
     }
 
-    @Test
-    void resignsAtOnceIfTheSuccessorAlreadyHasAllEntries() {
+    @ParameterizedTest
+    @ValueSource(strings = {"success", "failure", "timeout"})
+    void resignsAfterAnyResultOfTheFinalDrain(String result) {
         runWithLease(100);
 
         a.on(SWITCHOVER).on(new Event.Drained(1, new Position(1, 101)));
+        assertThat(a.actions()).contains(new Action.FinalDrain(1));
+        assertThat(a.emitted(Action.StopServing.class)).isFalse();
+        switch (result) {
+            case "success" -> a.on(new Event.Drained(1, new Position(1, 101)));
+            case "failure" -> a.on(new Event.DrainFailed(1, "test"));
+            default -> a.runFor(2_000); // The lease expires too.
+        }
+        assertThat(a.emitted(Action.Undrain.class)).isFalse();
 
         assertThat(a.actions()).contains(new Action.StopServing(1, "switchover to b"));
         assertThat(a.view().leader()).isEmpty();

@@ -181,6 +181,8 @@ final class LeadershipTest {
         a.on(new Event.Drained(1, new Position(1, 250)));
         assertThat(a.emitted(Action.StopServing.class)).isFalse();
         a.receive(B, new Grant(1, 1, 1, hot(1, 250)));
+        assertThat(a.emitted(Action.FinalDrain.class)).isTrue();
+        a.on(new Event.Drained(1, new Position(1, 250)));
         assertThat(a.emitted(Action.StopServing.class)).isTrue();
         assertThat(a.sent(Resign.class).getFirst().resignation().successor()).contains(B);
     }

@@ -239,6 +239,8 @@ final class StateNormalizer {
                 new LeaderState.Stage.Draining(target, shift(deadline, 0));
             case LeaderState.Stage.AwaitingSuccessor(var target, var end, long deadline) ->
                 new LeaderState.Stage.AwaitingSuccessor(target, end, shift(deadline, 0));
+            case LeaderState.Stage.Resigning(var target, var end, long deadline) ->
+                new LeaderState.Stage.Resigning(target, end, shift(deadline, 0));
             case LeaderState.Stage.Salvaging(long deadline) -> new LeaderState.Stage.Salvaging(shift(deadline, 0));
             default -> stage;
         };

@@ -192,7 +192,7 @@ final class ExternalCoordinatorTest extends ExternalClusterFixture {
         handle(A, new Event.DemoteRequested("test"));
         removeVirtualIp(A);
         long served = epoch(A);
-        assertThat(first(A, Action.Drain.class)).isPresent();
+        assertThat(first(A, Action.FinalDrain.class)).isPresent();
         handle(A, new Event.Drained(served, new Position(served, 160)));
         run(1_500);
 

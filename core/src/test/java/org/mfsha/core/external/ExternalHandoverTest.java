@@ -181,7 +181,7 @@ final class ExternalHandoverTest extends ExternalClusterFixture {
         assertThat(stage(A)).contains(LeaderStage.SERVING);
         run(10);
 
-        assertThat(actions.get(A)).contains(new Action.Drain(served));
+        assertThat(actions.get(A)).contains(new Action.FinalDrain(served));
     }
 
     @Test

@@ -124,7 +124,7 @@ final class ExternalLeaderTest extends ExternalClusterFixture {
         makeLeader(A);
         removeVirtualIp(A);
         run(SETTLE / MILLI + 50);
-        assertThat(first(A, Action.Drain.class)).isPresent();
+        assertThat(first(A, Action.FinalDrain.class)).isPresent();
     }
 
     @Test

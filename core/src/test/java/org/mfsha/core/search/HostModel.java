@@ -165,6 +165,8 @@ final class HostModel {
             case Action.Suspend _ -> world.set(World.GUARD, node, 0);
             case Action.StopServing _ -> stop(world, node);
             case Action.AwaitAcks(long _, var standbys) -> clients.onAgreed(world, node, standbys);
+            case Action.FinalDrain(long epoch) ->
+                next.add(new Event.Drained(epoch, data(world, node).position()));
             case Action.Drain(long epoch) ->
                 next.add(new Event.Drained(epoch, data(world, node).position()));
             case Action.Salvage(long epoch) ->

@@ -68,6 +68,7 @@ final class NoActionDuringPause implements Invariant {
                     Action.Salvage _,
                     Action.BumpEpoch _,
                     Action.Drain _,
+                    Action.FinalDrain _,
                     Action.ShortenLease _ -> leader;
             case Action.Send(NodeId _, Message message) -> leader && message instanceof Message.Resign;
             default -> false;

@@ -138,6 +138,7 @@ final class SimLeaderController {
                 bumpEpochIfServing();
             }
             case Action.Drain(long epoch) -> drain(epoch);
+            case Action.FinalDrain(long epoch) -> drain(epoch);
             case Action.Undrain _ -> service.setDraining(false);
             case Action.AwaitAcks(long _, Set<NodeId> awaited) -> {
                 standbys.ifPresent(syncStandbys -> syncStandbys.onAgreed(awaited));

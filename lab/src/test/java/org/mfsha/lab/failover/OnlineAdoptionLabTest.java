@@ -23,6 +23,7 @@ import org.mfsha.lab.control.TakeoverInfo;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.Mounts;
+import org.mfsha.lab.traps.AbsentAppender;
 import org.mfsha.lab.watch.SplitBrainMonitor;
 
 /**
@@ -157,6 +158,22 @@ class OnlineAdoptionLabTest {
 
         assertThat(cluster.mfsha("m1", "adopt", "--force").exit()).isZero();
         assertThat(unmanaged.isRunning()).isFalse();
+    }
+
+    @Tag("long")
+    @Tag("moosefs")
+    @Test
+    void absentMountKeepsItsAppendThroughTheAdoption() throws Exception {
+        workload.close();
+        workload = null;
+        startAgents();
+
+        String content = AbsentAppender.appendAcross(cluster, "absent.log", () -> {
+            lab.agent("m1").adopt();
+            return cluster.leader();
+        });
+
+        assertThat(content).isEqualTo("012");
     }
 
     private void startAgents() throws Exception {

@@ -6,9 +6,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -21,61 +19,29 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.mfsha.lab.Host;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.failover.Cluster;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
-import org.mfsha.lab.system.Mounts;
 
 /**
  * Tests the recovery proxy with real daemons. Frozen chunkservers prolong the recovery for as long as a test needs. The
  * exports admit only the clients' own addresses, so every test also verifies that the proxy preserves source addresses.
  */
 @Tag("moosefs")
-class RecoveryLabTest extends TwoMountsTests {
+class RecoveryLabTest extends RecoveryTests {
     /**
      * Shorter than the 10 s for which a mount sleeps after a reply that lists no chunk copies (readdata.c). Applies
      * only to reads, for which that sleep is the failure to detect.
      */
     private static final int READ_TIMEOUT_SECONDS = 9;
 
-    private static final ProcessSelector CHUNKSERVER = new ProcessSelector.Named("mfschunkserver");
-    private static final List<String> SERVERS = List.of("cs1", "cs2");
     private static final String CONTENT = "content";
-
-    private final List<Path> extraMounts = new ArrayList<>();
-
-    @Override
-    protected Cluster startCluster() throws Exception {
-        return Cluster.start(Cluster.spec(), prepared -> {
-            prepared.setOnCandidates("CHUNKSERVER_WAIT_MILLIS", "60000");
-            for (String candidate : prepared.candidates()) {
-                Files.write(
-                        prepared.lab().host(candidate).etc("mfsexports.cfg"),
-                        List.of(
-                                "10.77.0.71-10.77.0.72 / rw,alldirs,maproot=0:0",
-                                "10.77.0.11-10.77.0.12 / rw,alldirs,maproot=0:0,password=secret"));
-            }
-        });
-    }
-
-    @AfterEach
-    void revertFaults() throws Exception {
-        thawChunkservers();
-        for (Path mount : extraMounts) {
-            Mounts.detach(mount);
-        }
-        extraMounts.clear();
-        revertFault("client1");
-        revertFault("cs2");
-    }
 
     @Test
     void delaysOnlyRequestsThatNeedChunkserversThenHandsOverAllClients() throws Exception {
@@ -148,7 +114,7 @@ class RecoveryLabTest extends TwoMountsTests {
     @Test
     void keepsAnAppendThatWasStillBufferedAtTheTakeover() throws Exception {
         assertKeepsBufferedAppend("log", () -> {
-            cluster.lab().switchover(Optional.empty());
+            cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
             return cluster.awaitLeaderAbove(epoch);
         });
     }
@@ -325,12 +291,6 @@ class RecoveryLabTest extends TwoMountsTests {
         }
     }
 
-    private static char firstByte(FileChannel file) throws IOException {
-        ByteBuffer buffer = ByteBuffer.allocate(1);
-        file.read(buffer, 0);
-        return (char) buffer.get(0);
-    }
-
     @Tag("long")
     @Test
     void returnsMooseFsErrorForLostChunkAfterRegistration() throws Exception {
@@ -391,12 +351,6 @@ class RecoveryLabTest extends TwoMountsTests {
         return files;
     }
 
-    private void dropOutput(String host, String match) throws Exception {
-        String rules = "add table ip fault; add chain ip fault out { type filter hook output priority 0; };"
-                + " add rule ip fault out " + match + " counter drop";
-        assertThat(cluster.on(host, "nft", rules).exit()).isZero();
-    }
-
     private void awaitCountedPacket(String host, String description) throws Exception {
         Await.until(description, Cluster.TIMEOUT, () -> {
             Commands.Result table = cluster.on(host, "nft", "list", "table", "ip", "fault");
@@ -405,19 +359,9 @@ class RecoveryLabTest extends TwoMountsTests {
         });
     }
 
-    private void revertFault(String host) throws Exception {
-        cluster.on(host, "nft", "delete", "table", "ip", "fault");
-    }
-
     private void freezeChunkservers() throws Exception {
         for (String server : SERVERS) {
             cluster.lab().freeze(server, CHUNKSERVER);
-        }
-    }
-
-    private void thawChunkservers() throws Exception {
-        for (String server : SERVERS) {
-            cluster.lab().thaw(server, CHUNKSERVER);
         }
     }
 
@@ -426,13 +370,6 @@ class RecoveryLabTest extends TwoMountsTests {
                 count + " delayed requests",
                 Cluster.TIMEOUT,
                 () -> cluster.recovery().delayedRequests() >= count);
-    }
-
-    private void awaitRecovery() throws Exception {
-        Await.until(
-                "the end of the recovery",
-                Cluster.TIMEOUT,
-                () -> !cluster.recovery().active());
     }
 
     /** Writes through the first mount and returns the paths on the second, which has nothing cached. */
@@ -444,18 +381,6 @@ class RecoveryLabTest extends TwoMountsTests {
             files.add(second.resolve(first.relativize(file)));
         }
         return files;
-    }
-
-    private Path mount(String name, String... options) throws Exception {
-        Host host = cluster.lab().host(name);
-        Path path = Files.createTempDirectory(host.directory(), "mnt");
-        List<String> command = new ArrayList<>(List.of(
-                host.moosefs().program("mfsmount").toString(), path.toString(), "-f", "-H", Cluster.VIRTUAL_IP));
-        command.addAll(List.of(options));
-        Commands.start(host.namespace().inside(command), host.logDirectory().resolve("extra-mount.log"));
-        Await.until("a mount on " + name, Cluster.TIMEOUT, () -> Mounts.isMountPoint(path));
-        extraMounts.add(path);
-        return path;
     }
 
     /**
@@ -478,11 +403,6 @@ class RecoveryLabTest extends TwoMountsTests {
                     Integer.parseInt(Files.readString(status).strip()),
                     Files.readString(log).strip());
         });
-    }
-
-    private static FileChannel append(FileChannel file, String line) throws IOException {
-        file.write(ByteBuffer.wrap(line.getBytes(StandardCharsets.US_ASCII)));
-        return file;
     }
 
     private static <T> Future<T> start(Callable<T> action) {

@@ -285,6 +285,22 @@ public final class Firewall implements AutoCloseable {
         mayHaveHostedRules = !hosted.isEmpty();
     }
 
+    /**
+     * Drops the messages from the client port to these peers, from now on for one minute. Tickles and resets pass:
+     * they are shorter than any notification of mfsmaster.
+     */
+    public void mute(Set<InetSocketAddress> peers) throws IOException {
+        if (!peers.isEmpty()) {
+            Nft.apply("""
+                    add set %1$s muted { type ipv4_addr . inet_service; timeout %2$ss; }
+                    add chain %1$s muting { type filter hook output priority 0; policy accept; }
+                    flush chain %1$s muting
+                    add rule %1$s muting tcp sport %3$s ip daddr . tcp dport @muted ip length > 60 drop
+                    add element %1$s muted { %4$s }
+                    """.formatted(name, ORPHAN_TIMEOUT.toSeconds(), ports.clients, elements(peers)));
+        }
+    }
+
     /** Deletes the table. */
     @Override
     public void close() throws IOException {
@@ -315,8 +331,11 @@ public final class Firewall implements AutoCloseable {
                 flush chain %1$s metaloggers
                 flush set %1$s blocked
                 flush set %1$s connected
+                add rule %1$s incoming iifname lo tcp sport %2$s accept
                 add rule %1$s incoming tcp dport @blocked drop
-                """.formatted(name));
+                add rule %1$s outgoing ip daddr %3$s tcp sport %2$s oifname != lo drop
+                add rule %1$s divert tcp dport %2$s oifname lo accept
+                """.formatted(name, Integer.toString(TransparentProxy.AGENT_PORT), virtualIp));
         if (!connected.isEmpty()) {
             text.append("add element " + name + " connected { " + connected + " }\n");
         }

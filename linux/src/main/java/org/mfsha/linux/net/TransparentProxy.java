@@ -9,6 +9,7 @@ import java.net.BindException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.StandardProtocolFamily;
 import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
@@ -16,6 +17,7 @@ import java.nio.ByteOrder;
 import java.nio.channels.NetworkChannel;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.mfsha.linux.Errno;
@@ -39,6 +41,9 @@ import org.mfsha.linux.NativeFunction;
 public final class TransparentProxy implements AutoCloseable {
     /** Exempts a socket from {@link Firewall.Rule#SUPPRESS_CLOSE}. It avoids the bits that Kubernetes and Calico use. */
     static final int VISIBLE_CLOSE_MARK = 0x24cd;
+
+    /** The source port of {@link #connectAsAgent}. Only a privileged process can bind it. */
+    static final int AGENT_PORT = 511;
 
     private static final int FIRST_PORT = 512;
     private static final int LAST_PORT = 1023;
@@ -84,10 +89,7 @@ public final class TransparentProxy implements AutoCloseable {
             proxy.listener.setOption(StandardSocketOptions.SO_REUSEADDR, true);
             proxy.listener.bind(new InetSocketAddress(Inet4Address.ofLiteral("127.0.0.1"), 0), BACKLOG);
             proxy.listener.configureBlocking(false);
-            changeRouting(
-                    "could not add the recovery proxy's route", route(RTM_NEWROUTE, CREATE_EXCLUSIVE_ACK, server));
-            changeRouting(
-                    "could not add the recovery proxy's routing rule", rule(RTM_NEWRULE, CREATE_EXCLUSIVE_ACK, server));
+            Routing.ofProxy(server).add();
             Nft.apply(table(server, addresses, proxy.listener.socket().getLocalPort()));
             return proxy;
         } catch (IOException e) {
@@ -114,9 +116,9 @@ public final class TransparentProxy implements AutoCloseable {
         }
     }
 
-    /** Returns whether a connection from this source port is an upstream connection of the proxy. */
+    /** Returns whether a connection from this source port is an upstream connection of the proxy or the agent. */
     public static boolean isUpstreamPort(int port) {
-        return port >= FIRST_PORT && port <= LAST_PORT;
+        return port >= AGENT_PORT && port <= LAST_PORT;
     }
 
     /** Returns the non-blocking listener, for registration with a selector. Closing it stops the interception. */
@@ -169,6 +171,33 @@ public final class TransparentProxy implements AutoCloseable {
         }
     }
 
+    /**
+     * Opens a blocking connection to the server from any address, for the agent's own requests. It needs no
+     * interception, and the {@link Firewall} neither blocks it nor queues its replies. The caller must call
+     * {@link #removeAgentRouting} after its last connection, even if this method fails.
+     */
+    public static Socket connectAsAgent(InetSocketAddress server, InetAddress source, Duration timeout) throws IOException {
+        Routing.ofAgent(server).add();
+        SocketChannel channel = SocketChannel.open(StandardProtocolFamily.INET);
+        try {
+            setOption(channel, SOL_IP, IP_TRANSPARENT, 1);
+            channel.setOption(StandardSocketOptions.SO_REUSEADDR, true);
+            channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
+            channel.setOption(StandardSocketOptions.SO_LINGER, 0); // The next connection needs the same port.
+            channel.bind(new InetSocketAddress(source, AGENT_PORT));
+            channel.socket().connect(server, Math.clamp(timeout.toMillis(), 1, Integer.MAX_VALUE));
+            return channel.socket();
+        } catch (IOException e) {
+            channel.close();
+            throw e;
+        }
+    }
+
+    /** Removes the routing rule and the route of {@link #connectAsAgent}, if they exist. */
+    public static void removeAgentRouting(InetSocketAddress server) throws IOException {
+        Routing.ofAgent(server).remove();
+    }
+
     /** Lets the client see the FIN or RST of this connection, which the firewall otherwise drops. */
     public static void makeCloseVisible(SocketChannel channel) throws IOException {
         setOption(channel, SOL_SOCKET, SO_MARK, VISIBLE_CLOSE_MARK);
@@ -186,8 +215,7 @@ public final class TransparentProxy implements AutoCloseable {
     public static void removeRules(InetSocketAddress server) throws IOException {
         // Delete the routing rule first. Unlike the table, it affects traffic after the listener has closed.
         try {
-            changeRouting("could not delete the recovery proxy's routing rule", rule(RTM_DELRULE, REQUEST_ACK, server));
-            changeRouting("could not delete the recovery proxy's route", route(RTM_DELROUTE, REQUEST_ACK, server));
+            Routing.ofProxy(server).remove();
         } finally {
             Nft.apply(Firewall.deleteTableScript(tableName(server)));
         }
@@ -211,7 +239,7 @@ public final class TransparentProxy implements AutoCloseable {
                 """.formatted(
                         tableName(server),
                         "ip daddr " + Firewall.anyOf(addresses) + " tcp dport " + server.getPort(),
-                        FIRST_PORT + "-" + LAST_PORT,
+                        AGENT_PORT + "-" + LAST_PORT,
                         Integer.toString(listenerPort));
     }
 
@@ -219,18 +247,19 @@ public final class TransparentProxy implements AutoCloseable {
      * Builds the netlink request for the route {@code local default dev lo table T} (linux/rtnetlink.h: struct rtmsg,
      * RTA_TABLE, RTA_OIF).
      */
-    private static byte[] route(short type, short flags, InetSocketAddress server) {
+    private static byte[] route(short type, short flags, Routing routing) {
         byte[] header = {2, 0, 0, 0, 0, 4, (byte) 254, 2, 0, 0, 0, 0
         }; // AF_INET, RTPROT_STATIC, RT_SCOPE_HOST, RTN_LOCAL
         return Netlink.message(
-                type, flags, header, Netlink.attribute(15, routingTable(server)), Netlink.attribute(4, nativeInt(1)));
+                type, flags, header, Netlink.attribute(15, nativeInt(routing.table)), Netlink.attribute(4, nativeInt(1)));
     }
 
     /**
-     * Builds the netlink request for the routing rule {@code from SERVER ipproto tcp sport PORT dport 512-1023 lookup T
+     * Builds the netlink request for the routing rule {@code from SERVER ipproto tcp sport PORT dport FIRST-LAST lookup T
      * priority 1} (linux/fib_rules.h).
      */
-    private static byte[] rule(short type, short flags, InetSocketAddress server) {
+    private static byte[] rule(short type, short flags, Routing routing) {
+        InetSocketAddress server = routing.server;
         byte[] header = {2, 0, 32, 0, 0, 0, 0, 1, 0, 0, 0, 0}; // AF_INET, source prefix length, FR_ACT_TO_TBL
         return Netlink.message(
                 type,
@@ -238,15 +267,36 @@ public final class TransparentProxy implements AutoCloseable {
                 header,
                 Netlink.attribute(2, server.getAddress().getAddress()), // FRA_SRC
                 Netlink.attribute(6, nativeInt(1)), // FRA_PRIORITY
-                Netlink.attribute(15, routingTable(server)), // FRA_TABLE
+                Netlink.attribute(15, nativeInt(routing.table)), // FRA_TABLE
                 Netlink.attribute(22, new byte[] {6}), // FRA_IP_PROTO
                 Netlink.attribute(23, portRange(server.getPort(), server.getPort())), // FRA_SPORT_RANGE
-                Netlink.attribute(24, portRange(FIRST_PORT, LAST_PORT))); // FRA_DPORT_RANGE
+                Netlink.attribute(24, portRange(routing.firstPort, routing.lastPort))); // FRA_DPORT_RANGE
     }
 
     /** The table's number is the server's address, so the agents of several file systems on one host do not collide. */
-    private static byte[] routingTable(InetSocketAddress server) {
-        return nativeInt(ByteBuffer.wrap(server.getAddress().getAddress()).getInt());
+    private static int routingTable(InetSocketAddress server) {
+        return ByteBuffer.wrap(server.getAddress().getAddress()).getInt();
+    }
+
+    /** Delivers the server's packets for a range of ports locally, whatever their destination address. */
+    private record Routing(InetSocketAddress server, int firstPort, int lastPort, int table) {
+        static Routing ofProxy(InetSocketAddress server) {
+            return new Routing(server, FIRST_PORT, LAST_PORT, routingTable(server));
+        }
+
+        static Routing ofAgent(InetSocketAddress server) {
+            return new Routing(server, AGENT_PORT, AGENT_PORT, ~routingTable(server));
+        }
+
+        void add() throws IOException {
+            changeRouting("could not add the local route", route(RTM_NEWROUTE, CREATE_EXCLUSIVE_ACK, this));
+            changeRouting("could not add the routing rule", rule(RTM_NEWRULE, CREATE_EXCLUSIVE_ACK, this));
+        }
+
+        void remove() throws IOException {
+            changeRouting("could not delete the routing rule", rule(RTM_DELRULE, REQUEST_ACK, this));
+            changeRouting("could not delete the local route", route(RTM_DELROUTE, REQUEST_ACK, this));
+        }
     }
 
     private static byte[] nativeInt(int value) {

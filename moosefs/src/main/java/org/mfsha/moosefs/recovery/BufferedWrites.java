@@ -6,9 +6,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.takeover.InheritedState;
@@ -49,6 +51,7 @@ final class BufferedWrites {
 
         boolean requested = true;
         boolean refused;
+        boolean ended;
         long lockedNanos;
         long since;
         long expiresAt;
@@ -62,6 +65,7 @@ final class BufferedWrites {
     }
 
     private final Map<Long, List<Write>> byInode = new HashMap<>();
+    private final Set<Long> timedOut = new HashSet<>();
 
     /** @param resent whether the request may be the first for data from before the takeover */
     void requested(long session, Slot slot, boolean resent) {
@@ -107,11 +111,22 @@ final class BufferedWrites {
         find(session, slot).ifPresent(write -> {
             write.lockedNanos = write.requested ? 0 : now - write.since;
             write.requested = false;
+            write.ended = true;
             write.expiresAt = now + FOLLOW_UP_WINDOW;
         });
     }
 
+    /** Returns whether a write to the file was neither ended nor retried in time. */
+    boolean hasTimedOut(long inode) {
+        return timedOut.contains(inode);
+    }
+
     void expire(long now) {
+        byInode.forEach((inode, writes) -> {
+            if (writes.stream().anyMatch(write -> !write.requested && !write.ended && now - write.expiresAt >= 0)) {
+                timedOut.add(inode);
+            }
+        });
         byInode.values().removeIf(writes -> {
             writes.removeIf(write -> !write.requested && now - write.expiresAt >= 0);
             return writes.isEmpty();

@@ -232,6 +232,11 @@ final class InheritedLocks {
                         .anyMatch(lock -> !lock.possibleOwners.isEmpty() && lock.write.mayAffect(inode));
     }
 
+    /** See {@link StalledWriters#hasTimedOut}. */
+    boolean hasTimedOut(long inode, long now) {
+        return stalled.hasTimedOut(inode, now);
+    }
+
     Stream<String> describe() {
         return Stream.concat(
                 stalled.describe(),

@@ -58,6 +58,16 @@ public final class RecoveryPolicy {
         this.scheduler = new RequestScheduler(inherited, sessions, inheritedLocks, locks, bufferedWrites, now);
     }
 
+    /** Records that the master has all append reservations of these sessions, so that no append waits for them. */
+    public void reservationsCarriedOver(Set<Long> ofSessions) {
+        scheduler.reservationsCarriedOver(ofSessions);
+    }
+
+    /** Returns the appends that timeouts have put at risk so far. */
+    public AppendRisks appendRisks(long now) {
+        return scheduler.appendRisks(now);
+    }
+
     /** Adds a connection. The result identifies it in the other calls. */
     public Client open(Client.Endpoint endpoint, long now) {
         var client = new Client(endpoint, now);

@@ -35,8 +35,10 @@ final class RequestScheduler {
     private final BufferedWrites bufferedWrites;
     private final Set<Request> delayed = new LinkedHashSet<>();
     private final Set<Slot> contended = new HashSet<>();
+    private final Set<Long> releasedByTimeout = new LinkedHashSet<>();
     private Registration.Progress registration = Registration.Progress.NONE;
     private long delayedTotal;
+    private Set<Long> carriedOver = Set.of();
 
     RequestScheduler(
             InheritedState inherited,
@@ -56,7 +58,7 @@ final class RequestScheduler {
     /** Forwards a new request, or delays it if it has to wait. */
     void submit(Request request, long now) {
         if (admits(request, now)) {
-            forward(request);
+            forward(request, now);
         } else {
             delay(request);
         }
@@ -125,7 +127,7 @@ final class RequestScheduler {
             case Messages.WRITE_CHUNK -> registration.writable();
             case Messages.TRUNCATE ->
                 Messages.reservesAppend(request.packet)
-                        ? hasFinalLength(request, now)
+                        ? hasAllReservations(Messages.inode(request.packet)) || hasFinalLength(request, now)
                         : reachesAllCaches(request, now) && (request.slot.isEmpty() || registration.writable());
             case Messages.SNAPSHOT, Messages.APPEND_SLICE -> inheritedLocks.admitsSnapshot();
             // Reports a full file system until the space of all chunkservers has been added up.
@@ -143,6 +145,35 @@ final class RequestScheduler {
     private boolean reachesAllCaches(Request request, long now) {
         return now - startedAt >= INVALIDATION_TIMEOUT
                 || inherited.openers(Messages.inode(request.packet)).stream().allMatch(sessions::isConnected);
+    }
+
+    void reservationsCarriedOver(Set<Long> ofSessions) {
+        carriedOver = Set.copyOf(ofSessions);
+    }
+
+    /** Returns whether the master knows every offset in the file that the previous master reserved. */
+    private boolean hasAllReservations(long inode) {
+        return !carriedOver.isEmpty() && carriedOver.containsAll(inherited.openers(inode));
+    }
+
+    private void recordIfTimedOut(long inode, long now) {
+        if (releasedByTimeout.size() < AppendRisks.MAX_INODES
+                && !hasAllReservations(inode)
+                && (inheritedLocks.hasTimedOut(inode, now)
+                        || bufferedWrites.hasTimedOut(inode)
+                        || inherited.openers(inode).stream().anyMatch(session -> isAbsent(session, now)))) {
+            releasedByTimeout.add(inode);
+        }
+    }
+
+    private boolean isAbsent(long session, long now) {
+        return !carriedOver.contains(session) && sessions.hasTimedOut(session, now);
+    }
+
+    AppendRisks appendRisks(long now) {
+        return new AppendRisks(
+                List.copyOf(releasedByTimeout),
+                inherited.sessions().stream().filter(session -> isAbsent(session, now)).sorted().toList());
     }
 
     /** Returns whether the file's length covers every offset that the previous master reserved. */
@@ -169,14 +200,14 @@ final class RequestScheduler {
         for (Request request : List.copyOf(delayed)) {
             if (admits(request, now)) {
                 delayed.remove(request);
-                forward(request);
+                forward(request, now);
             } else {
                 request.slot.ifPresent(contended::add);
             }
         }
     }
 
-    private void forward(Request request) {
+    private void forward(Request request, long now) {
         request.inFlight = true;
         request.finalAttempt = registration.finished() && registration.spaceKnown();
         Packet packet = request.packet;
@@ -192,6 +223,8 @@ final class RequestScheduler {
             }
         } else if (request.type == Messages.SNAPSHOT || request.type == Messages.APPEND_SLICE) {
             inheritedLocks.snapshotForwarded();
+        } else if (request.type == Messages.TRUNCATE && Messages.reservesAppend(packet)) {
+            recordIfTimedOut(Messages.inode(packet), now);
         }
         request.client.endpoint.toMaster(packet);
     }

@@ -33,6 +33,7 @@ final class Sessions {
     private static final class Session {
         boolean connected;
         boolean endedAWrite;
+        boolean unmounted;
         long disconnectedAt;
         long goneAt;
         long resendsUntil;
@@ -65,6 +66,7 @@ final class Sessions {
     void closed(long id, long now) {
         disconnected(id, now);
         get(id).goneAt = now;
+        get(id).unmounted = true;
     }
 
     void reconnected(long id, long now) {
@@ -138,6 +140,11 @@ final class Sessions {
      */
     boolean isCatchingUp(long id, long now) {
         return isResending(id, now) || (isConnected(id) && now - get(id).stalledUntil < 0);
+    }
+
+    /** Returns whether the session is presumed dead only because it has not reconnected in time. */
+    boolean hasTimedOut(long id, long now) {
+        return isGone(id, now) && !get(id).unmounted;
     }
 
     /** Returns whether the session is presumed dead. */

@@ -25,6 +25,9 @@ final class StalledWriters {
     private record Stalled(OpenWrite write, Set<Long> sessions, long until) {}
 
     private final List<Stalled> writes = new ArrayList<>();
+    /** The writes that are no longer awaited, although their clients have not certainly aborted them. */
+    private final List<Stalled> timedOut = new ArrayList<>();
+
     private long possibleUntil;
 
     StalledWriters(long now) {
@@ -58,6 +61,7 @@ final class StalledWriters {
     /** Records that the owner of the chunk's lock has ended its write. */
     void ended(long chunkId) {
         writes.removeIf(stalled -> stalled.write.chunkId() == chunkId);
+        timedOut.removeIf(stalled -> stalled.write.chunkId() == chunkId);
     }
 
     /** Drops the writes that can no longer be stalled. */
@@ -67,8 +71,16 @@ final class StalledWriters {
         }
         writes.removeIf(stalled -> {
             stalled.sessions.removeIf(session -> sessions.isGone(session, now));
+            if (!stalled.sessions.isEmpty() && now - possibleUntil >= 0) {
+                timedOut.add(stalled);
+            }
             return stalled.sessions.isEmpty() || now - possibleUntil >= 0 || now - stalled.until >= 0;
         });
+    }
+
+    /** Returns whether a write to the file may still be in progress although it is no longer awaited. */
+    boolean hasTimedOut(long inode, long now) {
+        return timedOut.stream().anyMatch(stalled -> stalled.write.mayAffect(inode) && now - stalled.until < 0);
     }
 
     /** Returns whether a stalled client may have unwritten data for the file. */

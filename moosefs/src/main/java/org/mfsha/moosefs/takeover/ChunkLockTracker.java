@@ -110,7 +110,13 @@ final class ChunkLockTracker implements Tracker {
             case "CHUNKDEL" -> remove(entry.number(0));
             case "ROLLBACK" -> remove(entry.number(3));
             case "SNAPSHOT", "APPEND" -> locks.replaceAll((_, lock) -> markShared(lock));
-            case "LENGTH" -> onLengthChanged(entry.number(0), entry.number(1));
+            case "LENGTH" -> {
+                onLengthChanged(entry.number(0), entry.number(1));
+                // Only a truncation sets the modification time here (matoclserv.c, matoclserv_fuse_write_chunk_end).
+                if (entry.arguments().size() > 2 && entry.number(2) != 0) {
+                    recordRecent(RecentWrite.ofTruncation(entry.number(0), entry.number(1)), entry.timestampSeconds());
+                }
+            }
             case "REPAIR" -> onLengthChanged(entry.number(0), 0);
             case "ACQUIRE", "AQUIRE" -> open(entry.number(0), entry.number(1));
             case "RELEASE" -> openInodes.close(entry.number(0), entry.number(1));
@@ -173,10 +179,14 @@ final class ChunkLockTracker implements Tracker {
 
     private void recordWriteEnd(@Nullable ChunkLock lock, long seconds) {
         if (lock != null && lock.inode() != 0) {
-            endedAtSeconds.putLast(recentWrite(lock), seconds);
-            if (endedAtSeconds.size() > MAX_RECENT_WRITES) {
-                endedAtSeconds.pollFirstEntry();
-            }
+            recordRecent(recentWrite(lock), seconds);
+        }
+    }
+
+    private void recordRecent(RecentWrite write, long seconds) {
+        endedAtSeconds.putLast(write, seconds);
+        if (endedAtSeconds.size() > MAX_RECENT_WRITES) {
+            endedAtSeconds.pollFirstEntry();
         }
     }
 

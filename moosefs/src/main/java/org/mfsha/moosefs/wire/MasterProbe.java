@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
@@ -95,6 +96,16 @@ public final class MasterProbe implements AutoCloseable {
     public ChunkProgress chunkProgress() throws IOException {
         return ChunkProgress.parse(
                 exchangeLocked(Packet.empty(Packet.CHUNKS_MATRIX), Packet.CHUNKS_MATRIX_REPLY), channel.peer());
+    }
+
+    /** Requests one of a file's paths (matoclserv.c, matoclserv_mass_resolve_paths), decoded as UTF-8. */
+    public String path(long inode) throws IOException {
+        var request = new Packet(Packet.RESOLVE_PATHS, ByteBuffer.allocate(4).putInt((int) inode).array());
+        Packet reply = exchangeLocked(request, Packet.RESOLVE_PATHS + 1);
+        PayloadReader in = new PayloadReader("path from " + channel.peer(), reply);
+        in.skip(8); // inode, size of all paths
+        String path = new String(reply.payload(), 12, in.length(), StandardCharsets.UTF_8);
+        return path.startsWith("./") || path.equals("(deleted)") ? path : "/" + path; // Such as "./TRASH (name)".
     }
 
     @Override

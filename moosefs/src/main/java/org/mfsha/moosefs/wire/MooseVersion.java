@@ -55,6 +55,15 @@ public record MooseVersion(int major, int middle, int minor) implements Comparab
         return new MooseVersion(major, (bits >>> 8) & 0xff, major >= 2 ? last >>> 1 : last);
     }
 
+    /**
+     * Returns whether a master of this version sends a file's length to its mounts after each append reservation
+     * (matoclserv.c, matoclserv_fuse_truncate_common: 3.0.117 does, 4.57.5 does not). It is assumed for the versions
+     * in between.
+     */
+    boolean announcesReservations() {
+        return compareTo(new MooseVersion(4, 57, 5)) < 0;
+    }
+
     /** Returns the 32-bit form used by the Community Edition. */
     int toWire() {
         return (major << 16) | (middle << 8) | ((major >= 2 ? minor << 1 : minor) & 0xff);

@@ -68,6 +68,8 @@ public record Packet(int type, byte[] payload) {
 
     /** {@code MATOCL_CHUNKS_MATRIX}: a byte of progress flags, then tables. */
     public static final int CHUNKS_MATRIX_REPLY = 517;
+    /** {@code CLTOMA_MASS_RESOLVE_PATHS}: {@code inode:32}, repeated. */
+    public static final int RESOLVE_PATHS = 536;
 
     /** Returns a packet without a payload. */
     public static Packet empty(int type) {

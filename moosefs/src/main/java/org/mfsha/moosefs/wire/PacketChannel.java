@@ -6,6 +6,7 @@ import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
@@ -89,14 +90,18 @@ public final class PacketChannel implements AutoCloseable {
 
     /** Sends one packet. */
     public void send(Packet packet) throws IOException {
-        byte[] bytes = ByteBuffer.allocate(HEADER_BYTES + packet.payload().length)
-                .putInt(packet.type())
-                .putInt(packet.payload().length)
-                .put(packet.payload())
-                .array();
+        sendAll(List.of(packet));
+    }
+
+    /** Sends the packets with one write. */
+    void sendAll(List<Packet> packets) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate(packets.stream().mapToInt(packet -> HEADER_BYTES + packet.payload().length).sum());
+        for (Packet packet : packets) {
+            bytes.putInt(packet.type()).putInt(packet.payload().length).put(packet.payload());
+        }
         sendLock.lock();
         try {
-            connection.write(bytes);
+            connection.write(bytes.array());
         } finally {
             sendLock.unlock();
         }

@@ -13,7 +13,7 @@ final class TcpConnection implements PacketChannel.Connection {
     private final String peer;
     private final InputStream input;
 
-    private TcpConnection(Socket socket) throws IOException {
+    TcpConnection(Socket socket) throws IOException {
         this.socket = socket;
         this.peer = String.valueOf(socket.getRemoteSocketAddress());
         this.input = socket.getInputStream();

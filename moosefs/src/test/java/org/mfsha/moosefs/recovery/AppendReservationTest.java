@@ -18,6 +18,7 @@ import static org.mfsha.moosefs.recovery.Scenario.inherited;
 import static org.mfsha.moosefs.recovery.Scenario.openWrite;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -263,5 +264,53 @@ final class AppendReservationTest {
                 .containsExactly(
                         "session 1 to reconnect and resend its requests",
                         "one of sessions [1] to unlock chunk 70 of inode 5");
+    }
+
+    @Test
+    void waitsForAndReportsOnlySessionsWhoseReservationsWereNotCarriedOver() {
+        var scenario = new Scenario(Map.of(5L, Set.of(1L, 2L), 6L, Set.of(2L, 3L)), openWrite(CHUNK, FILE, false));
+        scenario.policy.reservationsCarriedOver(Set.of(1L, 2L));
+        Mount appender = scenario.reconnect(2);
+
+        appender.assertForwarded(reserve(1, 5));
+        appender.assertDelayed(reserve(2, 6));
+        assertThat(scenario.policy.appendRisks(scenario.now)).isEqualTo(AppendRisks.NONE);
+        scenario.advance(15_000);
+        appender.assertMasterReceived(reserve(2, 6));
+        appender.assertForwarded(reserve(3, 5));
+
+        assertThat(scenario.policy.appendRisks(scenario.now)).isEqualTo(new AppendRisks(List.of(6L), List.of(3L)));
+    }
+
+    @Test
+    void reportsAnAppendAfterTheTimeoutForTheOwnerOfAChunkLock() {
+        var inherited = Scenario.inherited(OPEN_IN_BOTH_SESSIONS, Map.of(), openWrite(CHUNK, FILE, false));
+        var scenario = new Scenario(inherited, false, Duration.ZERO);
+        scenario.reconnect(1);
+        scenario.reconnect(2).assertDelayed(reserve(1, FILE));
+
+        scenario.advance(21_000);
+
+        assertThat(scenario.policy.appendRisks(scenario.now).inodes()).containsExactly((long) FILE);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void reportsAnAppendOnlyIfAResentWriteDoesNotEnd(boolean ends) {
+        var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
+        Mount writer = scenario.reconnect(1);
+        Mount appender = scenario.reconnect(2);
+        appender.assertDelayed(reserve(1, FILE));
+        writer.assertForwarded(write(1, FILE));
+        writer.assertDelivered(chunkLocationReply(WRITE, 1, CHUNK, 2));
+        if (ends) {
+            writer.assertForwarded(writeEnd(1, FILE, CHUNK));
+            writer.assertDelivered(status(END, 1, 0));
+        }
+
+        scenario.advance(82_000);
+
+        appender.assertMasterReceived(reserve(1, FILE));
+        assertThat(scenario.policy.appendRisks(scenario.now).inodes()).hasSize(ends ? 0 : 1);
     }
 }

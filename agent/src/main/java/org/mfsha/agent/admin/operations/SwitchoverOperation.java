@@ -35,6 +35,7 @@ import org.mfsha.core.protocol.Event;
  */
 public final class SwitchoverOperation implements RoutedOperation<Api.Switchover, String> {
     private static final Logger LOG = System.getLogger(SwitchoverOperation.class.getName());
+    private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(3);
     private static final long SECOND_MILLIS = 1_000;
     /** The time from the start of a switchover until the new mfsmaster listens, plus a margin. */
     private static final long LEAD_TIME_MILLIS = 350;
@@ -111,9 +112,17 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
     /** Attempts a switchover before this agent exits. Returns whether another node has become the leader. */
     public boolean switchOverBeforeShutdown() {
         try {
-            return core.submit(new Event.SwitchoverRequested(Optional.empty())).accepted()
+            long epoch = core.view().leaderEpoch();
+            boolean elected = core.submit(new Event.SwitchoverRequested(Optional.empty())).accepted()
                     && core.await(
                             view -> view.leading().isEmpty() && view.leader().isPresent(), OUTCOME_TIMEOUT);
+            if (elected) { // The successor fetches the append reservations from this agent before it serves.
+                var _ = history.awaitServiceAfter(epoch, FETCH_TIMEOUT);
+            }
+            return elected;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
         } catch (OperationException e) {
             return false;
         }

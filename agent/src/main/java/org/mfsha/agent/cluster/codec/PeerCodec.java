@@ -21,6 +21,7 @@ import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.codec.PeerMessage.Heartbeat;
 import org.mfsha.agent.cluster.codec.PeerMessage.PauseUpdate;
 import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
+import org.mfsha.agent.cluster.status.AppendOutcome;
 import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
@@ -243,6 +244,37 @@ public final class PeerCodec {
         out.writeLong(status.delayedRequestsTotal());
         out.writeInt(status.resolvedCreates());
         out.writeUTF(truncate(status.proxyFailure().orElse("")));
+        out.writeBoolean(status.appends().isPresent());
+        if (status.appends().isPresent()) {
+            AppendOutcome appends = status.appends().get();
+            out.writeBoolean(appends.preserved());
+            out.writeInt(appends.fileCount());
+            out.writeByte(appends.files().size());
+            for (String file : appends.files()) {
+                out.writeUTF(truncate(file));
+            }
+            out.writeByte(appends.absentSessions().size());
+            for (long session : appends.absentSessions()) {
+                out.writeInt((int) session);
+            }
+        }
+    }
+
+    private static Optional<AppendOutcome> readAppends(DataInputStream in) throws IOException {
+        if (!in.readBoolean()) {
+            return Optional.empty();
+        }
+        boolean preserved = in.readBoolean();
+        int fileCount = in.readInt();
+        List<String> files = new ArrayList<>();
+        for (int remaining = in.readUnsignedByte(); remaining > 0; remaining--) {
+            files.add(in.readUTF());
+        }
+        List<Long> sessions = new ArrayList<>();
+        for (int remaining = in.readUnsignedByte(); remaining > 0; remaining--) {
+            sessions.add(Integer.toUnsignedLong(in.readInt()));
+        }
+        return Optional.of(new AppendOutcome(preserved, fileCount, files, sessions));
     }
 
     private static RecoveryStatus readRecovery(DataInputStream in) throws IOException {
@@ -261,7 +293,8 @@ public final class PeerCodec {
                 in.readInt(),
                 in.readLong(),
                 in.readInt(),
-                Optional.of(in.readUTF()).filter(reason -> !reason.isEmpty()));
+                Optional.of(in.readUTF()).filter(reason -> !reason.isEmpty()),
+                readAppends(in));
     }
 
     private static void writeNotice(DataOutputStream out, PauseNotice notice) throws IOException {

@@ -23,6 +23,7 @@ public enum ProblemId {
     VIRTUAL_IP_CONFLICT,
     FAILURE_DURING_PAUSE,
     CHANGES_LOST,
+    APPENDS_AT_RISK,
 
     // Standbys and replication
     NO_HOT_STANDBY,

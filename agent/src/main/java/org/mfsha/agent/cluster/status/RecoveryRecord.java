@@ -20,7 +20,8 @@ public record RecoveryRecord(
         Optional<Long> proxiedClientsTotal,
         long delayedRequestsTotal,
         int resolvedCreates,
-        Optional<String> proxyFailure) {
+        Optional<String> proxyFailure,
+        Optional<AppendOutcome> appends) {
     /** Creates the record from the last known status of a recovery. */
     public static RecoveryRecord of(RecoveryStatus last) {
         return new RecoveryRecord(
@@ -32,6 +33,7 @@ public record RecoveryRecord(
                 Optional.of(last.proxiedClientsTotal()),
                 last.delayedRequestsTotal(),
                 last.resolvedCreates(),
-                last.proxyFailure());
+                last.proxyFailure(),
+                last.appends());
     }
 }

@@ -18,6 +18,7 @@ import java.util.Optional;
  * @param delayedRequestsTotal the requests that the proxy has delayed or retried
  * @param resolvedCreates the resent create requests that the proxy answered with the result of their first execution
  * @param proxyFailure the reason why clients were not, or are no longer, proxied
+ * @param appends the effect on appends so far; empty if the leader does not report it
  */
 public record RecoveryStatus(
         boolean active,
@@ -34,7 +35,8 @@ public record RecoveryStatus(
         int delayedRequests,
         long delayedRequestsTotal,
         int resolvedCreates,
-        Optional<String> proxyFailure) {
+        Optional<String> proxyFailure,
+        Optional<AppendOutcome> appends) {
     /** The phases of a recovery, in order. */
     public enum Phase {
         /** Chunkservers are reconnecting and registering their chunks. */

@@ -47,6 +47,9 @@ public final class StatusText {
         status.lastTakeover().ifPresent(takeover -> {
             lines.add("");
             lines.add("Last takeover: " + summary(takeover));
+            takeover.appends()
+                    .or(() -> status.recovery().flatMap(RecoveryStatus::appends))
+                    .ifPresent(appends -> appends.warnings().forEach(line -> lines.add("  " + style.warning(line))));
         });
         if (!status.problems().isEmpty()) {
             lines.add("");
@@ -184,7 +187,8 @@ public final class StatusText {
         }
         long count = takeover.lostCount();
         if (takeover.hasAllAcked()) {
-            return "no acknowledged change was lost"
+            boolean appendsPreserved = takeover.appends().filter(AppendOutcome::preserved).isPresent();
+            return (appendsPreserved ? "no acknowledged change was lost" : "no acknowledged changelog entry was lost")
                     + (count == 0 ? "" : "; " + count + " unacknowledged changes were lost");
         }
         return count == 0 ? "no change is known to be lost" : count + " changes were LOST";
@@ -222,6 +226,7 @@ public final class StatusText {
                             .orElse("") + "delayed requests: " + recovery.delayedRequestsTotal()
                     + ", resolved creates: " + recovery.resolvedCreates());
             recovery.proxyFailure().ifPresent(reason -> lines.add("  proxy failed: " + reason));
+            recovery.appends().ifPresent(appends -> appends.warnings().forEach(line -> lines.add("  " + line)));
         });
         lines.add("  " + lossSummary(takeover) + (takeover.lost().isEmpty() ? "" : ":"));
         takeover.lost().forEach(change -> lines.add("    " + change));

@@ -51,6 +51,11 @@ public record TakeoverRecord(
      */
     public record Phase(String name, long micros) {}
 
+    /** Returns the effect on appends, which {@link #hasAllAcked} does not cover; empty until the recovery has ended. */
+    public Optional<AppendOutcome> appends() {
+        return recovery.flatMap(RecoveryRecord::appends);
+    }
+
     /** Returns a copy with the lost changes and their count replaced. */
     public TakeoverRecord withLost(List<String> descriptions, long count) {
         return new TakeoverRecord(

@@ -25,6 +25,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.recovery.AppendRisks;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.Registration;
 
@@ -85,6 +86,7 @@ final class ProxyLoop {
     private final Semaphore ticks = new Semaphore(0);
     private volatile Counters counters = Counters.NONE;
     private volatile boolean awaitsResends = true;
+    private volatile AppendRisks appendRisks = AppendRisks.NONE;
     private volatile boolean stopped;
     private volatile boolean suspended;
     private OptionalLong suspendedAt = OptionalLong.empty();
@@ -140,6 +142,10 @@ final class ProxyLoop {
     /** Stops the policy's timeouts while clients cannot reach the master, and restarts them afterwards. */
     void suspended(boolean isSuspended) {
         suspended = isSuspended;
+    }
+
+    AppendRisks appendRisks() {
+        return appendRisks;
     }
 
     Counters counters() {
@@ -379,6 +385,7 @@ final class ProxyLoop {
     }
 
     private void publish() {
+        appendRisks = policy.appendRisks(suspendedAt.orElseGet(BootClock::nanos));
         counters = new Counters(
                 handingOver,
                 (int) connections.stream()

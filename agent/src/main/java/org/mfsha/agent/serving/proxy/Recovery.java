@@ -9,12 +9,16 @@ import java.nio.channels.Selector;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.codec.ClientConnection;
+import org.mfsha.agent.cluster.status.AppendOutcome;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
@@ -26,6 +30,8 @@ import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.linux.net.TransparentProxy;
+import org.mfsha.moosefs.files.Printable;
+import org.mfsha.moosefs.recovery.AppendRisks;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.Registration;
 import org.mfsha.moosefs.takeover.InheritedState;
@@ -91,6 +97,9 @@ public final class Recovery implements AutoCloseable {
     private volatile Optional<Running> running = Optional.empty();
     private volatile Optional<String> proxyFailure = Optional.empty();
     private volatile Optional<Duration> duration = Optional.empty();
+    private volatile Set<Long> notCarriedOver = Set.of();
+    private volatile boolean appendsPreserved;
+    private volatile Map<Long, String> paths = Map.of();
 
     private Recovery(VirtualIp virtualIp, Predecessor predecessor, MasterConfig config) {
         this.master = virtualIp.clientEndpoint();
@@ -171,14 +180,19 @@ public final class Recovery implements AutoCloseable {
     /**
      * Starts the recovery threads. Must be called only once.
      *
+     * @param carriedOver the sessions whose append reservations have been restored
      * @param complete whether the changelog has every entry that the previous master acknowledged to clients
      */
-    public void start(InheritedState inherited, boolean complete, ReplicationSwitch replication) {
+    public void start(InheritedState inherited, Set<Long> carriedOver, boolean complete, ReplicationSwitch replication) {
         long now = BootClock.nanos();
+        notCarriedOver = inherited.sessions().stream().filter(session -> !carriedOver.contains(session)).collect(Collectors.toUnmodifiableSet());
+        appendsPreserved = complete && notCarriedOver.isEmpty();
+        var policy = new RecoveryPolicy(inherited, complete, outage, now);
+        policy.reservationsCarriedOver(carriedOver);
         var monitor = new RegistrationMonitor(master, expectation, replication, closed);
         Optional<ProxyLoop> loop = interceptor.map(sockets -> new ProxyLoop(
                 sockets,
-                new RecoveryPolicy(inherited, complete, outage, now),
+                policy,
                 monitor::progress,
                 formerClients.stream()
                         .map(former -> former.client().getAddress())
@@ -200,6 +214,7 @@ public final class Recovery implements AutoCloseable {
         } finally {
             removeRules();
         }
+        reportAppendRisks();
         try {
             while (closed.getCount() > 0 && !polling.join(Duration.ofMillis(100))) {
                 // Without the proxy, the recovery still lasts until registration has finished.
@@ -216,6 +231,47 @@ public final class Recovery implements AutoCloseable {
                     result.elapsedMillis(),
                     result.delayedRequestsTotal());
         }
+    }
+
+    private AppendRisks appendRisks() {
+        return running.flatMap(Running::loop).map(ProxyLoop::appendRisks).orElse(AppendRisks.NONE);
+    }
+
+    private AppendOutcome appendOutcome() {
+        AppendRisks risks = appendRisks();
+        List<String> files = risks.inodes().stream().map(this::describeFile).toList();
+        return new AppendOutcome(appendsPreserved, files.size(), files, risks.absentSessions());
+    }
+
+    private String describeFile(long inode) {
+        return "inode " + inode + (paths.containsKey(inode) ? " (" + paths.get(inode) + ")" : "");
+    }
+
+    private void reportAppendRisks() {
+        List<Long> inodes = appendRisks().inodes();
+        if (!inodes.isEmpty() && closed.getCount() > 0) {
+            try (MasterProbe probe = MasterProbe.connectLocally(master, STOP_TIMEOUT)) {
+                Map<Long, String> resolved = new HashMap<>();
+                for (long inode : inodes) {
+                    resolved.put(inode, Printable.of(probe.path(inode)));
+                }
+                paths = Map.copyOf(resolved);
+            } catch (IOException e) {
+                LOG.log(Level.WARNING, "could not request the paths of files from mfsmaster: {0}", e.getMessage());
+            }
+        }
+        for (long inode : inodes) {
+            LOG.log(Level.WARNING, "an append to {0} was released by a timeout and may have been overwritten", describeFile(inode));
+        }
+    }
+
+    /**
+     * Returns the sessions that may still hold append reservations which this mfsmaster does not know. A successor must
+     * wait for them even after a switchover.
+     */
+    public Set<Long> sessionsWithUnknownReservations() {
+        Phase phase = status().phase();
+        return phase == Phase.HANDOVER || phase == Phase.COMPLETE ? Set.of() : notCarriedOver;
     }
 
     private void proxyFailed(Exception e) {
@@ -261,7 +317,8 @@ public final class Recovery implements AutoCloseable {
                 counters.delayedRequests(),
                 counters.delayedTotal(),
                 counters.resolvedCreates(),
-                proxyFailure);
+                proxyFailure,
+                Optional.of(appendOutcome()));
     }
 
     /**

@@ -6,6 +6,8 @@ import java.lang.System.Logger.Level;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -82,6 +84,7 @@ final class HostVirtualIp implements VirtualIp {
                     "could not remove the recovery proxy rules left by an earlier agent: {0}",
                     e.getMessage());
         }
+        virtualIp.removeAgentRouting();
         return virtualIp;
     }
 
@@ -278,6 +281,31 @@ final class HostVirtualIp implements VirtualIp {
     @Override
     public TransparentProxy interceptClients() throws IOException {
         return TransparentProxy.open(clientEndpoint(), addresses);
+    }
+
+    @Override
+    public Socket connectAs(Inet4Address source, Duration timeout) throws IOException {
+        if (NetworkInterface.getByInetAddress(config.address()) == null) {
+            throw new IOException("the virtual IP has already been removed from this host");
+        }
+        return TransparentProxy.connectAsAgent(clientEndpoint(), source, timeout);
+    }
+
+    @Override
+    public void removeAgentRouting() {
+        try {
+            TransparentProxy.removeAgentRouting(clientEndpoint());
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not clean up after a connection to mfsmaster: {0}", e.getMessage());
+        }
+    }
+
+    @Override
+    public synchronized void muteClients() throws IOException {
+        firewall.mute(TcpConnections.established(addresses, Set.of(ports.clients())).stream()
+                .map(pair -> pair.remote())
+                .filter(peer -> !TransparentProxy.isUpstreamPort(peer.getPort()))
+                .collect(Collectors.toSet()));
     }
 
     @Override

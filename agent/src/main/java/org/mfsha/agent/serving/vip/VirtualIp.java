@@ -16,6 +16,7 @@ import org.mfsha.linux.net.Listeners;
 import org.mfsha.linux.net.ReplyQueue;
 import org.mfsha.linux.net.TransparentProxy;
 import org.mfsha.moosefs.config.MasterPorts;
+import org.mfsha.moosefs.wire.ReservationClient;
 
 /**
  * Announces the virtual IP after it has moved to this host, and manages the firewall rules for its traffic.
@@ -29,7 +30,7 @@ import org.mfsha.moosefs.config.MasterPorts;
  * <p>The next leader cannot reach clients in this host's {@link HostedNetworks}, so this node tickles them itself when
  * it releases the virtual IP, and its firewall resets them.
  */
-public interface VirtualIp extends AutoCloseable {
+public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
     /**
      * Creates an empty nftables table for the virtual IP and removes any proxy rules left by an earlier agent. No
      * traffic is blocked yet.
@@ -113,6 +114,9 @@ public interface VirtualIp extends AutoCloseable {
 
     /** Starts diverting new client connections to the recovery proxy. The caller must close the result. */
     TransparentProxy interceptClients() throws IOException;
+
+    /** Removes the routing rule that {@link #connectAs} has added. A failure is logged. */
+    void removeAgentRouting();
 
     /**
      * Opens a reply queue and directs mfsmaster's replies to it; see {@link ReplyQueue#open}. The caller must close it

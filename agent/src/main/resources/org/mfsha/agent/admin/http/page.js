@@ -456,7 +456,11 @@ function takeoverDetails(takeover, maxMicros) {
     element("dt", {}, phase.name.replaceAll("-", " ")), element("dd", {}, (phase.micros / 1000).toFixed(1) + " ms"))));
   const outcome = (...children) => [element("p", { className: "outcome" }, ...children)];
   const recovery = takeover.recovery ? outcome(recoveryOutcome(takeover.recovery)) : [];
-  const lost = takeover.hasAllAcked ? outcome("No acknowledged change was lost.")
+  const appends = takeover.recovery?.appends;
+  const atRisk = appends?.fileCount ? outcome("Appends to " + formatCount(appends.fileCount, "file", "files")
+    + " may have been overwritten: " + appends.files.join(", ")) : [];
+  const lost = takeover.hasAllAcked
+    ? outcome("No acknowledged " + (appends?.preserved ? "change" : "changelog entry") + " was lost.")
     : takeover.lostCount ? outcome(...withCommands(formatCount(takeover.lostCount, "change was", "changes were")
       + " lost. For details, run `mfsha history --lost " + takeover.epoch + "`."))
     : [];
@@ -466,7 +470,7 @@ function takeoverDetails(takeover, maxMicros) {
       element("span", {}, element("em", {}, takeover.leader), ": " + reason),
       bar,
       element("b", {}, formatDuration(totalMicros(takeover) / 1000))),
-    phases, ...recovery, ...lost);
+    phases, ...recovery, ...lost, ...atRisk);
 }
 
 // ---------------------------------------------------------------- Startup

@@ -12,9 +12,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.agent.cluster.status.AppendOutcome;
 import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.agent.cluster.transport.DatagramTransport;
 import org.mfsha.core.MemberSet;
@@ -53,7 +55,8 @@ final class PeerCodecTest {
 
     @Test
     void recoveryReportWithLongFailureMessageFitsInDatagram() {
-        var report = new PeerMessage.RecoveryReport(1, StatusExamples.recovered(Optional.of("x".repeat(70_000))));
+        var appends = new AppendOutcome(false, 99, Stream.generate(() -> "x".repeat(999)).limit(99).toList(), LongStream.range(0, 99).boxed().toList());
+        var report = new PeerMessage.RecoveryReport(1, StatusExamples.recovered(Optional.of("x".repeat(70_000)), Optional.of(appends)));
 
         assertThat(PeerCodec.encode(report)).hasSizeLessThanOrEqualTo(DatagramTransport.MAX_PAYLOAD_BYTES);
     }

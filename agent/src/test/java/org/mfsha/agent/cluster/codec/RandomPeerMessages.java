@@ -13,6 +13,7 @@ import java.util.Random;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.mfsha.agent.cluster.status.AppendOutcome;
 import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.StatusExamples;
@@ -65,7 +66,7 @@ final class RandomPeerMessages {
         all.add(connections());
         all.add(pauseUpdate());
         all.add(new PeerMessage.RecoveryReport(anyLong(), StatusExamples.registering(anyLong())));
-        all.add(new PeerMessage.RecoveryReport(anyLong(), StatusExamples.recovered(maybe(() -> "no nft_tproxy"))));
+        all.add(new PeerMessage.RecoveryReport(anyLong(), StatusExamples.recovered(maybe(() -> "no nft_tproxy"), maybe(() -> new AppendOutcome(false, 2, List.of("inode 5 (/log)"), List.of(7L))))));
         return all;
     }
 

@@ -83,11 +83,17 @@ public final class StatusExamples {
                 5,
                 130,
                 1,
+                Optional.empty(),
                 Optional.empty());
     }
 
     /** Returns a recovery that completed after 31 s. */
     public static RecoveryStatus recovered(Optional<String> proxyFailure) {
+        return recovered(proxyFailure, Optional.empty());
+    }
+
+    /** Returns a recovery that completed after 31 s, with its effect on appends. */
+    public static RecoveryStatus recovered(Optional<String> proxyFailure, Optional<AppendOutcome> appends) {
         return new RecoveryStatus(
                 false,
                 RecoveryStatus.Phase.COMPLETE,
@@ -103,6 +109,7 @@ public final class StatusExamples {
                 0,
                 250,
                 2,
-                proxyFailure);
+                proxyFailure,
+                appends);
     }
 }

@@ -159,7 +159,12 @@ final class StatusTest {
                 0,
                 true,
                 Optional.empty());
-        assertThat(StatusText.render(lossless)).contains("no acknowledged change was lost");
+        assertThat(StatusText.render(lossless)).contains("no acknowledged changelog entry was lost");
+        assertThat(renderWith(lossless, new AppendOutcome(true, 0, List.of(), List.of())))
+                .contains("no acknowledged change was lost");
+        assertThat(renderWith(lossless, new AppendOutcome(false, 2, List.of("inode 5 (/log)"), List.of(7L))))
+                .contains("overwritten: inode 5 (/log) and 1 more", "sessions [7] did not reconnect")
+                .doesNotContain("no acknowledged change was lost");
         assertThat(StatusText.render(lossless.withLost(List.of("CREATE /a/b"), 1)))
                 .contains("1 unacknowledged changes were lost:\n    CREATE /a/b");
     }
@@ -227,5 +232,10 @@ final class StatusTest {
 
     private static String history(RecoveryStatus last) {
         return StatusText.render(TAKEOVER.withRecovery(Optional.of(RecoveryRecord.of(last))));
+    }
+
+    private static String renderWith(TakeoverRecord takeover, AppendOutcome appends) {
+        RecoveryStatus recovery = StatusExamples.recovered(Optional.empty(), Optional.of(appends));
+        return StatusText.render(takeover.withRecovery(Optional.of(RecoveryRecord.of(recovery))));
     }
 }

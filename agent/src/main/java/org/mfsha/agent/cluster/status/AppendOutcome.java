@@ -1,0 +1,41 @@
+package org.mfsha.agent.cluster.status;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The effect of a takeover on {@code O_APPEND} writes, whose offsets are not in the changelog. Immutable.
+ *
+ * @param preserved whether the new master is known to have every append reservation of the previous one
+ * @param fileCount the number of files to which an append was admitted because a timeout expired, up to 1,000
+ * @param files the first of these files; the leader's log lists all
+ * @param absentSessions the first MooseFS sessions with unknown reservations that did not reconnect in time
+ */
+public record AppendOutcome(boolean preserved, int fileCount, List<String> files, List<Long> absentSessions) {
+    private static final int MAX_FILES = 3;
+    private static final int MAX_SESSIONS = 8;
+
+    /** Shortens the lists, so that they fit into a datagram. */
+    public AppendOutcome {
+        files = files.stream().limit(MAX_FILES).toList();
+        absentSessions = absentSessions.stream().limit(MAX_SESSIONS).toList();
+    }
+
+    /** Describes the files in which appends may have been overwritten; empty if none is known. */
+    public Optional<String> fileWarning() {
+        String more = fileCount > files.size() ? " and " + (fileCount - files.size()) + " more in the new leader's log" : "";
+        return fileCount == 0
+                ? Optional.empty()
+                : Optional.of("appends were released by a timeout and may have been overwritten: " + String.join(", ", files) + more);
+    }
+
+    /** Returns one line for each kind of risk. */
+    List<String> warnings() {
+        List<String> lines = new ArrayList<>(fileWarning().stream().toList());
+        if (!absentSessions.isEmpty()) {
+            lines.add("sessions " + absentSessions + " did not reconnect in time; if they return, they may overwrite appends to their open files");
+        }
+        return lines;
+    }
+}

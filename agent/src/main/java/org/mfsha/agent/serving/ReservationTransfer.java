@@ -1,0 +1,132 @@
+package org.mfsha.agent.serving;
+
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.mfsha.agent.cluster.Network;
+import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.workers.Workers;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.history.EpochRecord;
+import org.mfsha.moosefs.wire.AppendReservations;
+import org.mfsha.moosefs.wire.ReservationClient;
+
+/**
+ * Carries the append reservations over from an mfsmaster that stops on purpose to its successor. A failure never fails
+ * the takeover: the recovery proxy then delays the appends, as it does after a crash. Thread-safe.
+ */
+public final class ReservationTransfer {
+    /** The name of the request on the wire. Its body is the epoch whose reservations are requested. */
+    public static final String REQUEST = "reservations";
+
+    private static final Logger LOG = System.getLogger(ReservationTransfer.class.getName());
+
+    /** Limits each of reading, fetching and restoring, because all clients wait meanwhile. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(1);
+
+    private final VirtualIp virtualIp;
+    private final Network network;
+    private volatile Offer offer = new Offer(0, AppendReservations.UNKNOWN);
+
+    private record Offer(long epoch, AppendReservations reservations) {}
+
+    ReservationTransfer(VirtualIp virtualIp, Network network) {
+        this.virtualIp = virtualIp;
+        this.network = network;
+    }
+
+    /** Reads the reservations of the local mfsmaster, which must be drained and must not serve again. */
+    static AppendReservations read(VirtualIp virtualIp) {
+        try {
+            return new ReservationClient(virtualIp, TIMEOUT).read();
+        } finally {
+            virtualIp.removeAgentRouting();
+        }
+    }
+
+    /** Reads the reservations of the leader's mfsmaster after its final drain, and keeps them for the successor. */
+    void offer(ActiveMaster master) {
+        Set<Long> unsettled = master.sessionsWithUnknownReservations();
+        offer = new Offer(master.lineage().epoch(), read(virtualIp).incompleteFor(unsettled));
+    }
+
+    /** Replies to the successor's {@link #REQUEST}. */
+    public void handle(InputStream body, OutputStream response) throws IOException {
+        var out = new DataOutputStream(new BufferedOutputStream(response));
+        offered(new DataInputStream(body).readLong()).writeTo(out);
+        out.flush();
+    }
+
+    private AppendReservations offered(long epoch) {
+        Offer current = offer;
+        return current.epoch == epoch ? current.reservations : AppendReservations.UNKNOWN;
+    }
+
+    /** Starts to fetch the previous master's reservations, which only a switchover or an adoption provides. */
+    Future<AppendReservations> fetch(TakeoverRequest request, Optional<Adoption.Result> adoption) {
+        if (adoption.isPresent()) {
+            return CompletableFuture.completedFuture(adoption.get().reservations());
+        }
+        Optional<EpochRecord> previous = request.lineage().beforeLatestLog().last();
+        if (previous.isEmpty() || request.reason() != EpochRecord.Reason.SWITCHOVER) {
+            return CompletableFuture.completedFuture(AppendReservations.UNKNOWN);
+        }
+        long epoch = previous.get().epoch();
+        NodeId leader = previous.get().leader();
+        if (leader.equals(request.lineage().last().orElseThrow().leader())) {
+            return CompletableFuture.completedFuture(offered(epoch));
+        }
+        var task = new FutureTask<>(() -> {
+            byte[] body = ByteBuffer.allocate(Long.BYTES).putLong(epoch).array();
+            try (var in = new DataInputStream(new BufferedInputStream(network.request(leader, REQUEST, body)))) {
+                return AppendReservations.readFrom(in);
+            }
+        });
+        Workers.start("fetch-reservations", task);
+        return task;
+    }
+
+    /**
+     * Restores reservations in the local mfsmaster, while the recovery proxy still holds all clients.
+     *
+     * @return the sessions whose reservations are all in force again
+     */
+    Set<Long> restore(Future<AppendReservations> fetched) {
+        try {
+            AppendReservations reservations = fetched.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            if (!reservations.files().isEmpty()) {
+                try {
+                    new ReservationClient(virtualIp, TIMEOUT).restore(reservations);
+                } finally {
+                    virtualIp.removeAgentRouting();
+                }
+                LOG.log(Level.INFO, "restored the append reservations of {0} files", reservations.files().size());
+            }
+            return reservations.sessions();
+        } catch (IOException | ExecutionException | TimeoutException e) {
+            LOG.log(
+                    Level.WARNING,
+                    "could not carry the append reservations over, so appends wait for the mounts as after a crash: {0}",
+                    e.toString());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        return Set.of();
+    }
+}
