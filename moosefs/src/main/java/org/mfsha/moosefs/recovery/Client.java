@@ -76,6 +76,9 @@ public final class Client {
     /** Whether this connection continues a session of the previous master. */
     boolean resumed;
 
+    /** Whether the client has changed a file that another session has open. Such clients are handed over last. */
+    boolean writesSharedFile;
+
     private final long openedAt;
     private final Map<Integer, Request> requests = new HashMap<>();
     private final LinkedHashMap<Slot, Packet> notifications = new LinkedHashMap<>();
@@ -89,6 +92,7 @@ public final class Client {
     private Phase phase = Phase.PROXIED;
     private long phaseEndsAt;
     private long drainStartedAt;
+    private OptionalLong handoverDueAt = OptionalLong.empty();
 
     Client(Endpoint endpoint, long now) {
         this.endpoint = endpoint;
@@ -272,6 +276,10 @@ public final class Client {
             return now - openedAt >= (awaitsReply ? REPLY_TIMEOUT : TOOL_LIFETIME) && handOver();
         }
         if (phase == Phase.PROXIED) {
+            handoverDueAt = OptionalLong.of(handoverDueAt.orElse(now));
+            if (writesSharedFile && now - handoverDueAt.getAsLong() < RequestScheduler.RECONNECT_WINDOW) {
+                return false; // The proxy can delay this client's writes only until its own handover.
+            }
             if (now - phaseEndsAt < 0 && isLastDrainStillBlocked()) {
                 return false;
             }

@@ -113,7 +113,7 @@ final class Messages {
         if (request.type() != TRUNCATE || (u8(request, 8) & (TRUNCATE_UPDATE | TRUNCATE_RESERVE)) != 0) {
             return Optional.empty();
         }
-        long length = buffer(request).getLong(request.payload().length - 8);
+        long length = newLength(request);
         return Long.numberOfTrailingZeros(length) >= CHUNK_BITS
                 ? Optional.empty()
                 : Optional.of(new Slot(inode(request), length >>> CHUNK_BITS));
@@ -122,6 +122,10 @@ final class Messages {
     /** Returns whether a TRUNCATE request reserves the offset for an O_APPEND write (mfs_fuse.c, mfs_write). */
     static boolean reservesAppend(Packet truncate) {
         return (u8(truncate, 8) & TRUNCATE_RESERVE) != 0;
+    }
+
+    static long newLength(Packet truncate) {
+        return buffer(truncate).getLong(truncate.payload().length - 8);
     }
 
     static boolean hasWriteFlag(Packet write, int flag) {

@@ -36,6 +36,14 @@ final class MissedInvalidations {
         }
     }
 
+    /** Records the master's reply to a truncation. */
+    void truncated(Request request, Packet reply) {
+        if (Messages.status(reply) == Messages.OK) {
+            var end = InheritedState.RecentWrite.ofTruncation(Messages.inode(request.packet), Messages.newLength(request.packet));
+            written(request.session(), new Slot(end.inode(), end.index()), end.chunkId());
+        }
+    }
+
     /** Returns the invalidations for a session that has just reconnected. */
     List<Packet> of(long session) {
         return chunks.entrySet().stream()

@@ -314,7 +314,8 @@ public final class RecoveryPolicy {
 
     private void onReply(Request request, Packet reply, long now) {
         request.inFlight = false;
-        if (request.type == Messages.TRUNCATE && !Messages.reservesAppend(request.packet)) {
+        if (request.truncates()) {
+            missedInvalidations.truncated(request, reply);
             request.client.truncated(Messages.inode(request.packet));
         }
         if (request.verifiedInode.isPresent()) {
@@ -474,6 +475,7 @@ public final class RecoveryPolicy {
         if (client.advanceHandover(now)) {
             client.requests().forEach(request -> forget(request, now));
             locks.handedOver(client.session(), now);
+            scheduler.handedOver(client.session(), now);
         }
     }
 }

@@ -59,6 +59,14 @@ final class Request {
         return client.session();
     }
 
+    boolean truncates() {
+        return type == Messages.TRUNCATE && !Messages.reservesAppend(packet);
+    }
+
+    boolean changesData() {
+        return type == Messages.WRITE_CHUNK || truncates();
+    }
+
     boolean isBlockingLock() {
         return type != OPAQUE && Messages.isBlockingLock(packet);
     }

@@ -1,9 +1,11 @@
 package org.mfsha.moosefs.recovery;
 
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.mfsha.moosefs.recovery.Messages.Slot;
@@ -24,6 +26,9 @@ final class RequestScheduler {
     /** mfsmount has 250 write workers (writedata.c, MAX_WORKERS), some of which may be busy with granted writes. */
     private static final int MANY_WRITE_WORKERS = 150;
 
+    /** The time allowed for a client to reconnect after its handover, which takes two round trips. */
+    static final long RECONNECT_WINDOW = Duration.ofMillis(50).toNanos();
+
     static final long MIN_RETRY_INTERVAL = Duration.ofMillis(10).toNanos();
     static final long MAX_RETRY_INTERVAL = Duration.ofMillis(160).toNanos();
 
@@ -35,6 +40,7 @@ final class RequestScheduler {
     private final BufferedWrites bufferedWrites;
     private final Set<Request> delayed = new LinkedHashSet<>();
     private final Set<Slot> contended = new HashSet<>();
+    private final Map<Long, Long> reconnectingUntil = new HashMap<>();
     private final Set<Long> releasedByTimeout = new LinkedHashSet<>();
     private Registration.Progress registration = Registration.Progress.NONE;
     private long delayedTotal;
@@ -57,6 +63,10 @@ final class RequestScheduler {
 
     /** Forwards a new request, or delays it if it has to wait. */
     void submit(Request request, long now) {
+        if (request.changesData() && !request.client.writesSharedFile) {
+            request.client.writesSharedFile = inherited.openers(Messages.inode(request.packet)).stream()
+                    .anyMatch(opener -> opener != request.session());
+        }
         if (admits(request, now)) {
             forward(request, now);
         } else {
@@ -122,6 +132,9 @@ final class RequestScheduler {
         if (!request.client.isForwarding() || now - request.retryAt < 0) {
             return false;
         }
+        if (request.changesData() && hasReconnectingOpener(Messages.inode(request.packet), now)) {
+            return false;
+        }
         boolean ready = switch (request.type) {
             // Only the connected chunkservers get a new chunk or a new version, and the reply is a success.
             case Messages.WRITE_CHUNK -> registration.writable();
@@ -140,6 +153,16 @@ final class RequestScheduler {
                 && request.slot
                         .map(slot -> locks.admits(request, slot) && inheritedLocks.admits(request, slot, now))
                         .orElse(true);
+    }
+
+    /** Records that the session is reconnecting, and receives no cache invalidations meanwhile. */
+    void handedOver(long session, long now) {
+        reconnectingUntil.put(session, now + RECONNECT_WINDOW);
+    }
+
+    private boolean hasReconnectingOpener(long inode, long now) {
+        reconnectingUntil.values().removeIf(until -> now - until >= 0);
+        return reconnectingUntil.keySet().stream().anyMatch(session -> inherited.isOpen(session, inode));
     }
 
     private boolean reachesAllCaches(Request request, long now) {

@@ -223,4 +223,43 @@ final class HandoverTest {
         assertThat(unknown.handedOver).isTrue();
         assertThat(reader.handedOver).isFalse();
     }
+
+    @Test
+    void holdsTheWriterOfASharedFileWhileItsReaderReconnects() {
+        var shared = new Scenario(RecoveryFixtures.OPEN_IN_BOTH_SESSIONS);
+        Mount writer = shared.reconnect(1);
+        Mount reader = shared.reconnect(2);
+        writer.assertForwarded(truncate(1, FILE, 0, 0));
+        writer.assertDelivered(status(464, 1, 0));
+
+        shared.policy.startHandover();
+        shared.registration(FINISHED);
+
+        assertThat(reader.handedOver).isTrue();
+        assertThat(writer.handedOver).isFalse();
+        writer.assertDelayed(write(1, FILE));
+        writer.assertDelayed(truncate(2, FILE, 0, 0));
+        writer.assertForwarded(write(3, FILE + 1));
+        writer.assertDelivered(chunkLocationReply(WRITE, 3, 71, 2));
+        shared.advance(50);
+        writer.assertMasterReceived(write(1, FILE), truncate(2, FILE, 0, 0));
+        writer.assertDelivered(chunkLocationReply(WRITE, 1, 70, 2));
+        writer.assertDelivered(status(464, 2, 0));
+        assertThat(writer.handedOver).isTrue();
+    }
+
+    @Test
+    void invalidatesTheEndOfAFileThatWasTruncatedBeforeItsReaderReconnected() {
+        var shared = new Scenario(RecoveryFixtures.OPEN_IN_BOTH_SESSIONS);
+        Mount writer = shared.reconnect(1);
+        shared.advance(2_500);
+        writer.assertForwarded(truncate(1, FILE, 0, 1L << 26));
+        writer.assertDelivered(status(464, 1, 0));
+
+        Mount reader = shared.new Mount();
+        reader.assertForwarded(ClientPackets.reconnect(2, ClientPackets.VERSION_4_59_2));
+        reader.masterSends(ClientPackets.reconnectReply(0));
+
+        reader.assertClientReceived(ClientPackets.reconnectReply(0), Messages.invalidation(new Messages.Slot(FILE, 1), 0));
+    }
 }
