@@ -1,8 +1,7 @@
 package org.mfsha.moosefs.recovery;
 
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.LinkedHashMap;
 
 /**
  * Tracks which sessions of the previous master have reconnected and resent their unanswered requests.
@@ -27,6 +26,9 @@ final class Sessions {
     private static final long STRAGGLER_TIMEOUT =
             RECONNECT_INTERVAL + Duration.ofSeconds(1).toNanos();
 
+    /** Bounds memory use while a client keeps creating sessions. A session that is dropped counts as not seen yet. */
+    static final int MAX_SESSIONS = 32_768;
+
     private static final long MAX_SLEEP = Duration.ofSeconds(10).toNanos();
     private static final double NANOS_PER_SECOND = 1e9;
 
@@ -40,7 +42,8 @@ final class Sessions {
         long stalledUntil;
     }
 
-    private final Map<Long, Session> sessions = new HashMap<>();
+    /** The least recently used session comes first. */
+    private final LinkedHashMap<Long, Session> sessions = new LinkedHashMap<>(16, 0.75f, true);
 
     /** The state of every session that has not been seen yet. */
     private final Session absent = new Session();
@@ -78,7 +81,7 @@ final class Sessions {
         session.connected = true;
         session.resendsUntil = now + (disconnected < RECONNECT_INTERVAL ? RESEND_WINDOW : sleep + RESEND_WINDOW / 2);
         session.stalledUntil = now;
-        sessions.put(id, session);
+        put(id, session);
     }
 
     /** Records that the session has lost its connection while it may still have had data from before the takeover. */
@@ -86,7 +89,7 @@ final class Sessions {
         var session = new Session();
         session.disconnectedAt = now;
         session.goneAt = now + RECONNECT_TIMEOUT;
-        sessions.put(id, session);
+        put(id, session);
     }
 
     /**
@@ -157,6 +160,13 @@ final class Sessions {
      */
     boolean isPending(long id, long now) {
         return isConnected(id) ? isCatchingUp(id, now) : !isGone(id, now);
+    }
+
+    private void put(long id, Session session) {
+        sessions.put(id, session);
+        if (sessions.size() > MAX_SESSIONS) {
+            sessions.pollFirstEntry();
+        }
     }
 
     private Session get(long id) {

@@ -32,6 +32,19 @@ class ProxyMemoryTest {
     }
 
     @Test
+    void forgetsUnusedSessionBeyondLimitAndWaitsForItAgain() {
+        var sessions = new Sessions(Duration.ZERO, 0);
+        sessions.reconnected(1, 0);
+        for (long id = 2; id <= Sessions.MAX_SESSIONS + 1; id++) {
+            sessions.closed(id, 0);
+            assertThat(sessions.isConnected(1)).isTrue();
+        }
+
+        assertThat(sessions.isPending(2, 0)).isTrue();
+        assertThat(sessions.isPending(3, 0)).isFalse();
+    }
+
+    @Test
     void possibleOwnerOfInheritedLockNeedsLessThanOneByte() {
         int count = 2_000;
         Duration timeout = Duration.ofMinutes(1);

@@ -25,7 +25,7 @@ class HeapBudgetTest {
     private static final int MOUNTS = 1_000;
     private static final long NOW = 1_000;
 
-    /** The other rows of the budget: free inode numbers, the recovery or the background tasks, and the idle agent. */
+    /** The other rows of the budget: append reservations, the recovery or the background tasks, and the idle agent. */
     private static final int RESERVED_MIB = 64 + 72 + 8;
 
     @Test
@@ -66,10 +66,13 @@ class HeapBudgetTest {
             Replica current = filled(checkpoint);
             Replica renewed = filled(checkpoint);
 
-            assertThat(current.inherited().sessions()).hasSize(SessionTracker.MAX_SESSIONS);
-            assertThat(current.inherited().isOpen(1, OPEN_FILES)).isTrue();
-            Reference.reachabilityFence(renewed);
-            Reference.reachabilityFence(reserved);
+            try {
+                assertThat(current.inherited().sessions()).hasSize(SessionTracker.MAX_SESSIONS);
+                assertThat(current.inherited().isOpen(1, OPEN_FILES)).isTrue();
+            } finally {
+                Reference.reachabilityFence(renewed);
+                Reference.reachabilityFence(reserved);
+            }
         }
 
         private static Replica filled(MetadataFile checkpoint) throws IOException {

@@ -322,6 +322,7 @@ final class ProxyLoop {
     private void countReconnection(ProxyConnection connection) {
         OptionalLong session = connection.resumedSession();
         if (session.isPresent()
+                && awaitedClients.contains(connection.clientAddress()) // Bounds the number of recorded sessions.
                 && resumedSessions.add(session.getAsLong())
                 && awaitedClients.remove(connection.clientAddress())
                 && awaitedClients.isEmpty()) {
