@@ -52,7 +52,8 @@ public final class TakeoverMarker {
         return files.checkpoint().version() <= firstVersion
                 && files.changelogs().size() == 1
                 && (marker.equals(identity)
-                        || marker.equals(identity + Files.size(files.changelogs().getFirst())));
+                        || marker.equals(
+                                identity + Files.size(files.changelogs().getFirst())));
     }
 
     private static String identity(Path replicaDir, long epoch) throws IOException {

@@ -97,8 +97,10 @@ class SecurityLabTest extends SharedClusterTests {
         for (String host : List.of(leader, standby)) {
             for (String address : List.of(cluster.lab().host(leader).address(), Cluster.VIRTUAL_IP)) {
                 for (String user : List.of("root", "mfs", "65534")) {
-                    String connect = "timeout 5 setpriv --reuid $0 bash -c \"</dev/tcp/$1/9419 && echo connected\" 2>&1; true";
-                    assertThat(cluster.on(host, "sh", "-c", connect, user, address).output())
+                    String connect =
+                            "timeout 5 setpriv --reuid $0 bash -c \"</dev/tcp/$1/9419 && echo connected\" 2>&1; true";
+                    assertThat(cluster.on(host, "sh", "-c", connect, user, address)
+                                    .output())
                             .as("%s on %s to %s", user, host, address)
                             .contains(user.equals("65534") ? "refused" : "connected");
                 }

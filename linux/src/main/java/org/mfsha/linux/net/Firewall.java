@@ -313,7 +313,8 @@ public final class Firewall implements AutoCloseable {
     }
 
     private String tableScript(Set<Rule> rules) {
-        StringBuilder text = new StringBuilder("""
+        StringBuilder text =
+                new StringBuilder("""
                 add table %1$s
                 add set %1$s connected { type ipv4_addr . inet_service; size 65535; }
                 add set %1$s blocked { type inet_service; flags timeout; }

@@ -71,7 +71,8 @@ final class RecordDifferences {
         BitSet selected = new BitSet();
         long bytes = 0;
         for (int bucket = differing.nextSetBit(0); bucket >= 0; bucket = differing.nextSetBit(bucket + 1)) {
-            long more = leader.digest().estimatedBytes(bucket) + rebuilt.digest().estimatedBytes(bucket);
+            long more =
+                    leader.digest().estimatedBytes(bucket) + rebuilt.digest().estimatedBytes(bucket);
             if (!selected.isEmpty() && bytes + more > MAX_BUFFERED_BYTES) {
                 break;
             }

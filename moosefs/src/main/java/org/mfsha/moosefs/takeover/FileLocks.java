@@ -58,8 +58,8 @@ final class FileLocks {
     /** More flocks than this on one file are kept in a sorted set, which shrinks again, unlike a hash set. */
     private static final int FEW_FLOCKS = 16;
 
-    private static final Comparator<Lock> BY_OWNER =
-            Comparator.comparing(Lock::owner, Comparator.comparingLong(Owner::session).thenComparingLong(Owner::id));
+    private static final Comparator<Lock> BY_OWNER = Comparator.comparing(
+            Lock::owner, Comparator.comparingLong(Owner::session).thenComparingLong(Owner::id));
 
     private final Kind kind;
     private final Map<Long, Collection<Lock>> replayed = new HashMap<>();

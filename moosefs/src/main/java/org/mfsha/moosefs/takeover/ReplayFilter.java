@@ -124,10 +124,13 @@ public final class ReplayFilter {
                     return acceptEndOfSession(ParsedEntry.parse(line));
                 }
                 case "SESADD", "SESCHANGED", "SESCONNECTED" -> sessions.accept(ParsedEntry.parse(line));
-                case "CHUNKADD" -> chunks.onAdded(line.version(), ParsedEntry.parse(line).number(0));
-                case "NEXTCHUNKID" -> chunks.onSkipped(line.version(), ParsedEntry.parse(line).number(0));
+                case "CHUNKADD" ->
+                    chunks.onAdded(line.version(), ParsedEntry.parse(line).number(0));
+                case "NEXTCHUNKID" ->
+                    chunks.onSkipped(line.version(), ParsedEntry.parse(line).number(0));
                 case "UNLOCK" -> {
-                    return chunks.isEmpty() || !chunks.isAbsent(ParsedEntry.parse(line).number(0));
+                    return chunks.isEmpty()
+                            || !chunks.isAbsent(ParsedEntry.parse(line).number(0));
                 }
                 case "SESSION" -> {
                     // Only skips a session id.

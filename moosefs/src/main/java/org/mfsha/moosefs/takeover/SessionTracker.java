@@ -41,9 +41,7 @@ final class SessionTracker implements Tracker {
     static SessionTracker from(MetadataFile checkpoint, TolerantReader reader) throws IOException {
         SessionTracker tracker = new SessionTracker();
         if (!reader.read(
-                checkpoint,
-                "SESS",
-                record -> tracker.put(record.value("session"), record.value("root inode")))) {
+                checkpoint, "SESS", record -> tracker.put(record.value("session"), record.value("root inode")))) {
             tracker.sessions.clear();
             tracker.complete = false;
         }

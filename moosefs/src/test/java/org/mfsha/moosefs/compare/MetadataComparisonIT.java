@@ -68,7 +68,8 @@ class MetadataComparisonIT {
         ByteBuffer free = ByteBuffer.allocate(4 + count * 8).putInt(count);
         IntStream.range(0, count).forEach(time -> free.putInt(7).putInt(time));
         MetadataFile leader = file("one-key", Map.of("FREE 1.0", free.array()));
-        MetadataFile changed = file("one-time", Map.of("FREE 1.0", free.putInt(8, count).array()));
+        MetadataFile changed =
+                file("one-time", Map.of("FREE 1.0", free.putInt(8, count).array()));
 
         assertThat(MetadataComparison.of(leader, changed).divergences())
                 .singleElement()

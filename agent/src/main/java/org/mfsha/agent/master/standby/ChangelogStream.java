@@ -35,6 +35,7 @@ public final class ChangelogStream implements AutoCloseable {
     private static final long RECONNECT_MILLIS = 50;
     /** Bounds memory use. Writing a batch of this size costs little more than writing a few entries. */
     private static final int MAX_BATCH_ENTRIES = 1_000;
+
     private static final int MAX_BATCH_CHARS = 256 * 1024;
 
     /** The minimum interval between progress notifications while entries keep arriving. */
