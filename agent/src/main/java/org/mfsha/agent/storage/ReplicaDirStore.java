@@ -123,10 +123,15 @@ public final class ReplicaDirStore {
     public Optional<Path> newestReplicaDir() throws IOException {
         try (Stream<Path> replicaDirs = Files.list(root.resolve("replicas"))) {
             return replicaDirs
-                    .filter(replicaDir -> Files.exists(replicaDir.resolve(LINEAGE)))
+                    .filter(ReplicaDirStore::isComplete)
                     .max(Comparator.comparingLong(this::epochOf)
                             .thenComparing(path -> path.getFileName().toString()));
         }
+    }
+
+    /** Returns whether the build of a replica has finished. Until then, it contains only copies of other files. */
+    public static boolean isComplete(Path replicaDir) {
+        return Files.exists(replicaDir.resolve(LINEAGE));
     }
 
     private long epochOf(Path replicaDir) {

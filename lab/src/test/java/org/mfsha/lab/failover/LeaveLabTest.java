@@ -26,6 +26,7 @@ class LeaveLabTest extends SharedClusterTests {
         assertThat(leave(leader, "--master")).contains("stop the agent");
         Files.writeString(cluster.lab().mount("client1").resolve("last"), "content");
         cluster.stopAgent(leader);
+        Files.createDirectory(host.var("mfsha/replicas/000099")); // an interrupted build
         assertThat(cluster.on(leader, "nft", "list", "tables").output()).contains("mfsha");
         cluster.awaitProblem(standby, "maintenance mode", "mfsha leave");
 

@@ -45,6 +45,7 @@ public record Catalogue(Path root, List<Segment> segments, List<Branch> branches
         Archive.list(archive.root()).stream()
                 .filter(directory -> directory.getFileName().toString().matches(RETIRED_REPLICA_NAME))
                 .forEach(replicaDirs::add);
+        replicaDirs.removeIf(replicaDir -> !ReplicaDirStore.isComplete(replicaDir));
         for (Path replicaDir : replicaDirs) {
             try {
                 long end = QuarantineMarker.read(replicaDir)
