@@ -30,8 +30,8 @@ final class DataLossOptions {
         }
         Console console = Optional.ofNullable(System.console())
                 .filter(Console::isTerminal)
-                .orElseThrow(() ->
-                        cancelled(command, "there is no terminal to ask for confirmation; use --yes to confirm"));
+                .orElseThrow(
+                        () -> cancelled(command, "there is no terminal to ask for confirmation; use --yes to confirm"));
         String typed = console.readLine("Type %s to confirm: ", node);
         if (typed == null || !typed.strip().equals(node)) {
             throw cancelled(command, "the input was not the node's name");

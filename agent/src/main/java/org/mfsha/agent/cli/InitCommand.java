@@ -104,10 +104,12 @@ final class InitCommand implements Callable<Integer> {
     private void permitImport(Config config, PrintWriter out) throws IOException, CommandException {
         Optional<String> warning = MetadataImport.warning(config);
         if (warning.isPresent()) {
-            DataLossOptions.confirm(spec, yes, warning.get(), config.cluster().self().name());
+            DataLossOptions.confirm(
+                    spec, yes, warning.get(), config.cluster().self().name());
         }
         MetadataImport.force(config);
-        out.println("The agent on this host will import the metadata in " + config.master().dataPath() + " once.");
+        out.println("The agent on this host will import the metadata in "
+                + config.master().dataPath() + " once.");
         out.flush();
     }
 

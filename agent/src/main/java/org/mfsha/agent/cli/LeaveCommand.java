@@ -41,7 +41,8 @@ final class LeaveCommand implements Callable<Integer> {
 
     @Option(
             names = "--force",
-            description = "with --master: do not check that this host has the newest metadata, and do not keep the other nodes from taking over; stop all agents first")
+            description =
+                    "with --master: do not check that this host has the newest metadata, and do not keep the other nodes from taking over; stop all agents first")
     private boolean force;
 
     @Option(
@@ -117,18 +118,21 @@ final class LeaveCommand implements Callable<Integer> {
                         + (metadata.isPresent() ? metadata.get() : "the metadata at position " + leave.position())
                         + (force
                                 ? ".\nNewer changes on other nodes will be LOST. If there are any, unmount all clients first,"
- + " or they can overwrite other files. Do not start the other agents again."
+                                        + " or they can overwrite other files. Do not start the other agents again."
                                 : ".\nThe other candidates will be put into maintenance mode, so that they cannot take over."));
         if (status.isPresent()) {
             preventTakeovers(status.get());
-            leave.recordLastLeader(status().filter(LeaveCommand::isLeader).orElseThrow(LeaveCommand::notLeader).epoch());
+            leave.recordLastLeader(status().filter(LeaveCommand::isLeader)
+                    .orElseThrow(LeaveCommand::notLeader)
+                    .epoch());
         }
         leave.commit(Optional.of(export));
     }
 
     private void preventTakeovers(Status status) throws CommandException, IOException {
         List<NodeStatus> others = status.nodes().stream()
-                .filter(node -> node.kind().equals(NodeKind.CANDIDATE.label()) && !node.name().equals(status.node()))
+                .filter(node -> node.kind().equals(NodeKind.CANDIDATE.label())
+                        && !node.name().equals(status.node()))
                 .toList();
         for (NodeStatus node : others) {
             if (!node.reachable()) {
@@ -138,7 +142,8 @@ final class LeaveCommand implements Callable<Integer> {
         }
         for (NodeStatus node : others) {
             String reason = "mfsha leave: do NOT end this while a plain mfsmaster serves";
-            agent.request(Api.MAINTENANCE, new Api.SetMaintenance(node.name(), true, CurrentUser.name(), reason), TIMEOUT);
+            agent.request(
+                    Api.MAINTENANCE, new Api.SetMaintenance(node.name(), true, CurrentUser.name(), reason), TIMEOUT);
         }
     }
 

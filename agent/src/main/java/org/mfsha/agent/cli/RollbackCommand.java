@@ -71,7 +71,8 @@ final class RollbackCommand implements Callable<Integer> {
                         + "File contents that were overwritten or purged from the trash since then are not restored.\n"
                         + (preview.mounts().isEmpty()
                                 ? "No mount is connected."
-                                : "Unmount the file system on these hosts first: " + String.join(", ", preview.mounts())),
+                                : "Unmount the file system on these hosts first: "
+                                        + String.join(", ", preview.mounts())),
                 preview.node());
         return request;
     }

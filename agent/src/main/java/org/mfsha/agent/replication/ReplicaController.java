@@ -155,7 +155,8 @@ public final class ReplicaController
                 .get()
                 .leader()
                 .filter(_ -> cluster.peers().leaderPosition().isPresent())
-                .orElseThrow(() -> new IOException("no leader is serving, so this node's replica may be the only copy"));
+                .orElseThrow(
+                        () -> new IOException("no leader is serving, so this node's replica may be the only copy"));
         Standby standby = shared.state
                 .ifHot()
                 .orElseThrow(() -> new IOException("the replica is already being rebuilt: " + notReadyReason()));
@@ -399,7 +400,9 @@ public final class ReplicaController
 
     /** Returns whether {@link #handle} handles requests with this name. */
     public boolean canHandle(String request) {
-        return request.equals(LogFetchHandler.REQUEST) || request.equals(AckSubscription.REQUEST) || request.equals(ReservationTransfer.REQUEST);
+        return request.equals(LogFetchHandler.REQUEST)
+                || request.equals(AckSubscription.REQUEST)
+                || request.equals(ReservationTransfer.REQUEST);
     }
 
     /** Handles another agent's request for changelog entries, acknowledgements or append reservations. */

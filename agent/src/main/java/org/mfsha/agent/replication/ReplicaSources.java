@@ -80,7 +80,8 @@ final class ReplicaSources {
             throws IOException, InterruptedException {
         // The checkpoint of a cancelled rollback is beyond the end of the history, although it has no entries.
         boolean hasLostEntries = lost.isPresent()
-                && (reportLostChanges(data, lost.get()) || data.nextVersion() > lost.get().fromVersion());
+                && (reportLostChanges(data, lost.get())
+                        || data.nextVersion() > lost.get().fromVersion());
         return builder.fromLocal(
                 data, hasLostEntries ? OptionalLong.of(lost.get().fromVersion()) : OptionalLong.empty());
     }

@@ -75,8 +75,7 @@ final class RoleChange implements LocalReplica {
                 : Optional.empty();
         standbyController.replicator().stop();
         return new Detached(
-                standby.orElseThrow(() -> new IOException("this node no longer has a hot standby")),
-                adoption);
+                standby.orElseThrow(() -> new IOException("this node no longer has a hot standby")), adoption);
     }
 
     /**
@@ -85,7 +84,8 @@ final class RoleChange implements LocalReplica {
      * @throws IOException if the adoption fails or is no longer approved; the unmanaged mfsmaster keeps serving if it
      *     is still alive
      */
-    private Adoption.Result adopt(MasterProcess unmanaged, Standby standby, TakeoverRequest request, LongSupplier leaseUntilNanos)
+    private Adoption.Result adopt(
+            MasterProcess unmanaged, Standby standby, TakeoverRequest request, LongSupplier leaseUntilNanos)
             throws IOException, InterruptedException {
         try {
             ReplicationSession session =
@@ -135,7 +135,8 @@ final class RoleChange implements LocalReplica {
     public void onStoppedServing(ActiveMaster activeMaster, String reason) {
         DiskData data = DiskData.of(activeMaster);
         shared.state = new ReplicaState.OnDisk(data);
-        shared.notReadyReason = shared.rollback.isPresent() ? "rolling the metadata back" : "stopped serving: " + reason;
+        shared.notReadyReason =
+                shared.rollback.isPresent() ? "rolling the metadata back" : "stopped serving: " + reason;
         shared.rollback.ifPresent(pending -> pending.stopped().complete(data));
     }
 

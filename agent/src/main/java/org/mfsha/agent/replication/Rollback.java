@@ -191,7 +191,8 @@ public final class Rollback {
             if (timeline.branch().metadataId() != master.metadataId()) {
                 throw new IOException("the newest files in the archive belong to another file system");
             }
-            return new Restorer(config.masterFiles(), line -> LOG.log(Level.INFO, "rollback: {0}", line), new Progress())
+            return new Restorer(
+                            config.masterFiles(), line -> LOG.log(Level.INFO, "rollback: {0}", line), new Progress())
                     .skipping(Set.copyOf(request.skipped()))
                     .restoreInDataPath(timeline, _ -> request.version(), work);
         } catch (IOException e) {

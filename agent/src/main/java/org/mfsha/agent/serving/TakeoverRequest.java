@@ -60,7 +60,8 @@ public record TakeoverRequest(
         }
         Lineage before = lineage.beforeLatestLog();
         if (reason() == EpochRecord.Reason.FORCED
-                || reported.filter(position -> position.epoch() > before.epoch()).isPresent()) {
+                || reported.filter(position -> position.epoch() > before.epoch())
+                        .isPresent()) {
             return LostTail.UNBOUNDED;
         }
         if (previousLeader().equals(lineage.last().map(epoch -> epoch.leader().name()))) {
@@ -73,7 +74,8 @@ public record TakeoverRequest(
         long missing = Math.max(0, reported.get().version() - end);
         boolean mayLackReservation = missing > 0
                 && before.latestLogStart()
-                        .filter(start -> !start.reason().isLossless() && end - start.firstVersion() < TakeoverEntries.INODE_RESERVATION_ENTRIES)
+                        .filter(start -> !start.reason().isLossless()
+                                && end - start.firstVersion() < TakeoverEntries.INODE_RESERVATION_ENTRIES)
                         .isPresent();
         return mayLackReservation ? LostTail.UNBOUNDED : LostTail.of(missing, reportAge.plus(REPORT_DELAY));
     }
@@ -134,14 +136,17 @@ public record TakeoverRequest(
                 epoch(),
                 lineage.last().orElseThrow().leader().name(),
                 previousLeader(),
-                adoption.isPresent() ? ADOPTION : isRollback(lineage) ? TakeoverRecord.ROLLBACK : RecordJson.label(reason()),
+                adoption.isPresent()
+                        ? ADOPTION
+                        : isRollback(lineage) ? TakeoverRecord.ROLLBACK : RecordJson.label(reason()),
                 Instant.ofEpochMilli(startedAtMillis),
                 Optional.of(listeningAt),
                 phases.phases(),
                 List.of(),
                 0,
                 // A first start cannot know whether the metadata that it found is the latest.
-                adoption.map(Adoption.Result::drained).orElse(hasAllAcked && reason() != EpochRecord.Reason.FIRST_START),
+                adoption.map(Adoption.Result::drained)
+                        .orElse(hasAllAcked && reason() != EpochRecord.Reason.FIRST_START),
                 Optional.empty());
     }
 }

@@ -31,8 +31,7 @@ public record ExistingMetadataCheck(
         boolean supportsSaveRequest,
         Instant now)
         implements Check {
-    static ExistingMetadataCheck of(MasterConfig master, boolean permitted, boolean masterRunning)
-            throws IOException {
+    static ExistingMetadataCheck of(MasterConfig master, boolean permitted, boolean masterRunning) throws IOException {
         return new ExistingMetadataCheck(
                 master.dataPath(),
                 permitted,

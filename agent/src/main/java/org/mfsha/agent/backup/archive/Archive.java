@@ -216,14 +216,14 @@ public record Archive(Path root, CompressionThrottle throttle) {
     /** Runs an action unless a reader holds the lock, so that no file is deleted while a restore needs it. */
     public void runIfNoReaders(ExclusiveAction action) throws IOException {
         synchronized (Archive.class) {
- try (FileChannel channel = lockFile()) {
-            if (channel.tryLock() != null) {
-                action.run();
+            try (FileChannel channel = lockFile()) {
+                if (channel.tryLock() != null) {
+                    action.run();
+                }
+            } catch (OverlappingFileLockException _) {
+                // A reader in this process holds the lock.
             }
-        } catch (OverlappingFileLockException _) {
-            // A reader in this process holds the lock.
         }
- }
     }
 
     private FileChannel lockFile() throws IOException {

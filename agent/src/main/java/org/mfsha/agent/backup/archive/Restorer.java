@@ -190,7 +190,8 @@ public final class Restorer {
                 .filter(segment -> segment.metadataId() == timeline.branch().metadataId())
                 .sorted(Comparator.comparingLong(Segment::epoch).thenComparingLong(Segment::first))
                 .toList();
-        Segment newest = segments.stream().filter(Segment::isCheckpoint).toList().getLast();
+        Segment newest =
+                segments.stream().filter(Segment::isCheckpoint).toList().getLast();
         try (OutputStream out = append(temporary)) {
             newest.copy(out);
         }

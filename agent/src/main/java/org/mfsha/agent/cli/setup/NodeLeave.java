@@ -96,8 +96,11 @@ public final class NodeLeave {
     public boolean isLastLeader() throws IOException {
         Optional<List<String>> recorded = DurableFile.read(data.resolve("last-leader"));
         return recorded.isPresent()
-                && recorded.get().equals(List.of(Long.toString(
-                        new VoterStateFile(data.resolve("voter-state")).load().accepted().epoch())));
+                && recorded.get()
+                        .equals(List.of(Long.toString(new VoterStateFile(data.resolve("voter-state"))
+                                .load()
+                                .accepted()
+                                .epoch())));
     }
 
     /** Returns the log position of the newest metadata on this node, as {@code epoch:version}. */
@@ -135,7 +138,10 @@ public final class NodeLeave {
             if (config.cluster().self().kind().hasReplica()) {
                 cleanUpCandidate(export);
             }
-            Files.move(file, Path.of(file + (export.isPresent() ? LEAVING_AS_MASTER : LEAVING)), StandardCopyOption.ATOMIC_MOVE);
+            Files.move(
+                    file,
+                    Path.of(file + (export.isPresent() ? LEAVING_AS_MASTER : LEAVING)),
+                    StandardCopyOption.ATOMIC_MOVE);
             DurableFile.fsyncParent(file);
         }
     }
@@ -157,7 +163,8 @@ public final class NodeLeave {
         launcher.awaitOrphanExit();
         launcher.removeStaleVirtualIp();
         // Opening replaces the firewall and routing rules of an agent that has crashed, and closing deletes them.
-        VirtualIp.open(config.virtualIps(), config.master().ports(), new KnownConnections()).close();
+        VirtualIp.open(config.virtualIps(), config.master().ports(), new KnownConnections())
+                .close();
         if (export.isPresent()) {
             if (unmanaged || isVirtualIpServed()) {
                 throw new IOException("an mfsmaster is already running in " + installation
@@ -174,7 +181,9 @@ public final class NodeLeave {
     private boolean isVirtualIpServed() {
         try (var socket = new Socket()) {
             socket.connect(
-                    new InetSocketAddress(config.virtualIpAddresses().getFirst(), config.master().ports().clients()),
+                    new InetSocketAddress(
+                            config.virtualIpAddresses().getFirst(),
+                            config.master().ports().clients()),
                     CONNECT_TIMEOUT_MILLIS);
             return true;
         } catch (IOException _) {
@@ -229,7 +238,8 @@ public final class NodeLeave {
         String name = ARCHIVE_PREFIX
                 + DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss", Locale.ROOT)
                         .withZone(ZoneOffset.UTC)
-                        .format(((FileTime) Files.getAttribute(renamed, "unix:ctime", LinkOption.NOFOLLOW_LINKS)).toInstant());
+                        .format(((FileTime) Files.getAttribute(renamed, "unix:ctime", LinkOption.NOFOLLOW_LINKS))
+                                .toInstant());
         Path archive = Files.createDirectories(data.resolve(name));
         try (Stream<Path> entries = Files.list(data)) {
             for (Path entry : entries.toList()) {
@@ -257,14 +267,17 @@ public final class NodeLeave {
                 run("ip", "address", "replace", virtualIp.cidr(), "dev", virtualIp.interfaceName());
             }
         }
-        if (isSystemdUnit() && config.master().cfg().equals(ConfigReader.DEFAULT_FILE.resolveSibling("mfsmaster.cfg"))) {
+        if (isSystemdUnit()
+                && config.master().cfg().equals(ConfigReader.DEFAULT_FILE.resolveSibling("mfsmaster.cfg"))) {
             run("systemctl", "unmask", "moosefs-master");
             run("systemctl", "enable", "--now", "moosefs-master");
             output.accept("Started and enabled the service moosefs-master.");
         } else {
-            output.accept("Start mfsmaster now: " + config.master().program() + " -c " + config.master().cfg() + " start");
+            output.accept("Start mfsmaster now: " + config.master().program() + " -c "
+                    + config.master().cfg() + " start");
         }
-        output.accept("Add " + addresses + " to this host's boot configuration, and run `mfsha leave` on all other nodes.");
+        output.accept(
+                "Add " + addresses + " to this host's boot configuration, and run `mfsha leave` on all other nodes.");
     }
 
     /** Returns whether a unit of the mfsha package reads this configuration file. */
@@ -277,7 +290,8 @@ public final class NodeLeave {
         Process process = new ProcessBuilder(command).inheritIO().start();
         if (!process.waitFor(COMMAND_TIMEOUT_MINUTES, TimeUnit.MINUTES) || process.exitValue() != 0) {
             process.destroyForcibly();
-            throw new IOException("`" + String.join(" ", command) + "` failed: fix the cause, and run this command again");
+            throw new IOException(
+                    "`" + String.join(" ", command) + "` failed: fix the cause, and run this command again");
         }
     }
 }

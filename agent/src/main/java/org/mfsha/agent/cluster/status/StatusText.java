@@ -187,7 +187,8 @@ public final class StatusText {
         }
         long count = takeover.lostCount();
         if (takeover.hasAllAcked()) {
-            boolean appendsPreserved = takeover.appends().filter(AppendOutcome::preserved).isPresent();
+            boolean appendsPreserved =
+                    takeover.appends().filter(AppendOutcome::preserved).isPresent();
             return (appendsPreserved ? "no acknowledged change was lost" : "no acknowledged changelog entry was lost")
                     + (count == 0 ? "" : "; " + count + " unacknowledged changes were lost");
         }
