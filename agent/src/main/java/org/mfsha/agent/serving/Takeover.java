@@ -119,8 +119,8 @@ public final class Takeover {
         standby.master().awaitVirtualIp(VIRTUAL_IP_TIMEOUT);
         phases.endPhase("add-virtual-ip");
 
-        TakeoverEntries.Plan plan = standby.appendTakeoverEntries(
-                System.currentTimeMillis() / MILLIS_PER_SECOND, lost, proxied);
+        TakeoverEntries.Plan plan =
+                standby.appendTakeoverEntries(System.currentTimeMillis() / MILLIS_PER_SECOND, lost, proxied);
         if (revocable) {
             marker.openGate(replicaDir, epoch.epoch(), standby.changelog().sizeBytes());
         }

@@ -20,11 +20,13 @@ final class MasterLauncherIT {
                     data.resolveSibling("mfsmaster.cfg"), "INODE_REUSE_DELAY = 1.5h10s\n", StandardOpenOption.APPEND);
 
             host.launcher().allowReplication(replicaDir);
-            assertThat(MasterConfigFile.read(derived).value("INODE_REUSE_DELAY")).contains("10820");
+            assertThat(MasterConfigFile.read(derived).value("INODE_REUSE_DELAY"))
+                    .contains("10820");
             assertThat(host.launcher().inodeReuseDelay()).hasSeconds(5410);
 
             host.launcher().allowInodeReuse(replicaDir);
-            assertThat(MasterConfigFile.read(derived).value("INODE_REUSE_DELAY")).contains("1.5h10s");
+            assertThat(MasterConfigFile.read(derived).value("INODE_REUSE_DELAY"))
+                    .contains("1.5h10s");
         }
     }
 

@@ -119,7 +119,10 @@ final class ChaosRun implements AutoCloseable {
                     : 0;
             List<Violation> violations = new ArrayList<>(InvariantChecker.violations(
                     observation, replayMillis + keepalivedMillis, observer.takeLocalErrors()));
-            descriptors.verify().violations().forEach(detail -> violations.add(new Violation(Rule.IDS_ARE_UNIQUE, detail)));
+            descriptors
+                    .verify()
+                    .violations()
+                    .forEach(detail -> violations.add(new Violation(Rule.IDS_ARE_UNIQUE, detail)));
             replayMillis +=
                     OutageBounds.replayMillis(observation); // Added last, so that a round cannot raise its own bound.
             return observation

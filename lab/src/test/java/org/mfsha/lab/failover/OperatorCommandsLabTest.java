@@ -109,7 +109,11 @@ class OperatorCommandsLabTest extends SharedClusterTests {
                 "epoch " + lostEpoch + " are on node " + leader,
                 "mfsha failover");
 
-        assertRefused(cluster.mfsha(standby, "failover"), "will be LOST", cluster.lab().host("client1").address() + " /", "--yes");
+        assertRefused(
+                cluster.mfsha(standby, "failover"),
+                "will be LOST",
+                cluster.lab().host("client1").address() + " /",
+                "--yes");
         assertThat(cluster.lab().leader()).isEmpty();
         assertSucceeded(cluster.mfsha(standby, "failover", "--yes"), standby + " is the leader in epoch");
         assertThat(cluster.awaitLeaderAbove(lostEpoch).node()).isEqualTo(standby);

@@ -88,7 +88,12 @@ class StaleDescriptorsLabTest extends SharedClusterTests {
 
     private void snapshot(String client, String name) throws Exception {
         Path mount = cluster.lab().mount(client);
-        run(client, "mfsmakesnapshot", "-o", mount.resolve("tree") + "/", mount.resolve(name).toString());
+        run(
+                client,
+                "mfsmakesnapshot",
+                "-o",
+                mount.resolve("tree") + "/",
+                mount.resolve(name).toString());
     }
 
     private void nft(String script) throws Exception {

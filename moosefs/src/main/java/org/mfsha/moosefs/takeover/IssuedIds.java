@@ -96,7 +96,8 @@ public final class IssuedIds {
                 return false;
             }
             var mode = PosixFilePermissions.asFileAttribute(Files.getPosixFilePermissions(source.path()));
-            try (FileChannel file = FileChannel.open(target, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), mode);
+            try (FileChannel file = FileChannel.open(
+                            target, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), mode);
                     var out = new DataOutputStream(new BufferedOutputStream(Channels.newOutputStream(file)))) {
                 write(source, out, existing, count[0], nowSeconds);
                 out.flush();
@@ -110,7 +111,8 @@ public final class IssuedIds {
     private void write(MetadataFile source, DataOutputStream out, InodeBitmap existing, long inodes, long nowSeconds)
             throws IOException {
         long lastInode = Math.max(
-                header(source, "NODE", "maximum inode"), Math.min(highestInode + SPARE_INODES, FreeInodeTracker.MAX_INODE));
+                header(source, "NODE", "maximum inode"),
+                Math.min(highestInode + SPARE_INODES, FreeInodeTracker.MAX_INODE));
         long copied = 0;
         for (Section section : source.sections()) {
             long start = section.offset();

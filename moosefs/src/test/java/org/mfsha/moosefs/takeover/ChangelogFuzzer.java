@@ -59,7 +59,8 @@ public final class ChangelogFuzzer {
             takeover.accept(correction);
         }
         boolean tailMayBeLost = input.length % 64 == 0; // Rarely, because it adds a thousand entries.
-        for (ChangelogEntry planned : takeover.plan(takeover.nextVersion(), NOW_SECONDS, new LostTail(tailMayBeLost, tailMayBeLost ? 1 : 0), true)
+        for (ChangelogEntry planned : takeover.plan(
+                        takeover.nextVersion(), NOW_SECONDS, new LostTail(tailMayBeLost, tailMayBeLost ? 1 : 0), true)
                 .entries()) {
             takeover.accept(planned);
         }

@@ -35,7 +35,10 @@ class FreeInodeTrackerTest {
         ReservationPlanner planner = plannerAfter();
 
         assertThat(planner.plan(LostTail.UNBOUNDED)).hasSizeLessThan(TakeoverEntries.INODE_RESERVATION_ENTRIES);
-        assertThat(planner.takeoverEntries().plan(10, NOW, LostTail.UNBOUNDED, true).idsAreSafe()).isFalse();
+        assertThat(planner.takeoverEntries()
+                        .plan(10, NOW, LostTail.UNBOUNDED, true)
+                        .idsAreSafe())
+                .isFalse();
     }
 
     @Test
@@ -190,7 +193,8 @@ class FreeInodeTrackerTest {
                 7,
                 Map.of("NODE 1.3", new byte[10], "FREE 1.0", TestMetadataFiles.removedInodes()));
         TakeoverEntries takeoverEntries = TakeoverEntries.from(MetadataFile.open(file), NOW);
-        assertThat(takeoverEntries.plan(10, NOW, new LostTail(true, 1), false).idsAreSafe()).isFalse();
+        assertThat(takeoverEntries.plan(10, NOW, new LostTail(true, 1), false).idsAreSafe())
+                .isFalse();
     }
 
     /**

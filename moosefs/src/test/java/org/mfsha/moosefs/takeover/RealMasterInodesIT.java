@@ -136,7 +136,8 @@ class RealMasterInodesIT {
         try (TakeoverEntries planner = plannerFor(replica);
                 ChangelogFile changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion())) {
             long now = Instant.now().getEpochSecond();
-            changelog.appendAll(planner.plan(planner.nextVersion(), now, LostTail.UNBOUNDED, false).entries());
+            changelog.appendAll(planner.plan(planner.nextVersion(), now, LostTail.UNBOUNDED, false)
+                    .entries());
         }
         try (RealMaster promoted = RealMaster.startOn(directory.resolve("promoted"), replica.directory())) {
             Path file = Files.createFile(promoted.mount().resolve("new"));

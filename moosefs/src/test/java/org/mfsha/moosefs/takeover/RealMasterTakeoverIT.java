@@ -211,8 +211,8 @@ class RealMasterTakeoverIT {
             changelog.append(new ChangelogEntry(changelog.nextVersion(), now + "|UNLOCK(2)"));
             changelog.append(new ChangelogEntry(changelog.nextVersion(), now + "|TRUNC(" + inode + ",1):2"));
             TakeoverEntries planner = plannerFor(replica);
-            for (ChangelogEntry entry :
-                    planner.plan(changelog.nextVersion(), now, LostTail.NONE, false).entries()) {
+            for (ChangelogEntry entry : planner.plan(changelog.nextVersion(), now, LostTail.NONE, false)
+                    .entries()) {
                 if (withTakeoverEntries) {
                     changelog.append(entry);
                 }

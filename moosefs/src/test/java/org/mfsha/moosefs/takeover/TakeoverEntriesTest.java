@@ -35,7 +35,9 @@ class TakeoverEntriesTest {
         }
 
         assertThat(planner.exceededLimits()).containsExactly("locked chunks");
-        assertThat(planner.plan(planner.nextVersion(), NOW, LostTail.NONE, true).inherited().writes())
+        assertThat(planner.plan(planner.nextVersion(), NOW, LostTail.NONE, true)
+                        .inherited()
+                        .writes())
                 .extracting(OpenWrite::isLocated, OpenWrite::lockTimeout)
                 .containsExactly(tuple(false, Duration.ofSeconds(110)));
         planner.accept(new ChangelogEntry(planner.nextVersion(), "1111|ACCESS(1)"));
@@ -225,10 +227,13 @@ class TakeoverEntriesTest {
                 plannerAfter(Map.of(), "990|CHUNKADD(70,1,5000)", "995|WRITE(5,0,1,1):77", "996|UNLOCK(77)");
 
         assertThat(plannedEntries(planner)).isEmpty();
-        assertThat(planner.plan(planner.nextVersion(), NOW, new LostTail(true, 1), false).entries())
+        assertThat(planner.plan(planner.nextVersion(), NOW, new LostTail(true, 1), false)
+                        .entries())
                 .hasSize(1001)
                 .startsWith(new ChangelogEntry(13, "1000|CHUNKADD(78,1,605800)"))
-                .endsWith(new ChangelogEntry(1012, "1000|CHUNKADD(1077,1,605800)"), new ChangelogEntry(1013, "1000|NEXTCHUNKID(16778294)"));
+                .endsWith(
+                        new ChangelogEntry(1012, "1000|CHUNKADD(1077,1,605800)"),
+                        new ChangelogEntry(1013, "1000|NEXTCHUNKID(16778294)"));
     }
 
     @Test
@@ -246,7 +251,8 @@ class TakeoverEntriesTest {
                 "992|SESDEL(5)");
 
         assertThat(planner.mounts()).containsExactly("10.0.0.1 /mnt/a,b");
-        assertThat(planner.plan(planner.nextVersion(), NOW, LostTail.UNBOUNDED, false).entries())
+        assertThat(planner.plan(planner.nextVersion(), NOW, LostTail.UNBOUNDED, false)
+                        .entries())
                 .extracting(ChangelogEntry::text)
                 .contains("1000|SESSION():6", "1000|SESSION():1005");
     }
@@ -255,7 +261,8 @@ class TakeoverEntriesTest {
     void reservationStartsAtNextChunkIdOfCheckpoint() throws Exception {
         TakeoverEntries planner = plannerAfter(Map.of("CHNK 1.1", TestMetadataFiles.chunks()), "990|TRUNC(5,0):7");
 
-        assertThat(planner.plan(planner.nextVersion(), NOW, new LostTail(true, 1), false).entries())
+        assertThat(planner.plan(planner.nextVersion(), NOW, new LostTail(true, 1), false)
+                        .entries())
                 .extracting(ChangelogEntry::text)
                 .contains("1000|CHUNKADD(1000,1,605800)")
                 .doesNotContain("1000|CHUNKADD(999,1,605800)");
@@ -344,7 +351,8 @@ class TakeoverEntriesTest {
                 "990|WRITEMANY(5,0,1790000000):1000,1001,1002",
                 "991|SEAL(7)");
 
-        assertThat(planner.plan(planner.nextVersion(), NOW, new LostTail(true, 1), false).entries())
+        assertThat(planner.plan(planner.nextVersion(), NOW, new LostTail(true, 1), false)
+                        .entries())
                 .extracting(ChangelogEntry::text)
                 .hasSize(1001)
                 .contains("1000|CHUNKADD(1003,1,605800)")

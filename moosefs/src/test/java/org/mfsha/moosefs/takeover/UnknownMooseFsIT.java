@@ -133,7 +133,8 @@ class UnknownMooseFsIT {
 
     private MetadataFile restoredWith(String name, TakeoverEntries planner) throws Exception {
         List<ChangelogEntry> entries = new ArrayList<>(history);
-        for (ChangelogEntry entry : planner.plan(planner.nextVersion(), SampleFileSystem.NOW + 1, new LostTail(true, 1), false)
+        for (ChangelogEntry entry : planner.plan(
+                        planner.nextVersion(), SampleFileSystem.NOW + 1, new LostTail(true, 1), false)
                 .entries()) {
             entries.add(entry);
             planner.accept(entry);

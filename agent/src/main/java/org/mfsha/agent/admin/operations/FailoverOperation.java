@@ -31,7 +31,8 @@ public final class FailoverOperation implements Operation<Api.Failover, String> 
     private final Supplier<List<String>> mounts;
 
     /** @param lastChangeSeconds supplies the timestamp of this node's last changelog entry, in seconds since 1970 */
-    public FailoverOperation(NodeId self, CoreClient core, Supplier<OptionalLong> lastChangeSeconds, Supplier<List<String>> mounts) {
+    public FailoverOperation(
+            NodeId self, CoreClient core, Supplier<OptionalLong> lastChangeSeconds, Supplier<List<String>> mounts) {
         this.self = self;
         this.core = core;
         this.lastChangeSeconds = lastChangeSeconds;

@@ -44,7 +44,11 @@ public final class NewClusterOperation implements Operation<Api.NewCluster, Stri
     private final Supplier<List<String>> mounts;
 
     /** @param lastChangeSeconds supplies the timestamp of this node's last changelog entry, in seconds since 1970 */
-    public NewClusterOperation(Cluster cluster, ConfigSync configSync, Supplier<OptionalLong> lastChangeSeconds, Supplier<List<String>> mounts) {
+    public NewClusterOperation(
+            Cluster cluster,
+            ConfigSync configSync,
+            Supplier<OptionalLong> lastChangeSeconds,
+            Supplier<List<String>> mounts) {
         this.cluster = cluster;
         this.configSync = configSync;
         this.lastChangeSeconds = lastChangeSeconds;

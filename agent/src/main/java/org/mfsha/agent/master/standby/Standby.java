@@ -351,11 +351,10 @@ public final class Standby implements ChangelogSink, AutoCloseable {
      * @param proxied whether the recovery proxy will handle the clients' requests
      * @return the appended entries, and the clients' activity for the proxy
      */
-    public synchronized TakeoverEntries.Plan appendTakeoverEntries(
-            long nowSeconds, LostTail lost, boolean proxied) throws IOException {
+    public synchronized TakeoverEntries.Plan appendTakeoverEntries(long nowSeconds, LostTail lost, boolean proxied)
+            throws IOException {
         abandonUnwritten();
-        TakeoverEntries.Plan plan =
-                takeoverEntries.plan(changelog.nextVersion(), nowSeconds, lost, proxied);
+        TakeoverEntries.Plan plan = takeoverEntries.plan(changelog.nextVersion(), nowSeconds, lost, proxied);
         write(plan.entries()); // One batch: a thousand separate writes would take longer than the rest of the takeover.
         write(filter.corrections(changelog.nextVersion(), nowSeconds));
         LOG.log(

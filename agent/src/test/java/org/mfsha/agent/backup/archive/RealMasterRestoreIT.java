@@ -150,7 +150,9 @@ class RealMasterRestoreIT {
         assertThat(issued.reserveIn(expected, left, 1_000)).isTrue();
         assertThat(issued.reserveIn(restored, right, 1_000)).isTrue();
         var comparison = MetadataComparison.of(MetadataFile.open(left), MetadataFile.open(right));
-        assertThat(comparison.divergences()).as("version %d", expected.version()).isEmpty();
+        assertThat(comparison.divergences())
+                .as("version %d", expected.version())
+                .isEmpty();
         assertThat(comparison.sections()).hasSameSizeAs(expected.sections());
     }
 
@@ -161,8 +163,10 @@ class RealMasterRestoreIT {
 
         MetadataFile restored = restore(Catalogue.ofNode(data), saved.getFirst().version());
 
-        assertThat(header(restored, "CHNK").getLong()).isGreaterThan(header(last, "CHNK").getLong());
-        assertThat(header(restored, "SESS").getInt()).isGreaterThan(header(last, "SESS").getInt());
+        assertThat(header(restored, "CHNK").getLong())
+                .isGreaterThan(header(last, "CHNK").getLong());
+        assertThat(header(restored, "SESS").getInt())
+                .isGreaterThan(header(last, "SESS").getInt());
         try (var real = new ReferenceMaster(directory.resolve("after-restore"))) {
             Files.copy(restored.path(), real.data().resolve("metadata.mfs"), StandardCopyOption.REPLACE_EXISTING);
             real.serve(mount -> {
