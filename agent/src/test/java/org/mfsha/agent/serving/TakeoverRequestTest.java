@@ -3,8 +3,10 @@ package org.mfsha.agent.serving;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.core.NodeId;
@@ -13,6 +15,7 @@ import org.mfsha.core.history.EpochRecord.Reason;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.moosefs.takeover.LostTail;
+import org.mfsha.moosefs.wire.AppendReservations;
 
 final class TakeoverRequestTest {
     /** Node a started epoch 5 at version 100, and its last heartbeat has version 9000. */
@@ -48,5 +51,17 @@ final class TakeoverRequestTest {
                 .lostTail(reported, Duration.ofSeconds(ageSeconds), Duration.ofSeconds(1));
 
         assertThat(lost).as(name).isEqualTo(new LostTail(reason != Reason.SWITCHOVER, expected));
+    }
+
+    @Test
+    void firstStartClaimsAllAcknowledgedEntriesOnlyAfterDrainingAnUnmanagedMaster() {
+        var lineage = new Lineage(List.of(new EpochRecord(1, new NodeId("a"), 100, Reason.FIRST_START)));
+        var request = new TakeoverRequest(lineage, 0, true, 0, new PhaseTimer());
+        List<Optional<Adoption.Result>> adoptions = List.of(
+                Optional.empty(),
+                Optional.of(Adoption.Result.NOT_DRAINED),
+                Optional.of(new Adoption.Result(true, AppendReservations.UNKNOWN)));
+
+        assertThat(adoptions).map(adoption -> request.toRecord(adoption, Instant.EPOCH).hasAllAcked()).containsExactly(false, false, true);
     }
 }

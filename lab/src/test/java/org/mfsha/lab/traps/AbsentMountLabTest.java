@@ -55,6 +55,24 @@ class AbsentMountLabTest extends RecoveryTests {
 
     @Tag("long")
     @Test
+    void switchoverDuringTheRecoveryFromACrashStillWaitsForTheAbsentMount() throws Exception {
+        awaitRecovery();
+        AbsentAppender.appendAcross(cluster, "unknown.log", () -> {
+            cluster.lab().freeze("cs1", CHUNKSERVER); // Prolongs the recovery.
+            cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
+            long interim = cluster.awaitLeaderAbove(epoch).epoch();
+            cluster.restoreSteadyState();
+            assertThat(cluster.recovery().active()).isTrue();
+            cluster.lab().switchover(Optional.empty());
+            thawChunkservers();
+            return cluster.awaitLeaderAbove(interim);
+        });
+
+        cluster.awaitProblem("w1", "/unknown.log");
+    }
+
+    @Tag("long")
+    @Test
     void absentMountSeesATruncationAfterItHasReconnected() throws Exception {
         awaitRecovery();
         Path file = mount("client1", "-o", "mfsattrcacheto=600").resolve("truncated");
