@@ -116,7 +116,10 @@ public final class ReservationTransfer {
                 } finally {
                     virtualIp.removeAgentRouting();
                 }
-                LOG.log(Level.INFO, "restored the append reservations of {0} files", reservations.files().size());
+                LOG.log(
+                        Level.INFO,
+                        "restored the append reservations of {0} files",
+                        reservations.files().size());
             }
             return reservations.sessions();
         } catch (IOException | ExecutionException | TimeoutException e) {

@@ -62,6 +62,8 @@ final class TakeoverRequestTest {
                 Optional.of(Adoption.Result.NOT_DRAINED),
                 Optional.of(new Adoption.Result(true, AppendReservations.UNKNOWN)));
 
-        assertThat(adoptions).map(adoption -> request.toRecord(adoption, Instant.EPOCH).hasAllAcked()).containsExactly(false, false, true);
+        assertThat(adoptions)
+                .map(adoption -> request.toRecord(adoption, Instant.EPOCH).hasAllAcked())
+                .containsExactly(false, false, true);
     }
 }

@@ -253,7 +253,9 @@ public final class Coordinator implements ElectionStateMachine {
                 case LeaderState.Stage.Elected _ -> ELECTED;
                 case LeaderState.Stage.Starting _ -> STARTING;
                 case LeaderState.Stage.Serving _ -> SERVING;
-                case LeaderState.Stage.Draining _, LeaderState.Stage.AwaitingSuccessor _, LeaderState.Stage.Resigning _ -> SWITCHING_OVER;
+                case LeaderState.Stage.Draining _,
+                        LeaderState.Stage.AwaitingSuccessor _,
+                        LeaderState.Stage.Resigning _ -> SWITCHING_OVER;
                 case LeaderState.Stage.Down _ -> DOWN;
                 case LeaderState.Stage.Salvaging _ -> SALVAGING;
             };

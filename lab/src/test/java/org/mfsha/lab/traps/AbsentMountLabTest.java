@@ -31,7 +31,8 @@ class AbsentMountLabTest extends RecoveryTests {
             cluster.restoreSteadyState();
             cluster.lab()
                     .processes(standby, ProcessSelector.AGENT)
-                    .forEach(agent -> ProcessHandle.of(agent.pid()).orElseThrow().destroy());
+                    .forEach(
+                            agent -> ProcessHandle.of(agent.pid()).orElseThrow().destroy());
             return cluster.awaitLeaderAbove(interim);
         });
 
@@ -83,7 +84,9 @@ class AbsentMountLabTest extends RecoveryTests {
             Thread.sleep(Duration.ofSeconds(14));
             assertThat(firstByte(reader)).isEqualTo('o');
             assertThat(reader.size()).isEqualTo(3);
-            dropOutput(leader, "tcp sport 9421 ip daddr " + cluster.lab().host("client1").address());
+            dropOutput(
+                    leader,
+                    "tcp sport 9421 ip daddr " + cluster.lab().host("client1").address());
             writer.truncate(0);
             assertThat(reader.size()).as("the cached length").isEqualTo(3);
 
@@ -108,12 +111,16 @@ class AbsentMountLabTest extends RecoveryTests {
             cluster.lab().switchover(Optional.empty());
 
             awaitStatusText(standby, "no acknowledged change was lost");
-            assertThat(cluster.on("client1", "nft", "list table ip fault").output()).contains("counter packets 0 ");
+            assertThat(cluster.on("client1", "nft", "list table ip fault").output())
+                    .contains("counter packets 0 ");
         }
     }
 
     private void awaitStatusText(String host, String text) throws Exception {
         awaitRecovery();
-        Await.until(text, Cluster.TIMEOUT, () -> cluster.mfsha(host, "status").output().contains(text));
+        Await.until(
+                text,
+                Cluster.TIMEOUT,
+                () -> cluster.mfsha(host, "status").output().contains(text));
     }
 }

@@ -176,7 +176,8 @@ public final class TransparentProxy implements AutoCloseable {
      * interception, and the {@link Firewall} neither blocks it nor queues its replies. The caller must call
      * {@link #removeAgentRouting} after its last connection, even if this method fails.
      */
-    public static Socket connectAsAgent(InetSocketAddress server, InetAddress source, Duration timeout) throws IOException {
+    public static Socket connectAsAgent(InetSocketAddress server, InetAddress source, Duration timeout)
+            throws IOException {
         Routing.ofAgent(server).add();
         SocketChannel channel = SocketChannel.open(StandardProtocolFamily.INET);
         try {
@@ -251,7 +252,11 @@ public final class TransparentProxy implements AutoCloseable {
         byte[] header = {2, 0, 0, 0, 0, 4, (byte) 254, 2, 0, 0, 0, 0
         }; // AF_INET, RTPROT_STATIC, RT_SCOPE_HOST, RTN_LOCAL
         return Netlink.message(
-                type, flags, header, Netlink.attribute(15, nativeInt(routing.table)), Netlink.attribute(4, nativeInt(1)));
+                type,
+                flags,
+                header,
+                Netlink.attribute(15, nativeInt(routing.table)),
+                Netlink.attribute(4, nativeInt(1)));
     }
 
     /**

@@ -39,7 +39,8 @@ final class MissedInvalidations {
     /** Records the master's reply to a truncation. */
     void truncated(Request request, Packet reply) {
         if (Messages.status(reply) == Messages.OK) {
-            var end = InheritedState.RecentWrite.ofTruncation(Messages.inode(request.packet), Messages.newLength(request.packet));
+            var end = InheritedState.RecentWrite.ofTruncation(
+                    Messages.inode(request.packet), Messages.newLength(request.packet));
             written(request.session(), new Slot(end.inode(), end.index()), end.chunkId());
         }
     }

@@ -196,7 +196,10 @@ final class RequestScheduler {
     AppendRisks appendRisks(long now) {
         return new AppendRisks(
                 List.copyOf(releasedByTimeout),
-                inherited.sessions().stream().filter(session -> isAbsent(session, now)).sorted().toList());
+                inherited.sessions().stream()
+                        .filter(session -> isAbsent(session, now))
+                        .sorted()
+                        .toList());
     }
 
     /** Returns whether the file's length covers every offset that the previous master reserved. */

@@ -100,7 +100,8 @@ public final class MasterProbe implements AutoCloseable {
 
     /** Requests one of a file's paths (matoclserv.c, matoclserv_mass_resolve_paths), decoded as UTF-8. */
     public String path(long inode) throws IOException {
-        var request = new Packet(Packet.RESOLVE_PATHS, ByteBuffer.allocate(4).putInt((int) inode).array());
+        var request = new Packet(
+                Packet.RESOLVE_PATHS, ByteBuffer.allocate(4).putInt((int) inode).array());
         Packet reply = exchangeLocked(request, Packet.RESOLVE_PATHS + 1);
         PayloadReader in = new PayloadReader("path from " + channel.peer(), reply);
         in.skip(8); // inode, size of all paths

@@ -95,7 +95,9 @@ public final class PacketChannel implements AutoCloseable {
 
     /** Sends the packets with one write. */
     void sendAll(List<Packet> packets) throws IOException {
-        ByteBuffer bytes = ByteBuffer.allocate(packets.stream().mapToInt(packet -> HEADER_BYTES + packet.payload().length).sum());
+        ByteBuffer bytes = ByteBuffer.allocate(packets.stream()
+                .mapToInt(packet -> HEADER_BYTES + packet.payload().length)
+                .sum());
         for (Packet packet : packets) {
             bytes.putInt(packet.type()).putInt(packet.payload().length).put(packet.payload());
         }

@@ -97,7 +97,10 @@ public final class ReservationClient {
             mounts.sort(Comparator.comparing(mount -> !mount.connected));
             Set<Inet4Address> refused = new HashSet<>();
             for (Mount mount : mounts) {
-                if (writer.isEmpty() && !writers.isEmpty() && mount.writable && !refused.contains(mount.session.address())) {
+                if (writer.isEmpty()
+                        && !writers.isEmpty()
+                        && mount.writable
+                        && !refused.contains(mount.session.address())) {
                     try (PacketChannel channel = connect(mount.session.address())) {
                         if (!join(channel, mount.session)) {
                             refused.add(mount.session.address()); // The master now rejects it for 1 s (iptosesid.c).
@@ -109,9 +112,10 @@ public final class ReservationClient {
                 }
             }
             if (completeSessions.size() < mounts.size()) {
-                throw new IOException(writer.isEmpty()
-                        ? "mfsmaster did not let the agent join any session"
-                        : "more than " + AppendReservations.MAX_FILES + " files are open");
+                throw new IOException(
+                        writer.isEmpty()
+                                ? "mfsmaster did not let the agent join any session"
+                                : "more than " + AppendReservations.MAX_FILES + " files are open");
             }
         } catch (IOException e) {
             LOG.log(
@@ -139,9 +143,13 @@ public final class ReservationClient {
             }
             for (int from = 0; from < files.size(); from += BATCH) {
                 List<Reserved> batch = files.subList(from, Math.min(files.size(), from + BATCH));
-                channel.sendAll(batch.stream().map(file -> reserve(file.inode(), file.end() - file.length())).toList());
+                channel.sendAll(batch.stream()
+                        .map(file -> reserve(file.inode(), file.end() - file.length()))
+                        .toList());
                 for (Reserved file : batch) {
-                    if (receiveState(channel, file.inode()).filter(before -> before.end() != file.length()).isPresent()) {
+                    if (receiveState(channel, file.inode())
+                            .filter(before -> before.end() != file.length())
+                            .isPresent()) {
                         throw new IOException("inode " + file.inode() + " no longer ends at offset " + file.length());
                     }
                 }
@@ -167,7 +175,8 @@ public final class ReservationClient {
                 in.skip(2 + 4 * 4 + 2 + 2 * 4); // umask, mapped ids, goals, trash times
                 int disables = in.i32();
                 in.skip(counters * 8);
-                mounts.add(new Mount(session, openFiles, connected, (flags & READ_ONLY) == 0 && (disables & DISABLE_WRITE) == 0));
+                mounts.add(new Mount(
+                        session, openFiles, connected, (flags & READ_ONLY) == 0 && (disables & DISABLE_WRITE) == 0));
             }
             return mounts;
         }
@@ -188,7 +197,10 @@ public final class ReservationClient {
     }
 
     private void readSession(PacketChannel channel, long session) throws IOException {
-        PayloadReader inodes = request(channel, LIST_OPEN_FILES, ByteBuffer.allocate(4).putInt((int) session).array());
+        PayloadReader inodes = request(
+                channel,
+                LIST_OPEN_FILES,
+                ByteBuffer.allocate(4).putInt((int) session).array());
         List<Long> all = new ArrayList<>();
         while (inodes.remaining() > 0) {
             all.add(inodes.u32());
@@ -199,14 +211,17 @@ public final class ReservationClient {
             List<Long> batch = all.subList(from, Math.min(all.size(), from + BATCH));
             channel.sendAll(batch.stream().map(inode -> reserve(inode, 0)).toList());
             for (long inode : batch) {
-                receiveState(channel, inode).filter(file -> file.end() > file.length()).ifPresent(file -> found.put(inode, file));
+                receiveState(channel, inode)
+                        .filter(file -> file.end() > file.length())
+                        .ifPresent(file -> found.put(inode, file));
             }
         }
         completeSessions.add(session);
     }
 
     private MooseVersion version(PacketChannel channel) throws IOException {
-        return MooseVersion.ofWire(request(channel, Packet.GET_VERSION, new byte[0]).i32());
+        return MooseVersion.ofWire(
+                request(channel, Packet.GET_VERSION, new byte[0]).i32());
     }
 
     private boolean join(PacketChannel channel, Session session) throws IOException {
@@ -230,7 +245,9 @@ public final class ReservationClient {
     /** Builds {@code id:32 inode:32 flags:8 uid:32 gid:32 length:64}, with the inode as the message id. */
     static Packet reserve(long inode, long bytes) {
         ByteBuffer payload = ByteBuffer.allocate(25).putInt((int) inode).putInt((int) inode);
-        return new Packet(TRUNCATE, payload.put(OPENED_UPDATE_RESERVE).putLong(0).putLong(bytes).array());
+        return new Packet(
+                TRUNCATE,
+                payload.put(OPENED_UPDATE_RESERVE).putLong(0).putLong(bytes).array());
     }
 
     /** Returns the state before a reservation, or empty if the inode is deleted, immutable or not a file. */
@@ -242,7 +259,8 @@ public final class ReservationClient {
         if (reply.remaining() == 1) {
             int status = reply.u8();
             if (status != EPERM && status != ENOENT) {
-                throw new IOException("mfsmaster refused the reservation for inode " + inode + " with status " + status);
+                throw new IOException(
+                        "mfsmaster refused the reservation for inode " + inode + " with status " + status);
             }
             return Optional.empty();
         }

@@ -260,6 +260,7 @@ final class HandoverTest {
         reader.assertForwarded(ClientPackets.reconnect(2, ClientPackets.VERSION_4_59_2));
         reader.masterSends(ClientPackets.reconnectReply(0));
 
-        reader.assertClientReceived(ClientPackets.reconnectReply(0), Messages.invalidation(new Messages.Slot(FILE, 1), 0));
+        reader.assertClientReceived(
+                ClientPackets.reconnectReply(0), Messages.invalidation(new Messages.Slot(FILE, 1), 0));
     }
 }

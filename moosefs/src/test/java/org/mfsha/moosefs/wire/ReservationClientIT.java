@@ -52,7 +52,8 @@ final class ReservationClientIT implements ReservationClient.Access {
 
         var bytes = new ByteArrayOutputStream();
         before.writeTo(new DataOutputStream(bytes));
-        client().restore(AppendReservations.readFrom(new DataInputStream(new ByteArrayInputStream(bytes.toByteArray()))));
+        client().restore(AppendReservations.readFrom(
+                new DataInputStream(new ByteArrayInputStream(bytes.toByteArray()))));
 
         assertThat(client().read()).isEqualTo(before);
         assertThatThrownBy(() -> client().restore(before)).hasMessageContaining("no longer ends at offset 0");
@@ -71,7 +72,8 @@ final class ReservationClientIT implements ReservationClient.Access {
         createFiles("a", 1);
         master.signal("STOP");
         try {
-            assertThat(new ReservationClient(this, Duration.ofMillis(100)).read()).isEqualTo(AppendReservations.UNKNOWN);
+            assertThat(new ReservationClient(this, Duration.ofMillis(100)).read())
+                    .isEqualTo(AppendReservations.UNKNOWN);
         } finally {
             master.signal("CONT");
         }
@@ -89,9 +91,11 @@ final class ReservationClientIT implements ReservationClient.Access {
                     .put((byte) 2) // NEWSESSION
                     .putInt(new MooseVersion(4, 57, 5).toWire());
             byte[] root = {'/', 0};
-            mount.send(new Packet(400, register.putInt(2).put(root).putInt(2).put(root).array()));
+            mount.send(new Packet(
+                    400, register.putInt(2).put(root).putInt(2).put(root).array()));
             long session = ByteBuffer.wrap(mount.expect(401, TIMEOUT).payload()).getInt(4);
-            mount.sendAll(IntStream.range(0, count).mapToObj(i -> create(prefix + i)).toList());
+            mount.sendAll(
+                    IntStream.range(0, count).mapToObj(i -> create(prefix + i)).toList());
             for (int i = 0; i < count; i++) {
                 assertThat(mount.expect(483, TIMEOUT).payload().length).isGreaterThan(5);
             }

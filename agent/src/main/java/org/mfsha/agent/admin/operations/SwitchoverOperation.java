@@ -113,7 +113,8 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
     public boolean switchOverBeforeShutdown() {
         try {
             long epoch = core.view().leaderEpoch();
-            boolean elected = core.submit(new Event.SwitchoverRequested(Optional.empty())).accepted()
+            boolean elected = core.submit(new Event.SwitchoverRequested(Optional.empty()))
+                            .accepted()
                     && core.await(
                             view -> view.leading().isEmpty() && view.leader().isPresent(), OUTCOME_TIMEOUT);
             if (elected) { // The successor fetches the append reservations from this agent before it serves.

@@ -24,17 +24,20 @@ public record AppendOutcome(boolean preserved, int fileCount, List<String> files
 
     /** Describes the files in which appends may have been overwritten; empty if none is known. */
     public Optional<String> fileWarning() {
-        String more = fileCount > files.size() ? " and " + (fileCount - files.size()) + " more in the new leader's log" : "";
+        String more =
+                fileCount > files.size() ? " and " + (fileCount - files.size()) + " more in the new leader's log" : "";
         return fileCount == 0
                 ? Optional.empty()
-                : Optional.of("appends were released by a timeout and may have been overwritten: " + String.join(", ", files) + more);
+                : Optional.of("appends were released by a timeout and may have been overwritten: "
+                        + String.join(", ", files) + more);
     }
 
     /** Returns one line for each kind of risk. */
     List<String> warnings() {
         List<String> lines = new ArrayList<>(fileWarning().stream().toList());
         if (!absentSessions.isEmpty()) {
-            lines.add("sessions " + absentSessions + " did not reconnect in time; if they return, they may overwrite appends to their open files");
+            lines.add("sessions " + absentSessions
+                    + " did not reconnect in time; if they return, they may overwrite appends to their open files");
         }
         return lines;
     }

@@ -183,9 +183,12 @@ public final class Recovery implements AutoCloseable {
      * @param carriedOver the sessions whose append reservations have been restored
      * @param complete whether the changelog has every entry that the previous master acknowledged to clients
      */
-    public void start(InheritedState inherited, Set<Long> carriedOver, boolean complete, ReplicationSwitch replication) {
+    public void start(
+            InheritedState inherited, Set<Long> carriedOver, boolean complete, ReplicationSwitch replication) {
         long now = BootClock.nanos();
-        notCarriedOver = inherited.sessions().stream().filter(session -> !carriedOver.contains(session)).collect(Collectors.toUnmodifiableSet());
+        notCarriedOver = inherited.sessions().stream()
+                .filter(session -> !carriedOver.contains(session))
+                .collect(Collectors.toUnmodifiableSet());
         appendsPreserved = complete && notCarriedOver.isEmpty();
         var policy = new RecoveryPolicy(inherited, complete, outage, now);
         policy.reservationsCarriedOver(carriedOver);
@@ -261,7 +264,10 @@ public final class Recovery implements AutoCloseable {
             }
         }
         for (long inode : inodes) {
-            LOG.log(Level.WARNING, "an append to {0} was released by a timeout and may have been overwritten", describeFile(inode));
+            LOG.log(
+                    Level.WARNING,
+                    "an append to {0} was released by a timeout and may have been overwritten",
+                    describeFile(inode));
         }
     }
 

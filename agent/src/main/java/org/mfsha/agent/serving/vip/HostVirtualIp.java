@@ -51,6 +51,7 @@ final class HostVirtualIp implements VirtualIp {
 
     /** The connections from hosted networks that the firewall resets once the virtual IP has left this host. */
     private volatile List<ClientConnection> hosted = List.of();
+
     private Optional<ReplyQueue> replyQueue = Optional.empty();
 
     private volatile ConnectionCache cachedConnections = new ConnectionCache("", List.of());

@@ -55,8 +55,13 @@ final class PeerCodecTest {
 
     @Test
     void recoveryReportWithLongFailureMessageFitsInDatagram() {
-        var appends = new AppendOutcome(false, 99, Stream.generate(() -> "x".repeat(999)).limit(99).toList(), LongStream.range(0, 99).boxed().toList());
-        var report = new PeerMessage.RecoveryReport(1, StatusExamples.recovered(Optional.of("x".repeat(70_000)), Optional.of(appends)));
+        var appends = new AppendOutcome(
+                false,
+                99,
+                Stream.generate(() -> "x".repeat(999)).limit(99).toList(),
+                LongStream.range(0, 99).boxed().toList());
+        var report = new PeerMessage.RecoveryReport(
+                1, StatusExamples.recovered(Optional.of("x".repeat(70_000)), Optional.of(appends)));
 
         assertThat(PeerCodec.encode(report)).hasSizeLessThanOrEqualTo(DatagramTransport.MAX_PAYLOAD_BYTES);
     }

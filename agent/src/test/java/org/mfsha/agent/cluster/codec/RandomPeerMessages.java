@@ -66,7 +66,11 @@ final class RandomPeerMessages {
         all.add(connections());
         all.add(pauseUpdate());
         all.add(new PeerMessage.RecoveryReport(anyLong(), StatusExamples.registering(anyLong())));
-        all.add(new PeerMessage.RecoveryReport(anyLong(), StatusExamples.recovered(maybe(() -> "no nft_tproxy"), maybe(() -> new AppendOutcome(false, 2, List.of("inode 5 (/log)"), List.of(7L))))));
+        all.add(new PeerMessage.RecoveryReport(
+                anyLong(),
+                StatusExamples.recovered(
+                        maybe(() -> "no nft_tproxy"),
+                        maybe(() -> new AppendOutcome(false, 2, List.of("inode 5 (/log)"), List.of(7L))))));
         return all;
     }
 
