@@ -43,7 +43,7 @@ final class InodeReservation {
 
     private List<String> generate(long count) {
         String name = ".mfsha-" + UUID.randomUUID();
-        long top = create(FreeInodeTracker.ROOT, name, DIRECTORY);
+        long top = unlinkLater(FreeInodeTracker.ROOT, name, create(FreeInodeTracker.ROOT, name, DIRECTORY));
         long pipe = create(top, "pipe", PIPE);
         long empty = create(top, "empty", DIRECTORY);
         long branch = unlinkLater(top, "branch", copy(empty, top, "branch", 1));
@@ -63,6 +63,9 @@ final class InodeReservation {
             remove(work, "copy", copy(tree, work, "copy", treeInodes), treeInodes);
             reserved += treeInodes;
         } while (reserved < count);
+        // A pattern can mark these two as parts of a snapshot, which would change the result of the removal.
+        operations.add(unlink(top, "pipe", pipe));
+        operations.add(unlink(top, "empty", empty));
         // A directory that has been modified no longer counts as part of a snapshot, and remains (fsnodes_link).
         remove(FreeInodeTracker.ROOT, name, checksum, BRANCH_INODES - 1 + branches * BRANCH_INODES);
         operations.addAll(unlinks.reversed());
@@ -72,12 +75,16 @@ final class InodeReservation {
     private long create(long parent, String name, String attributes) {
         long inode = free.take(1);
         operations.add("CREATE(" + parent + "," + name + attributes + inode);
-        return unlinkLater(parent, name, inode);
+        return inode;
     }
 
     private long unlinkLater(long parent, String name, long inode) {
-        unlinks.add("UNLINK(" + parent + "," + name + "):" + inode);
+        unlinks.add(unlink(parent, name, inode));
         return inode;
+    }
+
+    private static String unlink(long parent, String name, long inode) {
+        return "UNLINK(" + parent + "," + name + "):" + inode;
     }
 
     /** Returns the XOR of the new inode numbers. */

@@ -15,6 +15,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.moosefs.compare.MetadataComparison;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
@@ -145,17 +147,23 @@ class RealMasterInodesIT {
         }
     }
 
-    @Test
-    void mfsmasterAcceptsTakeoverEntriesWhenNewFilesAreUndeletable() throws Exception {
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "PATADD(*,4294967295,4294967295,128,4,0,0,224,0)", // undeletable, append-only, immutable
+                "PATADD(*,4294967295,4294967295,128,4,0,0,16,0)", // part of a snapshot
+                "QUOTA(1,1,17,1,1,1,0,0,0,0,0,0,1)", // one inode
+                "SETACL(1,0,1,2,0,0,0,0,1,0,%00%00%00%05%00%07)" // a default ACL that grants the owner nothing
+            })
+    void mfsmasterAcceptsTakeoverEntriesDespiteRulesForNewFiles(String rule) throws Exception {
         ReplicaDir replica = replicaWithoutLastFiles();
         assumeTrue(
-                MetadataFile.open(replica.checkpoint()).section("PATT").isPresent(),
+                !rule.startsWith("PAT") || MetadataFile.open(replica.checkpoint()).section("PATT").isPresent(),
                 "the installed MooseFS version does not support patterns");
         long now = Instant.now().getEpochSecond();
         TakeoverEntries planner;
         try (ChangelogFile changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion())) {
-            String pattern = "|PATADD(*,4294967295,4294967295,128,4,0,0,224,0)"; // undeletable, append-only, immutable
-            changelog.append(new ChangelogEntry(changelog.nextVersion(), now + pattern));
+            changelog.append(new ChangelogEntry(changelog.nextVersion(), now + "|" + rule));
             planner = plannerFor(replica);
             TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), now, new LostTail(true, 1), false);
             assertThat(plan.idsAreSafe()).isTrue();
