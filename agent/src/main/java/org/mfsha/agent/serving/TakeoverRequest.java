@@ -59,9 +59,14 @@ public record TakeoverRequest(
             return LostTail.UNACKNOWLEDGED;
         }
         Lineage before = lineage.beforeLatestLog();
-        if (reason() == EpochRecord.Reason.FORCED
-                || reported.filter(position -> position.epoch() > before.epoch())
-                        .isPresent()) {
+        long end = lineage.firstVersionOf(epoch());
+        boolean lacksEarlierReservation = before.latestLogStart()
+                .filter(start -> !start.reason().isLossless())
+                .filter(start -> end - start.firstVersion() < TakeoverEntries.INODE_RESERVATION_ENTRIES)
+                .isPresent();
+        if (lacksEarlierReservation
+                || reason() == EpochRecord.Reason.FORCED
+                || reported.filter(position -> position.epoch() > before.epoch()).isPresent()) {
             return LostTail.UNBOUNDED;
         }
         if (previousLeader().equals(lineage.last().map(epoch -> epoch.leader().name()))) {
@@ -70,14 +75,7 @@ public record TakeoverRequest(
         if (reported.isEmpty()) {
             return LostTail.of(0, MAX_LAG.plus(lease));
         }
-        long end = lineage.firstVersionOf(epoch());
-        long missing = Math.max(0, reported.get().version() - end);
-        boolean mayLackReservation = missing > 0
-                && before.latestLogStart()
-                        .filter(start -> !start.reason().isLossless()
-                                && end - start.firstVersion() < TakeoverEntries.INODE_RESERVATION_ENTRIES)
-                        .isPresent();
-        return mayLackReservation ? LostTail.UNBOUNDED : LostTail.of(missing, reportAge.plus(REPORT_DELAY));
+        return LostTail.of(Math.max(0, reported.get().version() - end), reportAge.plus(REPORT_DELAY));
     }
 
     /** A rollback discards acknowledged changes, although the node had received all of them. */

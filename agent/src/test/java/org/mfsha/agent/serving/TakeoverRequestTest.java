@@ -29,6 +29,8 @@ final class TakeoverRequestTest {
         "no heartbeat,          b, 9000, LEASE_LOST, false, 0, 0,    700000",
         "own log,               a, 9000, LEASE_LOST, false, 4, 3600, 200000",
         "missing reservation,   b, 100,  LEASE_LOST, false, 5, 1,    " + Long.MAX_VALUE,
+        "same and silent,       b, 100,  LEASE_LOST, false, 0, 0,    " + Long.MAX_VALUE,
+        "same in own log,       a, 100,  LEASE_LOST, false, 0, 0,    " + Long.MAX_VALUE,
         "missing epoch,         b, 9000, LEASE_LOST, false, 6, 1,    " + Long.MAX_VALUE,
         "forced,                b, 9000, FORCED,     false, 5, 1,    " + Long.MAX_VALUE
     })
