@@ -4,7 +4,8 @@ import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.List;
-import java.util.function.LongPredicate;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.MetadataFile;
@@ -47,7 +48,7 @@ final class FreeInodeTracker implements Tracker, AutoCloseable {
     private static final long NEVER = Long.MAX_VALUE;
 
     private final MetadataFile checkpoint;
-    private final LongPredicate isOpen;
+    private final Consumer<LongConsumer> openInodes;
 
     /** The numbers of existing and of recently deleted inodes. */
     private final InodeBitmap allocated = new InodeBitmap();
@@ -71,19 +72,19 @@ final class FreeInodeTracker implements Tracker, AutoCloseable {
     /** A lower bound for the deleted inodes whose numbers are not free yet. */
     private long deleted;
 
-    private FreeInodeTracker(MetadataFile checkpoint, LongPredicate isOpen) {
+    private FreeInodeTracker(MetadataFile checkpoint, Consumer<LongConsumer> openInodes) {
         this.checkpoint = checkpoint;
-        this.isOpen = isOpen;
+        this.openInodes = openInodes;
     }
 
     /**
      * Creates a tracker from a checkpoint. Reads the sections NODE and FREE; FREE is read again later.
      *
-     * @param isOpen tests whether any session has an inode open as of the entry being processed
+     * @param openInodes lists the inodes that any session has open as of the entry being processed
      */
-    static FreeInodeTracker from(MetadataFile checkpoint, LongPredicate isOpen, TolerantReader reader)
+    static FreeInodeTracker from(MetadataFile checkpoint, Consumer<LongConsumer> openInodes, TolerantReader reader)
             throws IOException {
-        var tracker = new FreeInodeTracker(checkpoint, isOpen);
+        var tracker = new FreeInodeTracker(checkpoint, openInodes);
         try {
             tracker.load(reader);
             return tracker;
@@ -191,9 +192,10 @@ final class FreeInodeTracker implements Tracker, AutoCloseable {
     private void onFreeInodes(ParsedEntry entry) throws MetadataException {
         List<Long> results = entry.numericResults();
         deleted = Math.max(0, deleted - (results.isEmpty() ? 0 : results.getFirst()));
+        boolean anyKept = results.size() > 1 && results.get(1) > 0;
         followsFreeList = followsFreeList
                 && !entry.arguments().isEmpty()
-                && results.equals(freeDeletedBefore(entry.timestampSeconds() - entry.number(0)));
+                && results.equals(freeDeletedBefore(entry.timestampSeconds() - entry.number(0), anyKept));
         if (!followsFreeList) {
             // Any number may have been freed. After unlisted allocations, not even the highest one is known.
             becomeUncertain(hasUnlistedAllocations ? NEVER : highest);
@@ -202,12 +204,23 @@ final class FreeInodeTracker implements Tracker, AutoCloseable {
         }
     }
 
-    /** Frees the due numbers in the checkpoint's list, and returns the result that the entry should have. */
-    private List<Long> freeDeletedBefore(long seconds) {
+    /**
+     * Frees the due numbers in the checkpoint's list, and returns the result that the entry should have.
+     *
+     * @param anyKept false skips the search for open inodes, as mfsmaster's replay does
+     */
+    private List<Long> freeDeletedBefore(long seconds, boolean anyKept) {
         long freed = 0;
         long kept = 0;
         long checksum = 0;
-        try {
+        try (var open = new InodeBitmap()) {
+            if (anyKept) {
+                openInodes.accept(inode -> {
+                    if (allocated.contains(inode)) { // A client can report any number.
+                        open.add(inode);
+                    }
+                });
+            }
             Section all = checkpoint.section("FREE").orElseThrow(() -> new MetadataException("no section FREE"));
             long skipped = Integer.BYTES + freeRecordsConsumed * Long.BYTES; // filesystem.c, fs_storefree
             var rest = new Section(all.name(), all.format(), all.offset() + skipped, all.lengthBytes() - skipped);
@@ -219,7 +232,7 @@ final class FreeInodeTracker implements Tracker, AutoCloseable {
                         break;
                     }
                     checksum ^= inode;
-                    if (isOpen.test(inode)) {
+                    if (open.contains(inode)) {
                         kept++;
                     } else {
                         freed++;

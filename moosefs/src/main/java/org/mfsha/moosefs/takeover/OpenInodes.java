@@ -3,6 +3,7 @@ package org.mfsha.moosefs.takeover;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.LongConsumer;
 
 /**
  * Records which files each session has open. It mirrors the master's table (openfiles.c), which may hold millions of
@@ -115,6 +116,19 @@ final class OpenInodes {
             count += files.contains(inode) ? 1 : 0;
         }
         return count;
+    }
+
+    /** Passes each open inode to the action, once for each session that has it open. */
+    void forEach(LongConsumer action) {
+        for (Session files : sessions.values()) {
+            for (int[] table : files.tables) {
+                for (int slot = 0; table != null && slot < table.length; slot++) {
+                    if (table[slot] != 0) {
+                        action.accept(Integer.toUnsignedLong(table[slot]));
+                    }
+                }
+            }
+        }
     }
 
     /** Returns whether the session has the inode open. */

@@ -55,7 +55,7 @@ public final class TakeoverEntries implements AutoCloseable {
         this.locks = ChunkLockTracker.from(checkpoint, nowSeconds, reader);
         this.nextChunkId = ChunkIdTracker.from(checkpoint, reader);
         this.mounts = MountTracker.from(checkpoint, reader);
-        this.freeInodes = FreeInodeTracker.from(checkpoint, inode -> locks.sessionsHolding(inode) > 0, reader);
+        this.freeInodes = FreeInodeTracker.from(checkpoint, locks.openInodes()::forEach, reader);
         this.trackers = List.of(sessions, locks, nextChunkId, mounts, freeInodes, creations);
         this.nextVersion = checkpoint.version();
     }

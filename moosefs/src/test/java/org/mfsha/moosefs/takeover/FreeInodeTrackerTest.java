@@ -3,8 +3,10 @@ package org.mfsha.moosefs.takeover;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -96,6 +98,30 @@ class FreeInodeTrackerTest {
         assertThat(plannerAfter("5|ACQUIRE(7,3)", "86501|FREEINODES(86400):1,1," + (12 ^ 3))
                         .reservedInodes())
                 .startsWith(4, 6, 10, 12, 13);
+    }
+
+    /** A standby can neither acknowledge entries nor take over while it processes one. */
+    @Test
+    void freeInodesEntryDoesNotSearchEverySessionForEveryInode() throws Exception {
+        int count = 40_000;
+        int[] removed = new int[2 * count];
+        for (int i = 0; i < count; i++) {
+            removed[2 * i] = 4 + i; // The XOR of these numbers is 0.
+        }
+        var sections =
+                Map.of("NODE 1.4", TestMetadataFiles.inodes(1), "FREE 1.0", TestMetadataFiles.removedInodes(removed));
+        Path file = TestMetadataFiles.write(directory.resolve("many"), 10, 7, sections);
+        var planner = new ReservationPlanner(TakeoverEntries.from(MetadataFile.open(file), NOW));
+        for (int session = 1; session <= 10_000; session++) {
+            planner.accept("5|ACQUIRE(" + session + ",5)");
+        }
+        var threads = ManagementFactory.getThreadMXBean();
+        long start = threads.getCurrentThreadCpuTime();
+
+        planner.accept("86501|FREEINODES(86400):" + (count - 1) + ",1,0");
+
+        assertThat(Duration.ofNanos(threads.getCurrentThreadCpuTime() - start)).isLessThan(Duration.ofSeconds(1));
+        assertThat(planner.reservedInodes()).startsWith(2, 3, 4, 6);
     }
 
     @Test
