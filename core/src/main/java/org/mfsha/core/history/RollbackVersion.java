@@ -20,9 +20,14 @@ public final class RollbackVersion {
         return version > 0 && version % STEP == 0;
     }
 
-    /** Returns whether a rollback separates the position from the end of the lineage. */
+    /**
+     * Returns whether a rollback separates the position from the end of the lineage. A rollback does not count if a
+     * later epoch has continued from an earlier version, as after a forced failover.
+     */
     public static boolean follows(Position position, Lineage lineage) {
         return lineage.records().stream()
-                .anyMatch(record -> matches(record.firstVersion()) && record.firstVersion() > position.version());
+                .filter(record -> matches(record.firstVersion()) && record.firstVersion() > position.version())
+                .map(record -> lineage.relationOf(new Position(record.epoch(), record.firstVersion())))
+                .anyMatch(Lineage.Relation.Prefix.class::isInstance);
     }
 }

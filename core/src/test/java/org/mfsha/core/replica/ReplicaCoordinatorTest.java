@@ -359,4 +359,17 @@ final class ReplicaCoordinatorTest {
         assertThat(next(standby(8, RollbackVersion.after(100), false), leader, given(Fact.LEADER_SERVES)))
                 .isEqualTo(new Replicate());
     }
+
+    @Test
+    void standbyReplicatesAfterForcedFailoverHasDiscardedRollback() {
+        Optional<KnownLeader> leader = Optional.of(new KnownLeader(
+                M1,
+                SEVEN.followedBy(new EpochRecord(8, M1, RollbackVersion.after(100), Reason.MASTER_LOST))
+                        .followedBy(new EpochRecord(9, M1, 100, Reason.FORCED))));
+
+        assertThat(next(standby(9, 120, false), leader, given(Fact.LEADER_SERVES)))
+                .isEqualTo(new Replicate());
+        assertThat(next(standby(7, 90, false), leader, given(Fact.LEADER_SERVES)))
+                .isEqualTo(new Replicate());
+    }
 }
