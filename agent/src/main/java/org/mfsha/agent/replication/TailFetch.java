@@ -7,6 +7,7 @@ import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Lineage.Relation;
 import org.mfsha.core.history.Position;
+import org.mfsha.core.history.RollbackVersion;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
 
@@ -41,6 +42,10 @@ record TailFetch(LogFetchClient client, NodeId from, Position upTo) {
             }
         }
         Lineage fetched = reply.lineage().fetchedUpTo(upTo);
+        if (RollbackVersion.follows(standby.position(), fetched)) {
+            // In the later epoch, the standby would be eligible, and its takeover would discard the rollback.
+            throw new IOException(from + " has rolled the metadata back, so no entries lead to its version");
+        }
         boolean entered = fetched.epoch() > standby.lineage().epoch();
         if (entered) {
             standby.enterEpoch(fetched);

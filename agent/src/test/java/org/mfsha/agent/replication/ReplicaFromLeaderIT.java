@@ -27,6 +27,8 @@ import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
+import org.mfsha.core.history.Position;
+import org.mfsha.core.history.RollbackVersion;
 import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.config.MasterPorts;
@@ -113,6 +115,20 @@ final class ReplicaFromLeaderIT {
         host.run(() -> assertRefused(builder(new AvailableLog(FIRST, false, List.of()))));
     }
 
+    @Test
+    void fetchDoesNotMoveReplicaIntoEpochOfRollback() throws Exception {
+        long restored = RollbackVersion.after(1);
+        AvailableLog log =
+                serving(FIRST.followedBy(new EpochRecord(8, LEADER, restored, EpochRecord.Reason.MASTER_LOST)));
+        var fetch = new TailFetch(client(log, log), LEADER, new Position(8, restored + 5));
+        host.run(() -> {
+            try (Standby built = builder(serving(FIRST), serving(FIRST)).fromLeader(following(FIRST))) {
+                assertThatThrownBy(() -> fetch.applyTo(built, () -> true)).isInstanceOf(IOException.class);
+                assertThat(built.lineage()).isEqualTo(FIRST);
+            }
+        });
+    }
+
     private void assertRefused(ReplicaBuilder builder) throws IOException {
         List<Path> before = host.store().replicaDirsExcept(List.of());
         assertThatThrownBy(() -> builder.fromLeader(following(FIRST)))
@@ -122,17 +138,17 @@ final class ReplicaFromLeaderIT {
     }
 
     private ReplicaBuilder builder(AvailableLog... replies) {
+        return new ReplicaBuilder(host.store(), host.launcher(), client(replies), DownloadLimit.none());
+    }
+
+    private static LogFetchClient client(AvailableLog... replies) {
         Deque<AvailableLog> remaining = new ArrayDeque<>(List.of(replies));
         var handler = new LogFetchHandler(remaining::remove);
-        return new ReplicaBuilder(
-                host.store(),
-                host.launcher(),
-                new LogFetchClient((_, _, body) -> {
-                    var reply = new ByteArrayOutputStream();
-                    handler.handle(new ByteArrayInputStream(body), reply);
-                    return new ByteArrayInputStream(reply.toByteArray());
-                }),
-                DownloadLimit.none());
+        return new LogFetchClient((_, _, body) -> {
+            var reply = new ByteArrayOutputStream();
+            handler.handle(new ByteArrayInputStream(body), reply);
+            return new ByteArrayInputStream(reply.toByteArray());
+        });
     }
 
     private static AvailableLog serving(Lineage lineage) {
