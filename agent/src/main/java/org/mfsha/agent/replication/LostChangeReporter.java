@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.mfsha.core.history.RollbackVersion;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogReader;
 import org.mfsha.moosefs.files.MetadataFile;
@@ -50,7 +51,8 @@ final class LostChangeReporter {
                 PathResolver.before(List.copyOf(entries.lines.values()), tryOpen(checkpoint), changelogs));
         List<LostChange> lost = new ArrayList<>();
         long chars = 0;
-        for (long next = version; next <= entries.lastVersion && lost.size() < MAX_REPORTED; next++) {
+        long first = entries.lines.isEmpty() ? version : RollbackVersion.skipUnused(version, entries.lines.firstKey());
+        for (long next = first; next <= entries.lastVersion && lost.size() < MAX_REPORTED; next++) {
             if (next >= entries.omittedFrom || chars * Character.BYTES > MAX_TEXT_BYTES) {
                 lost.add(LostChange.omitted(next));
             } else {

@@ -68,6 +68,14 @@ final class LostChangeReporterTest {
     }
 
     @Test
+    void doesNotReportVersionsThatRollbackHasSkipped() throws IOException {
+        List<LostChange> lost = lostChanges(List.of(write("a", "10000000000: 6|UNLINK(1,report.txt):4\n")), 500);
+
+        assertThat(lost.getFirst().format()).isEqualTo("entry 10000000000: removed \"/report.txt\", inode 4");
+        assertThat(lost).hasSize(1);
+    }
+
+    @Test
     void ignoresIncompleteLastLine() throws IOException {
         assertThat(lostChanges(List.of(write("a", lines(1, 3) + "4: 5|UNL")), 3))
                 .hasSize(1);

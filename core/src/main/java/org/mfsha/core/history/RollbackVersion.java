@@ -20,6 +20,12 @@ public final class RollbackVersion {
         return version > 0 && version % STEP == 0;
     }
 
+    /** Returns the version at which a rollback continues the log within a gap, or else the start of that gap. */
+    public static long skipUnused(long gapStart, long gapEnd) {
+        long restored = gapEnd - gapEnd % STEP;
+        return restored - gapStart > STEP / 4 ? restored : gapStart; // A log may also pass a round number by itself.
+    }
+
     /**
      * Returns whether a rollback separates the position from the end of the lineage. A rollback does not count if a
      * later epoch has continued from an earlier version, as after a forced failover.
