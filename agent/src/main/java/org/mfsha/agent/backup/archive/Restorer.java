@@ -200,7 +200,9 @@ public final class Restorer {
         Files.delete(temporary);
         Map<Long, Long> readUntil = new HashMap<>(); // By epoch, because segments may overlap.
         for (Segment segment : segments) {
-            long unread = readUntil.getOrDefault(segment.epoch(), newest.first());
+            // A later epoch can start below the checkpoint's version, for example after a cancelled rollback.
+            long included = segment.epoch() > newest.epoch() ? 0 : newest.first();
+            long unread = readUntil.getOrDefault(segment.epoch(), included);
             long from = Math.max(segment.first(), unread);
             if (from < segment.next()) {
                 segment.read(from, segment.next(), entry -> {

@@ -23,6 +23,7 @@ import org.mfsha.agent.config.MasterFiles;
 import org.mfsha.agent.storage.Ownership;
 import org.mfsha.agent.storage.progress.Progress;
 import org.mfsha.core.history.Lineage;
+import org.mfsha.core.history.RollbackVersion;
 import org.mfsha.moosefs.compare.MetadataComparison;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.takeover.IssuedIds;
@@ -175,6 +176,25 @@ class RealMasterRestoreIT {
                         .isEqualTo(highestInode + IssuedIds.SPARE_INODES + 1);
             });
         }
+    }
+
+    @Test
+    void checkpointOfCancelledRollbackDoesNotHideIdentifiersOfLaterEpochs() throws Exception {
+        Timeline timeline = Catalogue.ofNode(data).timelineEndingAt(Optional.empty());
+        long version = RollbackVersion.after(saved.getLast().version());
+        Path cancelled = Files.copy(saved.get(1).path(), directory.resolve("cancelled"));
+        MetadataFile.open(cancelled).writeVersion(version);
+        List<Segment> segments = new ArrayList<>(timeline.segments());
+        segments.add(new Segment(timeline.branch().metadataId(), 1, version, version, 0, 0, "000003", cancelled));
+
+        MetadataFile restored = new Restorer(master, output::add, new Progress())
+                .restore(
+                        new Timeline(timeline.branch(), segments),
+                        _ -> saved.getFirst().version(),
+                        directory.resolve("after-cancelled"));
+
+        assertThat((long) header(restored, "NODE").getInt())
+                .isEqualTo(header(saved.getLast(), "NODE").getInt() + IssuedIds.SPARE_INODES);
     }
 
     private static ByteBuffer header(MetadataFile file, String section) throws IOException {
