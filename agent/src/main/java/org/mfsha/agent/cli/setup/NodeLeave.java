@@ -178,7 +178,8 @@ public final class NodeLeave {
         }
     }
 
-    private boolean isVirtualIpServed() {
+    /** Returns whether an mfsmaster on any host accepts connections at the virtual IP. */
+    public boolean isVirtualIpServed() {
         try (var socket = new Socket()) {
             socket.connect(
                     new InetSocketAddress(
@@ -259,6 +260,13 @@ public final class NodeLeave {
     }
 
     private void startMaster() throws IOException, InterruptedException {
+        // The operator may have let another node take over since an interrupted run.
+        if (isVirtualIpServed() && MasterProcess.find(installation).isEmpty()) {
+            ImportPermit.of(config).revoke();
+            output.accept("Another mfsmaster serves at the virtual IP, so the metadata in " + installation
+                    + " is outdated: do NOT start an mfsmaster with it.");
+            return;
+        }
         String addresses = VirtualIpConfig.format(config.virtualIps());
         if (config.cluster().isExternal()) {
             output.accept("Stop the failover manager on all hosts, and then add " + addresses + " to this host.");
