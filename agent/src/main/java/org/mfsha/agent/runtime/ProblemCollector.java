@@ -230,7 +230,8 @@ final class ProblemCollector {
             return "only " + present + " of " + voters + " nodes are reachable, but a quorum requires "
                     + cluster.quorumSize() + "; unreachable: " + String.join(", ", missing);
         }
-        boolean firstStart = nodes.stream().allMatch(node -> node.epoch() == 0);
+        boolean firstStart = nodes.stream().allMatch(node -> node.epoch() == 0)
+                && nodes.stream().flatMap(node -> node.position().stream()).allMatch(position -> position.epoch() == 0);
         if (firstStart && !missing.isEmpty()) {
             return "the first election requires all nodes; unreachable: " + String.join(", ", missing);
         }

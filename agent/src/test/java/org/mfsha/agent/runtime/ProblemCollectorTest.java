@@ -44,6 +44,7 @@ import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.TimingConfig;
 import org.mfsha.core.NodeKind;
+import org.mfsha.core.history.Position;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.moosefs.config.MasterPorts;
 
@@ -237,6 +238,31 @@ final class ProblemCollectorTest {
                         cluster(), List.of(fresh, freshWitness, neverSeen), Optional.empty()))
                 .contains("first election")
                 .contains("unreachable: c");
+    }
+
+    /** A node reports epoch 0 whenever it follows no leader. */
+    @Test
+    void noLeaderReasonDoesNotMistakeLaterElectionForFirst() throws UnknownHostException {
+        var withMetadata = new NodeStatus(
+                "a",
+                "candidate",
+                "standby",
+                true,
+                true,
+                Optional.empty(),
+                0,
+                Optional.of(new Position(1, 11)),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                List.of());
+        NodeStatus witness = node("b", "witness", true, false, Optional.empty(), 0, 0, 0);
+        NodeStatus resigned = node("c", "unreachable", false, false, Optional.empty(), 0, 0, 0);
+        List<NodeStatus> nodes = List.of(withMetadata, witness, resigned);
+
+        assertThat(ProblemCollector.noLeaderReason(cluster(), nodes, Optional.empty()))
+                .isEqualTo("an election is in progress");
     }
 
     @Test
