@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.Await;
+import org.mfsha.lab.system.Commands;
 
 /**
  * Tests the Ansible role with {@code ansible-playbook} and ssh on three machines. The witness is also the control node,
@@ -39,6 +41,8 @@ class AnsibleLabTest {
     private static final Map<String, Integer> UNCHANGED = Map.of("m1", 0, "m2", 0, "w1", 0);
     private static final String KEY = "/etc/mfs/mfsha.key";
     private static final String CONFIG = "/etc/mfs/mfsha.cfg";
+    private static final String STOP_AND_ADD_REMOTE_STANDBY =
+            "systemctl stop mfsha; echo 'REMOTE_STANDBYS = r1@10.77.0.31' >>" + CONFIG;
 
     /** Prints everything that the role could change on a host. */
     private static final String SNAPSHOT = """
@@ -104,8 +108,7 @@ class AnsibleLabTest {
         }
     }
 
-    @Test
-    void createsOneClusterChangesSettingsAndReplacesWipedNodes() throws Exception {
+    private void prepareNewCluster() throws Exception {
         for (String name : List.of("m1", "m2")) {
             shell(name, "cd /usr/share/doc/moosefs-master/examples && cp mfsmaster.cfg mfsexports.cfg /etc/mfs/");
             shell(name, "ip link add lan2 type veth peer lan2-switch; ip link set lan2 up; ip link set lan2-switch up");
@@ -113,6 +116,19 @@ class AnsibleLabTest {
         }
         playbook.write("group_vars/all.yml", "mfsha_settings: {VERIFY_HOURS: 12}");
         playbook.write("group_vars/mfsha_candidates.yml", "mfsha_virtual_ip: 10.77.0.100/24, 10.79.0.100/24");
+    }
+
+    /** The remote standby never runs, so all later runs show that they do not wait for it. */
+    private void createClusterWithRemoteStandby() throws Exception {
+        prepareNewCluster();
+        playbook.run();
+        onEveryHost(STOP_AND_ADD_REMOTE_STANDBY);
+        playbook.run("-e", "mfsha_start_cluster=true");
+    }
+
+    @Test
+    void createsOneClusterAndRestartsIt() throws Exception {
+        prepareNewCluster();
         assertThat(checkMode()).contains("Would create a cluster", "Would join the cluster of m1");
         assertRefused("Do not use --limit", "--limit", "m1,m2");
         playbook.write("host_vars/m2.yml", "ansible_port: 1");
@@ -129,14 +145,11 @@ class AnsibleLabTest {
         assertThat(shell(status().leader().orElseThrow(), "ip address")).contains("10.77.0.100/24", "10.79.0.100/24");
 
         restartStoppedClusterWithRemoteStandby();
-        changeSettings();
-        replaceWipedNodes();
     }
 
-    /** The remote standby never runs, so all later runs show that they do not wait for it. */
     private void restartStoppedClusterWithRemoteStandby() throws Exception {
         assertRefused("A node cannot be renamed", "-e", "mfsha_node_name={{inventory_hostname}}x");
-        onEveryHost("systemctl stop mfsha; echo 'REMOTE_STANDBYS = r1@10.77.0.31' >>" + CONFIG);
+        onEveryHost(STOP_AND_ADD_REMOTE_STANDBY);
         assertRefused("-e mfsha_start_cluster=true");
 
         onEveryHost("mv /var/lib/mfsha /var/lib/mfsha.aside");
@@ -183,7 +196,9 @@ class AnsibleLabTest {
         });
     }
 
-    private void changeSettings() throws Exception {
+    @Test
+    void changesSettings() throws Exception {
+        createClusterWithRemoteStandby();
         assertRefused("cannot change it safely", "-e", "{mfsha_settings: {DATA_PATH: /srv/mfsha}}");
         assertRefused("did you mean LOG_LEVEL?", "-e", "{mfsha_settings: {LOG_LEVL: debug}}");
 
@@ -216,7 +231,9 @@ class AnsibleLabTest {
     }
 
     /** Wipes the first candidate, on which the role would create a new cluster, and then the witness. */
-    private void replaceWipedNodes() throws Exception {
+    @Test
+    void replacesWipedNodes() throws Exception {
+        createClusterWithRemoteStandby();
         String key = Files.readString(hosts.machine("m2").file(KEY));
         shell("m1", "mfsha step-down && systemctl disable --now mfsha && rm -r /var/lib/mfsha");
         shell("m1", "systemctl start mfsha && systemctl stop mfsha"); // The agent creates a blank voter state.
@@ -239,16 +256,30 @@ class AnsibleLabTest {
         assertThat(Playbook.changes(playbook.run())).isEqualTo(UNCHANGED);
     }
 
-    @Test
-    void adoptsAndUpgradesWithoutClientErrorsAndStopsAtBrokenNode() throws Exception {
+    private Future<Commands.Result> startUnmanagedMasterWithWorkload() throws Exception {
         hosts.startUnmanagedMaster();
         shell("w1", START_CHUNKSERVER_AND_CLIENT);
         var workload = new FutureTask<>(
                 () -> hosts.machine("w1").execute(Duration.ofMinutes(30), "", List.of("sh", "-ec", WORKLOAD)));
         Thread.startVirtualThread(workload);
+        return workload;
+    }
 
+    @Test
+    void adoptsAndStopsAtBrokenNodeWithoutClientErrors() throws Exception {
+        var workload = startUnmanagedMasterWithWorkload();
         adoptInSeveralRuns();
         stopAtBrokenNodeAndRollBack();
+        verify(workload);
+    }
+
+    @Test
+    void upgradesWithoutClientErrors() throws Exception {
+        var workload = startUnmanagedMasterWithWorkload();
+        shell("m2", "rm -r /var/lib/mfs/*");
+        String exports = "/etc/mfs/mfsexports.cfg";
+        Files.writeString(hosts.machine("m2").file(exports), shell("m1", "cat " + exports) + "\n");
+        playbook.run();
 
         AgentStatus before = status();
         List<String> agents = agents();
@@ -258,7 +289,10 @@ class AnsibleLabTest {
         assertThat(versions()).allMatch(version -> version.endsWith("+2"));
         assertRestartedWithLeaderLast(before, agents);
         assertThat(Playbook.changes(playbook.run("-e", upgrade))).isEqualTo(UNCHANGED);
+        verify(workload);
+    }
 
+    private void verify(Future<Commands.Result> workload) throws Exception {
         shell("w1", "touch /root/stop");
         assertThat(workload.get().output()).matches("verified \\d{2,} files and the existing file");
     }
