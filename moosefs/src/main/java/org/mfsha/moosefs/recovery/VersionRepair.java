@@ -32,6 +32,9 @@ final class VersionRepair {
     /** One pass of the chunk loop with the default CHUNKS_LOOP_MIN_TIME of 300 s, and a margin. */
     static final long TIMEOUT = Duration.ofMinutes(6).toNanos();
 
+    /** mfsmaster returns this status only while all chunkservers are registered (chunks.c, csdb_have_all_servers). */
+    private static final int CHUNK_LOST = 8;
+
     /** ANTOAN_GET_VERSION. The reply is {@code id:32 major:16 ...}. */
     private static final int GET_VERSION = 10;
 
@@ -66,12 +69,8 @@ final class VersionRepair {
                 .collect(Collectors.toSet());
     }
 
-    /**
-     * Handles a premature reply, and returns whether the queries have started. They start only after registration.
-     *
-     * @param chunkserverAbsent whether a disconnected chunkserver may have a valid copy
-     */
-    boolean starts(Request request, boolean chunkserverAbsent, long now) {
+    /** Handles a premature reply, and returns whether the queries have started. They start only after registration. */
+    boolean starts(Request request, Packet reply, long now) {
         if (request.slot.filter(recentlyWritten::contains).isEmpty()) {
             return false;
         }
@@ -80,7 +79,7 @@ final class VersionRepair {
             return false;
         }
         firstQueryAt = firstQueryAt.or(() -> Optional.of(now));
-        send(request, new State(Step.MASTER_VERSION, !chunkserverAbsent), GET_VERSION);
+        send(request, new State(Step.MASTER_VERSION, Messages.status(reply) == CHUNK_LOST), GET_VERSION);
         return true;
     }
 

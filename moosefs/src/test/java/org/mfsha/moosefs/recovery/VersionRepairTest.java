@@ -32,6 +32,7 @@ final class VersionRepairTest {
             true,
             Duration.ZERO);
     private final Mount mount = scenario.reconnect(1);
+    private Packet refusal = CHUNK_LOST;
 
     @BeforeEach
     void finishRegistration() {
@@ -47,7 +48,7 @@ final class VersionRepairTest {
 
     /** @param states one digit for each copy: 0 is valid, 2 and 3 have the wrong version, and 4 is damaged */
     private void refuseAndAnswerQueries(int major, int missingChunks, int endangeredChunks, String states) {
-        mount.masterSends(CHUNK_LOST);
+        mount.masterSends(refusal);
         mount.assertMasterReceived(packet(10));
         mount.masterSends(packet(11, major << 16));
         mount.assertMasterReceived(packet(440, FILE));
@@ -79,7 +80,7 @@ final class VersionRepairTest {
     @ParameterizedTest
     @CsvSource({"3,1,0,22,false", "5,1,0,22,false", "4,2,0,22,false", "4,1,1,22,false", "4,1,0,2,false", "4,1,0,22,true"})
     void waitsForChunkLoopIfRepairIsUnsafe(int major, int missing, int endangered, String states, boolean absent) {
-        scenario.registration(absent ? Scenario.CHUNKSERVER_ABSENT : Scenario.FINISHED);
+        refusal = absent ? status(464, 1, 43) : CHUNK_LOST; // CSNOTPRESENT, although all had registered.
         for (int minute = 0; minute < 6; minute++) {
             refuseAndAnswerQueries(major, missing, endangered, states);
             assertRetried();
