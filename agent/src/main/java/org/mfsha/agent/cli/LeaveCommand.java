@@ -86,8 +86,7 @@ final class LeaveCommand implements Callable<Integer> {
 
     private void leaveWithoutMaster(NodeLeave leave) throws CommandException, IOException, InterruptedException {
         Optional<Status> status = status();
-        if (status.filter(LeaveCommand::isLeader).isPresent()
-                || (leave.isLastLeader() && !leave.isVirtualIpServed())) {
+        if (status.filter(LeaveCommand::isLeader).isPresent() || (leave.isLastLeader() && !leave.isVirtualIpServed())) {
             throw new IOException("this node has the newest metadata: add --master to serve it with plain MooseFS, or"
                     + " run `mfsha switchover` first");
         }

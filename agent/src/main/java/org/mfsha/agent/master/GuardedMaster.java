@@ -361,8 +361,8 @@ public final class GuardedMaster implements AutoCloseable {
      * would read the status of every process of the host, and delay the guard's next events on a busy one.
      */
     private void onStarted(long masterPid) {
-        masterProcess = ProcessHandle.of(masterPid)
-                .filter(process -> process.parent().equals(Optional.of(guard.toHandle())));
+        masterProcess =
+                ProcessHandle.of(masterPid).filter(process -> process.parent().equals(Optional.of(guard.toHandle())));
         pid.complete(masterPid);
     }
 
@@ -372,7 +372,8 @@ public final class GuardedMaster implements AutoCloseable {
      */
     private void cleanUpAfterGuard() {
         try {
-            if (masterProcess.isPresent() && !ProcessExit.await(masterProcess.get().pid(), EXIT_TIMEOUT)) {
+            if (masterProcess.isPresent()
+                    && !ProcessExit.await(masterProcess.get().pid(), EXIT_TIMEOUT)) {
                 LOG.log(Level.ERROR, "process {0} is still running although its guard has exited", masterProcess.get());
             }
         } catch (IOException e) {

@@ -66,7 +66,8 @@ public record TakeoverRequest(
                 .isPresent();
         if (lacksEarlierReservation
                 || reason() == EpochRecord.Reason.FORCED
-                || reported.filter(position -> position.epoch() > before.epoch()).isPresent()) {
+                || reported.filter(position -> position.epoch() > before.epoch())
+                        .isPresent()) {
             return LostTail.UNBOUNDED;
         }
         if (previousLeader().equals(lineage.last().map(epoch -> epoch.leader().name()))) {

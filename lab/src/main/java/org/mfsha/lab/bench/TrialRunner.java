@@ -108,10 +108,7 @@ public final class TrialRunner extends Experiment {
     Result losses(String option, boolean synchronous, int faults) throws IOException {
         Path directory = output().resolve("losses-" + nextCluster().name());
         new CommandLine(new Losses())
-                .execute(
-                        "--output=" + directory,
-                        "--synchronous=" + synchronous,
-                        option + "=" + faults);
+                .execute("--output=" + directory, "--synchronous=" + synchronous, option + "=" + faults);
         List<Map<String, Object>> records = new ArrayList<>();
         for (String line : Files.readAllLines(directory.resolve("takeovers.jsonl"))) {
             records.add(JSON.std.mapFrom(line));
@@ -144,11 +141,11 @@ public final class TrialRunner extends Experiment {
 
     private Map<String, List<Map<String, Object>>> measureSynchronous(long files)
             throws IOException, InterruptedException, TimeoutException {
-        try (LabCleanup asyncCluster =
-                        guard(Lab.up(nextCluster().withFiles(files), lab -> disableSynchronousReplication(lab)), "overhead-" + OverheadTrial.ASYNCHRONOUS);
-                LabCleanup syncCluster = guard(
-                        Lab.up(nextCluster().withFiles(files)),
-                        "overhead-" + OverheadTrial.SYNCHRONOUS)) {
+        try (LabCleanup asyncCluster = guard(
+                        Lab.up(nextCluster().withFiles(files), lab -> disableSynchronousReplication(lab)),
+                        "overhead-" + OverheadTrial.ASYNCHRONOUS);
+                LabCleanup syncCluster =
+                        guard(Lab.up(nextCluster().withFiles(files)), "overhead-" + OverheadTrial.SYNCHRONOUS)) {
             asyncCluster.lab().awaitHot(asyncCluster.lab().otherCandidate(SystemUnderTest.FIRST_LEADER), START_TIMEOUT);
             syncCluster.lab().awaitSynchronous(START_TIMEOUT);
             Map<String, Lab> clusters = new LinkedHashMap<>();
@@ -171,8 +168,8 @@ public final class TrialRunner extends Experiment {
         try (LabCleanup standalone = guard(Lab.up(stock, setSaveMode), "overhead-" + OverheadTrial.NO_REPLICA);
                 LabCleanup metalogger =
                         guard(Lab.up(withMetalogger, setSaveMode), "overhead-" + OverheadTrial.METALOGGER);
-                LabCleanup standby =
-                        guard(Lab.up(nextCluster().withFiles(files), asynchronous), "overhead-" + OverheadTrial.MFSHA)) {
+                LabCleanup standby = guard(
+                        Lab.up(nextCluster().withFiles(files), asynchronous), "overhead-" + OverheadTrial.MFSHA)) {
             standby.lab().awaitHot(standby.lab().otherCandidate(SystemUnderTest.FIRST_LEADER), START_TIMEOUT);
             Map<String, Lab> clusters = new LinkedHashMap<>();
             clusters.put(OverheadTrial.NO_REPLICA, standalone.lab());

@@ -165,7 +165,9 @@ public final class Demo extends Experiment {
         RecoveryWait.awaitAgent(lab, TIMEOUT);
         // Replication is asynchronous only if the kernel has no packet queues, or if the standby has fallen behind.
         boolean mayLose = step.equals(STEPS.getFirst())
-                && lab.takeoverSince(topology.epoch()).filter(takeover -> !takeover.hasAllAcked()).isPresent();
+                && lab.takeoverSince(topology.epoch())
+                        .filter(takeover -> !takeover.hasAllAcked())
+                        .isPresent();
         RoundResult result = RoundResult.of(
                         step.name(),
                         step.name(),

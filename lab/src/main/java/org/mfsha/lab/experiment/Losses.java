@@ -108,7 +108,14 @@ public final class Losses extends Experiment {
     @Override
     public Integer call() throws IOException, InterruptedException {
         List<FaultKind> plan = plan(Map.of(
-                FaultKind.MASTER_KILLED, kills, FaultKind.HOST_LOST, hostLosses, FaultKind.SWITCHOVER, switchovers, FaultKind.CUT_FROM_PEERS, partitions));
+                FaultKind.MASTER_KILLED,
+                kills,
+                FaultKind.HOST_LOST,
+                hostLosses,
+                FaultKind.SWITCHOVER,
+                switchovers,
+                FaultKind.CUT_FROM_PEERS,
+                partitions));
         settings.put("processors", Runtime.getRuntime().availableProcessors());
         settings.put("moosefs", MooseFs.selected().version().toString());
         settings.put("synchronous", synchronous);

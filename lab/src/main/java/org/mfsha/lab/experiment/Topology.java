@@ -51,7 +51,8 @@ record Topology(Lab lab, String leader, String standby, long epoch) {
                 () -> lab.leader()
                         .filter(leader -> leader.leaseRemainingMillis() > 0)
                         .flatMap(leader -> leader.nodes().stream()
-                                .filter(node -> leader.isReady(node) && !node.name().equals(leader.node()))
+                                .filter(node ->
+                                        leader.isReady(node) && !node.name().equals(leader.node()))
                                 .findFirst()
                                 .map(standby -> new Topology(lab, leader.node(), standby.name(), leader.epoch()))));
     }
@@ -80,7 +81,9 @@ record Topology(Lab lab, String leader, String standby, long epoch) {
 
     private static boolean isHealthy(AgentStatus leader, AgentStatus.Node node) {
         return node.reachable()
-                && (leader.isReady(node) || node.kind().equals("witness") || leader.node().equals(node.name()));
+                && (leader.isReady(node)
+                        || node.kind().equals("witness")
+                        || leader.node().equals(node.name()));
     }
 
     /** Queries each agent directly, because the leader detects a killed agent only after a delay. */

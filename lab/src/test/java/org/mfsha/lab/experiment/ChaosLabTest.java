@@ -61,9 +61,8 @@ class ChaosLabTest {
 
     private static void run(String name, Set<FaultKind> kinds, boolean synchronous) throws Exception {
         long seed = ThreadLocalRandom.current().nextLong(1_000_000_000);
-        Path output = Path.of(System.getProperty("mfsha.root", ""))
-                .resolve("build")
-                .resolve("chaos-test-" + name);
+        Path output =
+                Path.of(System.getProperty("mfsha.root", "")).resolve("build").resolve("chaos-test-" + name);
         List<FaultKind> supportedKinds = DiskFaults.supportedKinds(kinds);
         System.out.println(Chaos.reproductionCommand(seed, 1, supportedKinds, synchronous, false, 0));
         List<RoundResult> results = new ArrayList<>();

@@ -45,7 +45,12 @@ class LeaveLabTest extends SharedClusterTests {
         assertThat(host.var("mfsha").toFile().list()).hasSize(1);
         assertThat(host.var("mfsha")).isDirectoryRecursivelyContaining("glob:**/changelog.7.mfs");
         Commands.start(
-                host.namespace().inside(List.of("mfsmaster", "-f", "-c", host.etc("mfsmaster.cfg").toString())),
+                host.namespace()
+                        .inside(List.of(
+                                "mfsmaster",
+                                "-f",
+                                "-c",
+                                host.etc("mfsmaster.cfg").toString())),
                 directory.resolve("mfsmaster.log"));
         assertThat(cluster.lab().mount("client2").resolve("last")).hasContent("content");
         assertThat(cluster.lab().leader()).isEmpty();
@@ -60,7 +65,10 @@ class LeaveLabTest extends SharedClusterTests {
     }
 
     private String leave(String node, String... options) throws Exception {
-        return cluster.mfsha(node, Stream.concat(Stream.of("leave", "--yes"), Stream.of(options)).toArray(String[]::new))
+        return cluster.mfsha(
+                        node,
+                        Stream.concat(Stream.of("leave", "--yes"), Stream.of(options))
+                                .toArray(String[]::new))
                 .output();
     }
 }

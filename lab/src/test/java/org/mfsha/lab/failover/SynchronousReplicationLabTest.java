@@ -31,8 +31,7 @@ class SynchronousReplicationLabTest extends SharedClusterTests {
 
     @Override
     protected Cluster startCluster() throws Exception {
-        return Cluster.start(
-                Cluster.spec().withHosts(3, 0, 2, 2));
+        return Cluster.start(Cluster.spec().withHosts(3, 0, 2, 2));
     }
 
     @BeforeAll

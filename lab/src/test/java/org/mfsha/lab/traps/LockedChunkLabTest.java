@@ -147,7 +147,10 @@ class LockedChunkLabTest extends TwoMountsTests {
         cluster.lab().switchover(Optional.of(standby));
         cluster.awaitLeaderAbove(epoch);
         resetSharedCluster();
-        Await.until("the end of the recovery", Cluster.TIMEOUT, () -> !cluster.recovery().active());
+        Await.until(
+                "the end of the recovery",
+                Cluster.TIMEOUT,
+                () -> !cluster.recovery().active());
         try (FileChannel file = FileChannel.open(first.resolve("registered"), StandardOpenOption.WRITE)) {
             dropCommandsToChunkservers();
             assertCompletesPromptlyAfterLostReply("WRITE", WRITE_CHUNK_REPLY, "registered", () -> write(file));

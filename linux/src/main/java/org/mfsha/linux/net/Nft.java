@@ -76,11 +76,9 @@ final class Nft {
         byte low = (byte) queue;
         // linux/netfilter/nf_tables.h, NFTA_QUEUE_NUM and _TOTAL
         int errno = addRule(
-                table,
-                chain,
-                "queue",
-                Netlink.attribute(1, new byte[] {high, low}),
-                Netlink.attribute(2, new byte[] {0, 1}));
+                table, chain, "queue", Netlink.attribute(1, new byte[] {high, low}), Netlink.attribute(2, new byte[] {
+                    0, 1
+                }));
         if (errno == Errno.ENOENT) {
             // NFTA_TARGET_NAME, _REV and _INFO. The info is a struct xt_NFQ_info_v3 (xt_NFQUEUE.h) in host byte order.
             ByteBuffer info = ByteBuffer.allocate(8).order(ByteOrder.nativeOrder());

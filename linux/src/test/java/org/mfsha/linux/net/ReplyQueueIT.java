@@ -84,7 +84,9 @@ class ReplyQueueIT extends ConnectionFixture {
 
         onServer(() -> {
             firewall.queueReplies(Optional.empty());
-            assertThat(firewall.isInstalled()).as("while the rule of the closed queue remains").isFalse();
+            assertThat(firewall.isInstalled())
+                    .as("while the rule of the closed queue remains")
+                    .isFalse();
             firewall.apply(EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE));
             assertThat(firewall.isInstalled()).isTrue();
             return true;

@@ -348,8 +348,7 @@ public final class RecoveryPolicy {
         inheritedLocks.answered(request, slot, granted != 0, now);
         boolean othersWait = scheduler.isContended(slot);
         boolean premature = Messages.isPremature(reply);
-        boolean querying = premature
-                && versionRepair.starts(request, reply, now);
+        boolean querying = premature && versionRepair.starts(request, reply, now);
         if (premature && !request.finalAttempt) {
             // MooseFS 4 has now asked the chunkservers to register this chunk first (MATOCS_REGISTER_FIRST).
             request.deniedSpace |= Messages.status(reply) == Messages.NOSPACE;

@@ -54,7 +54,10 @@ final class VersionRepairTest {
         mount.assertMasterReceived(packet(440, FILE));
         mount.masterSends(packet(441, Arrays.copyOf(new int[] {missingChunks, endangeredChunks, 7}, 12)));
         mount.assertMasterReceived(packet(440, FILE, 0));
-        var copies = ByteBuffer.allocate(16 + 7 * states.length()).putInt(1).putLong(CHUNK).putInt(2);
+        var copies = ByteBuffer.allocate(16 + 7 * states.length())
+                .putInt(1)
+                .putLong(CHUNK)
+                .putInt(2);
         states.chars().forEach(state -> copies.put(new byte[6]).put((byte) (state - '0')));
         mount.masterSends(new Packet(441, copies.array()));
     }
@@ -78,7 +81,8 @@ final class VersionRepairTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"3,1,0,22,false", "5,1,0,22,false", "4,2,0,22,false", "4,1,1,22,false", "4,1,0,2,false", "4,1,0,22,true"})
+    @CsvSource({"3,1,0,22,false", "5,1,0,22,false", "4,2,0,22,false", "4,1,1,22,false", "4,1,0,2,false", "4,1,0,22,true"
+    })
     void waitsForChunkLoopIfRepairIsUnsafe(int major, int missing, int endangered, String states, boolean absent) {
         refusal = absent ? status(464, 1, 43) : CHUNK_LOST; // CSNOTPRESENT, although all had registered.
         for (int minute = 0; minute < 6; minute++) {

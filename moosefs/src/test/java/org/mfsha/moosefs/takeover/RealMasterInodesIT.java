@@ -158,7 +158,10 @@ class RealMasterInodesIT {
     void mfsmasterAcceptsTakeoverEntriesDespiteRulesForNewFiles(String rule) throws Exception {
         ReplicaDir replica = replicaWithoutLastFiles();
         assumeTrue(
-                !rule.startsWith("PAT") || MetadataFile.open(replica.checkpoint()).section("PATT").isPresent(),
+                !rule.startsWith("PAT")
+                        || MetadataFile.open(replica.checkpoint())
+                                .section("PATT")
+                                .isPresent(),
                 "the installed MooseFS version does not support patterns");
         long now = Instant.now().getEpochSecond();
         TakeoverEntries planner;
