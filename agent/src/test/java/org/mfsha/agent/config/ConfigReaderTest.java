@@ -287,16 +287,6 @@ final class ConfigReaderTest {
     }
 
     @Test
-    void externalElectionFallsBackToAsynchronousReplicationWithWarning() throws Exception {
-        String external = VALID_CONFIG.replaceFirst("WITNESSES = .*\\n", "") + "ELECTION = external\n";
-
-        assertThat(read(external).master().synchronous()).isEqualTo(SynchronousStandbys.Mode.OFF);
-        assertThat(read(external).warnings()).asString().contains("SYNCHRONOUS = on requires a quorum");
-        assertThat(read(external + "SYNCHRONOUS = off\n").warnings()).asString().doesNotContain("SYNCHRONOUS");
-        assertThat(problems(external + "SYNCHRONOUS = strict\n")).asString().contains("strict requires a quorum");
-    }
-
-    @Test
     void rejectsSettingsThatConflictWithElectionMode() throws Exception {
         assertThat(problems(VALID_CONFIG + "SETTLE_MILLIS = 300\n"))
                 .singleElement()

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.mfsha.core.replica.SynchronousStandbys;
 
 /** Tests the settings for several virtual IPs and for a second site. */
 final class NetworkSettingsTest {
@@ -31,6 +32,17 @@ final class NetworkSettingsTest {
                         .virtualIps())
                 .extracting(VirtualIpConfig::interfaceName)
                 .containsExactly("eth0", "eth1");
+    }
+
+    @Test
+    void externalElectionFallsBackToAsynchronousReplicationWithWarning() throws Exception {
+        String external = "VIRTUAL_IP = 10.77.0.100/24;ELECTION = external;";
+
+        assertThat(read(external).master().synchronous()).isEqualTo(SynchronousStandbys.Mode.OFF);
+        assertThat(read(external).warnings()).asString().contains("SYNCHRONOUS = on requires a quorum");
+        assertThat(read(external + "SYNCHRONOUS = off").warnings()).asString().doesNotContain("SYNCHRONOUS");
+        assertThatThrownBy(() -> read(external + "SYNCHRONOUS = strict"))
+                .hasMessageContaining("strict requires a quorum");
     }
 
     @Test

@@ -57,6 +57,10 @@ final class PromotionTest {
     @Test
     void installsFirewallRulesAsSoonAsStandbyIsHot() throws Exception {
         start(Settings.DEFAULT);
+        // A replica that is moved during the search would count as corrupt, and therefore as the newest.
+        Await.until(
+                "the old replica to be archived",
+                () -> node.store.replicaDirsExcept(List.of(replicaDir)).isEmpty());
 
         assertThat(node.replica.status().hot()).isTrue();
         assertThat(node.store.newestReplicaDir()).contains(replicaDir);
