@@ -49,9 +49,14 @@ class AbsentMountLabTest extends RecoveryTests {
             return cluster.awaitLeaderAbove(epoch);
         });
 
-        cluster.awaitProblem("w1", "/risk.log");
-        assertThat(cluster.mfsha("w1", "history").output()).contains("/risk.log");
-        assertThat(cluster.mfsha("w1", "status").output()).doesNotContain("no acknowledged change was lost");
+        cluster.awaitProblem("w1", inodeOf("risk.log"));
+        assertThat(cluster.mfsha("w1", "history").output()).contains(inodeOf("risk.log"));
+        assertThat(cluster.mfsha("w1", "status").output())
+                .doesNotContain("no acknowledged change was lost", "risk.log");
+    }
+
+    private String inodeOf(String name) throws Exception {
+        return "inode " + Files.getAttribute(second.resolve(name), "unix:ino");
     }
 
     @Tag("long")
@@ -69,7 +74,7 @@ class AbsentMountLabTest extends RecoveryTests {
             return cluster.awaitLeaderAbove(interim);
         });
 
-        cluster.awaitProblem("w1", "/unknown.log");
+        cluster.awaitProblem("w1", inodeOf("unknown.log"));
     }
 
     @Tag("long")

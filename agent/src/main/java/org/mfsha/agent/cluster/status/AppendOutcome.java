@@ -9,7 +9,7 @@ import java.util.Optional;
  *
  * @param preserved whether the new master is known to have every append reservation of the previous one
  * @param fileCount the number of files to which an append was admitted because a timeout expired, up to 1,000
- * @param files the first of these files; the leader's log lists all
+ * @param files the first of these files, by inode number; the leader's log lists all, with their paths
  * @param absentSessions the first MooseFS sessions with unknown reservations that did not reconnect in time
  */
 public record AppendOutcome(boolean preserved, int fileCount, List<String> files, List<Long> absentSessions) {

@@ -99,7 +99,6 @@ public final class Recovery implements AutoCloseable {
     private volatile Optional<Duration> duration = Optional.empty();
     private volatile Set<Long> notCarriedOver = Set.of();
     private volatile boolean appendsPreserved;
-    private volatile Map<Long, String> paths = Map.of();
 
     private Recovery(VirtualIp virtualIp, Predecessor predecessor, MasterConfig config) {
         this.master = virtualIp.clientEndpoint();
@@ -242,23 +241,20 @@ public final class Recovery implements AutoCloseable {
 
     private AppendOutcome appendOutcome() {
         AppendRisks risks = appendRisks();
-        List<String> files = risks.inodes().stream().map(this::describeFile).toList();
+        // No paths, because the status is served without authentication.
+        List<String> files =
+                risks.inodes().stream().map(inode -> "inode " + inode).toList();
         return new AppendOutcome(appendsPreserved, files.size(), files, risks.absentSessions());
-    }
-
-    private String describeFile(long inode) {
-        return "inode " + inode + (paths.containsKey(inode) ? " (" + paths.get(inode) + ")" : "");
     }
 
     private void reportAppendRisks() {
         List<Long> inodes = appendRisks().inodes();
+        Map<Long, String> paths = new HashMap<>();
         if (!inodes.isEmpty() && closed.getCount() > 0) {
             try (MasterProbe probe = MasterProbe.connectLocally(master, STOP_TIMEOUT)) {
-                Map<Long, String> resolved = new HashMap<>();
                 for (long inode : inodes) {
-                    resolved.put(inode, Printable.of(probe.path(inode)));
+                    paths.put(inode, Printable.of(probe.path(inode)));
                 }
-                paths = Map.copyOf(resolved);
             } catch (IOException e) {
                 LOG.log(Level.WARNING, "could not request the paths of files from mfsmaster: {0}", e.getMessage());
             }
@@ -267,7 +263,7 @@ public final class Recovery implements AutoCloseable {
             LOG.log(
                     Level.WARNING,
                     "an append to {0} was released by a timeout and may have been overwritten",
-                    describeFile(inode));
+                    "inode " + inode + " (" + paths.getOrDefault(inode, "unknown path") + ")");
         }
     }
 
