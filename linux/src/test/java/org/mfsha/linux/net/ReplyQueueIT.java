@@ -120,6 +120,18 @@ class ReplyQueueIT extends ConnectionFixture {
     }
 
     @Test
+    void kernelCheckLeavesNoTable() throws Exception {
+        onServer(() -> {
+            Firewall.checkQueue();
+            try (PacketQueue next = PacketQueue.open()) {
+                assertThat(Nft.hasChain("mfsha-probe-" + next.number(), "reply_queue"))
+                        .isFalse();
+            }
+            return true;
+        });
+    }
+
+    @Test
     void dropsRepliesWhenQueueIsRequiredButMissing() throws Exception {
         firewall = onServer(() -> Firewall.open(List.of(virtualIp), PORTS));
         onServer(() -> {
