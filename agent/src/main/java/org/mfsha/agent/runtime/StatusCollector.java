@@ -160,8 +160,7 @@ final class StatusCollector {
         all.addAll(problems.list(nodes, mismatchedPeers, history.last()));
         boolean noSynchronousStandby =
                 synchronous.filter(status -> status.standbys().isEmpty()).isPresent();
-        // Synchronous replication is not guaranteed during a pause.
-        if (noSynchronousStandby && pause.isEmpty() && leader(nodes).isPresent()) {
+        if (noSynchronousStandby && pause.isEmpty()) { // Synchronous replication is not guaranteed during a pause.
             all.add(mode() == SynchronousStandbys.Mode.STRICT ? CLIENTS_BLOCKED : NOT_SYNCHRONOUS);
         }
         health.current().forEach((node, report) -> {
