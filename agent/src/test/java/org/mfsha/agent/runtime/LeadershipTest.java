@@ -1,6 +1,7 @@
 package org.mfsha.agent.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.mfsha.agent.runtime.CandidateFixture.END;
 import static org.mfsha.agent.runtime.CandidateFixture.elected;
 import static org.mfsha.agent.runtime.CandidateFixture.inHours;
@@ -56,6 +57,16 @@ final class LeadershipTest {
     @AfterEach
     void stop() throws IOException {
         node.close();
+    }
+
+    @Test
+    void refusesToDiscardReplicaThatMayBeTheOnlyCopy() throws Exception {
+        node = new CandidateFixture(root, Settings.DEFAULT);
+        assertThatThrownBy(() -> node.replica.reinit(false)).hasMessageContaining("may be the only copy");
+        assertThatThrownBy(() -> node.replica.rollback().preview()).hasMessageContaining("not serving");
+
+        node.takeOver();
+        assertThatThrownBy(() -> node.replica.reinit(false)).hasMessageContaining("this node is the leader");
     }
 
     @Test
