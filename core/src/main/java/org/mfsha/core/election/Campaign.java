@@ -198,7 +198,9 @@ final class Campaign extends Role {
         if (catchUpStage.verdict(campaign, Map.of()) instanceof LogComparison.Verdict.Ineligible ineligible) {
             catchUpStage.markIneligible(campaign, ineligible, campaign.deadline());
         } else {
-            state.backoff = state.backoff.withIneligible(Optional.empty());
+            // The catch-up stage may find the same data loss again, and a forced failover needs it meanwhile.
+            state.backoff = state.backoff.withIneligible(
+                    state.backoff.ineligible().filter(LogComparison.Verdict.Ineligible::onlyDataLoss));
             requestVotes(campaign);
         }
     }

@@ -7,6 +7,7 @@ import static org.mfsha.core.election.ScriptedNode.W;
 
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
@@ -109,5 +110,18 @@ final class SynchronousTest {
         assertThat(c.view().ineligible())
                 .hasValueSatisfying(ineligible -> assertThat(ineligible.reason())
                         .contains("only a, b are known to have all entries acknowledged to clients"));
+
+        // The operator's confirmation can arrive at any stage of a later campaign.
+        var verdict = c.view().ineligible();
+        long epoch = Stream.generate(() -> c.runFor(1).sent(Propose.class))
+                .limit(10_000)
+                .flatMap(List::stream)
+                .filter(Propose::preVote)
+                .findFirst()
+                .orElseThrow()
+                .epoch();
+        c.promisedBy(B, epoch, true, 1, 5_000, one, ScriptedNode.hot(1, 200));
+        assertThat(c.sent(Propose.class)).contains(new Propose(epoch, false, ScriptedNode.hot(1, 200)));
+        assertThat(c.view().ineligible()).isEqualTo(verdict);
     }
 }
