@@ -112,6 +112,9 @@ final class LeaveCommand implements Callable<Integer> {
         if (!force && !(status.isPresent() ? isLeader(status.get()) : leave.isLastLeader())) {
             throw notLeader();
         }
+        if (!force) {
+            leave.readableCatalogue(false); // A refusal must come while the cluster still serves.
+        }
         confirm(
                 leave,
                 "Clients will wait until a plain mfsmaster on this host has loaded "

@@ -21,6 +21,10 @@ class LeaveLabTest extends SharedClusterTests {
         Files.writeString(host.var("mfs/chunkserverid.mfs"), "belongs to a chunkserver");
         assertThat(leave(standby, "--master")).contains("this node is not the leader");
         assertThat(leave(leader)).contains("this node has the newest metadata");
+        Path damaged = Files.createDirectory(host.var("mfsha/replicas/000098"));
+        Files.writeString(damaged.resolve("mfsha.lineage"), "damaged");
+        assertThat(leave(leader, "--master")).contains("may be unreadable");
+        Commands.run("rm", "-r", damaged.toString());
 
         // The lab has no systemd, so the first run ends where it would stop the agent. The agent then crashes.
         assertThat(leave(leader, "--master")).contains("stop the agent");

@@ -199,16 +199,25 @@ public final class NodeLeave {
         if (!export.force() && !isLastLeader()) {
             throw new IOException("another node has become the leader: run this command there");
         }
-        Catalogue catalogue = Catalogue.ofNode(data);
-        if (!export.force() && !catalogue.problems().isEmpty()) {
-            throw new IOException("the newest metadata may be unreadable: " + catalogue.problems()
-                    + "; start the agent again, or add --force to use the position " + position());
-        }
-        Timeline timeline = catalogue.timelineEndingAt(Optional.empty());
+        Timeline timeline = readableCatalogue(export.force()).timelineEndingAt(Optional.empty());
         return new Restorer(config.masterFiles(), output, new Progress())
                 .skipping(export.skipped())
                 .restoreInDataPath(timeline, _ -> timeline.end(), data.resolve("run/leave"))
                 .path();
+    }
+
+    /**
+     * Returns this node's checkpoints and changelogs.
+     *
+     * @throws IOException if any of them is unreadable, unless {@code force} is set
+     */
+    public Catalogue readableCatalogue(boolean force) throws IOException {
+        Catalogue catalogue = Catalogue.ofNode(data);
+        if (!force && !catalogue.problems().isEmpty()) {
+            throw new IOException("the newest metadata may be unreadable: " + catalogue.problems()
+                    + "; move these files away if they are old, or add --force to use the position " + position());
+        }
+        return catalogue;
     }
 
     private void install(Path metadata, Ownership ownership) throws IOException {
