@@ -156,12 +156,19 @@ final class Hosts implements AutoCloseable {
                 "all running nodes to reach a steady state",
                 TIMEOUT,
                 () -> leader().stream()
-                        .flatMap(status -> status.nodes().stream())
-                        .filter(node -> machine(node.name()).status().isPresent())
-                        .allMatch(node -> node.reachable()
-                                && (node.hot()
-                                        || List.of("leader", "witness", "maintenance")
-                                                .contains(node.role()))));
+                        .allMatch(status -> status.nodes().stream()
+                                .filter(node -> machine(node.name()).status().isPresent())
+                                .allMatch(node -> isSteady(node, status))));
+    }
+
+    /** A standby that still reports the previous leader's log may be about to discard its replica. */
+    private static boolean isSteady(AgentStatus.Node node, AgentStatus leader) {
+        boolean follows = leader.nodes().stream()
+                .filter(each -> each.name().equals(leader.node()))
+                .allMatch(each -> each.positionEpoch() == node.positionEpoch());
+        return node.reachable()
+                && ((node.hot() && follows)
+                        || List.of("leader", "witness", "maintenance").contains(node.role()));
     }
 
     private Optional<AgentStatus> leader() {
