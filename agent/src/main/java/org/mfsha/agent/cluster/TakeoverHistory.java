@@ -182,6 +182,7 @@ public final class TakeoverHistory {
                 List.of(),
                 0,
                 false,
+                Optional.empty(),
                 Optional.empty());
     }
 

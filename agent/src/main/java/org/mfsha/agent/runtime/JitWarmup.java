@@ -69,6 +69,7 @@ final class JitWarmup {
                 List.of(),
                 0,
                 false,
+                Optional.empty(),
                 Optional.empty());
         TakeoverHistory.serialize(record);
     }

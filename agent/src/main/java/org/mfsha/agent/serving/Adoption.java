@@ -13,6 +13,7 @@ import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.Firewall;
+import org.mfsha.moosefs.takeover.LostTail;
 import org.mfsha.moosefs.wire.AppendReservations;
 
 /**
@@ -41,6 +42,13 @@ public final class Adoption {
      */
     public record Result(boolean drained, AppendReservations reservations) {
         static final Result NOT_DRAINED = new Result(false, AppendReservations.UNKNOWN);
+
+        /** MooseFS 4 writes its changelog in another process (bgsaver.c), so the files can lack the last entries. */
+        private static final Duration UNWRITTEN_PERIOD = Duration.ofSeconds(2);
+
+        LostTail lostTail() {
+            return drained ? LostTail.NONE : LostTail.of(0, UNWRITTEN_PERIOD);
+        }
     }
 
     /** The replication stream from the unmanaged mfsmaster to the standby. */

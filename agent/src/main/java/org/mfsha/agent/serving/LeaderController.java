@@ -220,7 +220,7 @@ public final class LeaderController {
                 // Must precede the first client request. The active master sets up the reply queue.
                 virtualIp.dropUnqueuedReplies(true);
             }
-            LostTail lost = adopted ? LostTail.NONE : lostTail(request);
+            LostTail lost = adoption.map(Adoption.Result::lostTail).orElseGet(() -> lostTail(request));
             var takeover = new Takeover(virtualIp, Duration.ofMillis(settings.startTimeoutMillis()), lost);
             Takeover.TakeoverResult result = takeover.run(
                     standby,
@@ -249,7 +249,7 @@ public final class LeaderController {
             activeMaster.start(settings.synchronous());
             // Do not wait for the exit: a killed process that is blocked on disk I/O waits for the disk.
             var _ = master.stopped().thenRun(() -> onMasterStopped(master, epoch));
-            cluster.history().add(request.toRecord(adoption, listeningAt));
+            cluster.history().add(request.toRecord(adoption, listeningAt, result.idsAreSafe()));
             scheduleInodeReuse(standby.replica().directory(), epoch);
             return activeMaster;
         } finally {

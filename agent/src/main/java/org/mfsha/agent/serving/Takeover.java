@@ -54,8 +54,9 @@ public final class Takeover {
      *
      * @param leaderLog the first segment of the leader log, still empty
      * @param inherited the activity of the previous master's clients
+     * @param idsAreSafe see {@link TakeoverEntries.Plan#idsAreSafe}
      */
-    public record TakeoverResult(ChangelogFile leaderLog, InheritedState inherited) {}
+    public record TakeoverResult(ChangelogFile leaderLog, InheritedState inherited, boolean idsAreSafe) {}
 
     /** The leader's lease, which continues to be renewed during the takeover. */
     public interface Lease {
@@ -148,7 +149,7 @@ public final class Takeover {
         unblockClients();
         virtualIp.announce();
         phases.endPhase("announce");
-        return new TakeoverResult(leaderLog, plan.inherited());
+        return new TakeoverResult(leaderLog, plan.inherited(), plan.idsAreSafe());
     }
 
     /** Must succeed before other nodes get the takeover entries. An {@link IOException} would signal that no client was served. */

@@ -35,6 +35,9 @@ public record TakeoverRequest(
     /** The reason in the takeover history for an epoch that started with the adoption of an unmanaged mfsmaster. */
     private static final String ADOPTION = "adoption";
 
+    private static final String IDS_AT_RISK =
+            "the inode numbers of lost files may be reused: remount the clients that could still reach the previous leader";
+
     /** Covers the age of the log position in a heartbeat, and the heartbeat's transmission. */
     private static final Duration REPORT_DELAY = Duration.ofMillis(500);
 
@@ -129,8 +132,9 @@ public record TakeoverRequest(
      * Returns the history record for this takeover after it has succeeded.
      *
      * @param adoption present if the takeover replaced an unmanaged mfsmaster
+     * @param idsAreSafe see {@link TakeoverEntries.Plan#idsAreSafe}
      */
-    TakeoverRecord toRecord(Optional<Adoption.Result> adoption, Instant listeningAt) {
+    TakeoverRecord toRecord(Optional<Adoption.Result> adoption, Instant listeningAt, boolean idsAreSafe) {
         return new TakeoverRecord(
                 epoch(),
                 lineage.last().orElseThrow().leader().name(),
@@ -146,6 +150,7 @@ public record TakeoverRequest(
                 // A first start cannot know whether the metadata that it found is the latest.
                 adoption.map(Adoption.Result::drained)
                         .orElse(hasAllAcked && reason() != EpochRecord.Reason.FIRST_START),
-                Optional.empty());
+                Optional.empty(),
+                idsAreSafe ? Optional.empty() : Optional.of(IDS_AT_RISK));
     }
 }

@@ -135,6 +135,7 @@ final class TakeoverHistoryTest {
                 List.of(),
                 0,
                 false,
+                Optional.empty(),
                 Optional.empty());
 
         assertThat(TakeoverHistory.serialize(record)).hasSizeLessThanOrEqualTo(800);
@@ -245,6 +246,7 @@ final class TakeoverHistoryTest {
                 lost,
                 lost.size(),
                 false,
+                Optional.empty(),
                 Optional.empty());
     }
 }

@@ -181,6 +181,7 @@ final class ProblemCollectorTest {
                 List.of("one", "two"),
                 2,
                 false,
+                Optional.empty(),
                 Optional.empty());
     }
 

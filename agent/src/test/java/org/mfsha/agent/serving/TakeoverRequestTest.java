@@ -9,6 +9,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.agent.cluster.status.StatusText;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.EpochRecord.Reason;
@@ -65,7 +67,22 @@ final class TakeoverRequestTest {
                 Optional.of(new Adoption.Result(true, AppendReservations.UNKNOWN)));
 
         assertThat(adoptions)
-                .map(adoption -> request.toRecord(adoption, Instant.EPOCH).hasAllAcked())
+                .map(adoption -> request.toRecord(adoption, Instant.EPOCH, true).hasAllAcked())
                 .containsExactly(false, false, true);
+        assertThat(adoptions.stream().flatMap(Optional::stream))
+                .map(adoption -> adoption.lostTail().mayHaveReachedClients())
+                .containsExactly(true, false);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void historyAdvisesRemountingOnlyIfTheReservationWasInsufficient(boolean idsAreSafe) {
+        var lineage = new Lineage(List.of(new EpochRecord(2, new NodeId("a"), 100, Reason.LEASE_LOST)));
+        var record = new TakeoverRequest(lineage, 0, false, 0, new PhaseTimer())
+                .toRecord(Optional.empty(), Instant.EPOCH, idsAreSafe)
+                .withLost(List.of(), 1)
+                .withRecovery(Optional.empty());
+
+        assertThat(StatusText.render(record).contains("remount the clients")).isNotEqualTo(idsAreSafe);
     }
 }

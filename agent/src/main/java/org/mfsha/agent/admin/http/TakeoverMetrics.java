@@ -15,8 +15,8 @@ final class TakeoverMetrics {
      * Every reason is exported from the start with a count of 0. Otherwise Prometheus would not see the first takeover
      * for a reason as an increase.
      */
-    private static final List<String> REASONS =
-            List.of("first-start", "adoption", "lease-lost", "master-lost", "switchover", "forced");
+    private static final List<String> REASONS = List.of(
+            "first-start", "adoption", "lease-lost", "master-lost", "switchover", "forced", TakeoverRecord.ROLLBACK);
 
     private static final double MICROS_PER_SECOND = 1_000_000;
 

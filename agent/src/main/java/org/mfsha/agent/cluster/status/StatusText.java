@@ -47,6 +47,7 @@ public final class StatusText {
         status.lastTakeover().ifPresent(takeover -> {
             lines.add("");
             lines.add("Last takeover: " + summary(takeover));
+            takeover.warning().ifPresent(line -> lines.add("  " + style.warning(line)));
             takeover.appends()
                     .or(() -> status.recovery().flatMap(RecoveryStatus::appends))
                     .ifPresent(appends -> appends.warnings().forEach(line -> lines.add("  " + style.warning(line))));
@@ -229,6 +230,7 @@ public final class StatusText {
             recovery.proxyFailure().ifPresent(reason -> lines.add("  proxy failed: " + reason));
             recovery.appends().ifPresent(appends -> appends.warnings().forEach(line -> lines.add("  " + line)));
         });
+        takeover.warning().ifPresent(line -> lines.add("  " + line));
         lines.add("  " + lossSummary(takeover) + (takeover.lost().isEmpty() ? "" : ":"));
         takeover.lost().forEach(change -> lines.add("    " + change));
         if (takeover.lostCount() > takeover.lost().size()) {

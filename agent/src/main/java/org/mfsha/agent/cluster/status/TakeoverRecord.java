@@ -19,6 +19,7 @@ import java.util.Optional;
  * @param lostCount the total number of lost changes
  * @param hasAllAcked whether the new leader is guaranteed to have every change that was acknowledged to clients
  * @param recovery the outcome of the recovery; empty until it has finished, or if the leader never reported it
+ * @param warning a danger to data that the takeover could not exclude, with its remedy
  */
 public record TakeoverRecord(
         long epoch,
@@ -31,7 +32,8 @@ public record TakeoverRecord(
         List<String> lost,
         long lostCount,
         boolean hasAllAcked,
-        Optional<RecoveryRecord> recovery) {
+        Optional<RecoveryRecord> recovery,
+        Optional<String> warning) {
     /** The reason of a takeover that undid changes at the operator's request. */
     public static final String ROLLBACK = "rollback";
 
@@ -69,7 +71,8 @@ public record TakeoverRecord(
                 descriptions,
                 count,
                 hasAllAcked,
-                recovery);
+                recovery,
+                warning);
     }
 
     /** Returns a copy with the recovery outcome replaced. */
@@ -85,6 +88,7 @@ public record TakeoverRecord(
                 lost,
                 lostCount,
                 hasAllAcked,
-                outcome);
+                outcome,
+                warning);
     }
 }

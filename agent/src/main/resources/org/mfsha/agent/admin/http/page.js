@@ -103,6 +103,7 @@ const TAKEOVER_REASONS = {
   "lease-lost": previous => previous + " became unreachable",
   "master-lost": previous => "mfsmaster on " + previous + " exited or hung",
   "switchover": () => "requested switchover",
+  "rollback": () => "rollback to an earlier version",
   "forced": () => "forced failover with lost changes"
 };
 
@@ -470,7 +471,7 @@ function takeoverDetails(takeover, maxMicros) {
       element("span", {}, element("em", {}, takeover.leader), ": " + reason),
       bar,
       element("b", {}, formatDuration(totalMicros(takeover) / 1000))),
-    phases, ...recovery, ...lost, ...atRisk);
+    phases, ...recovery, ...lost, ...atRisk, ...(takeover.warning ? outcome("Warning: " + takeover.warning) : []));
 }
 
 // ---------------------------------------------------------------- Startup

@@ -31,6 +31,7 @@ final class Snapshots {
             List.of("removed \"/payroll/secret\""),
             7,
             false,
+            Optional.empty(),
             Optional.empty());
 
     private Snapshots() {}

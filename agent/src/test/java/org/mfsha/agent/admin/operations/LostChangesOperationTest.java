@@ -140,6 +140,7 @@ final class LostChangesOperationTest {
                 List.of(),
                 0,
                 false,
+                Optional.empty(),
                 Optional.empty());
     }
 

@@ -134,6 +134,7 @@ final class SwitchoverOperationTest {
                 List.of(),
                 0,
                 true,
+                Optional.empty(),
                 Optional.empty()));
     }
 

@@ -52,6 +52,7 @@ final class StatusTest {
             List.of("CREATE /a/b"),
             1,
             false,
+            Optional.empty(),
             Optional.empty());
 
     private static Status status(Optional<String> leader) {
@@ -158,6 +159,7 @@ final class StatusTest {
                 List.of(),
                 0,
                 true,
+                Optional.empty(),
                 Optional.empty());
         assertThat(StatusText.render(lossless)).contains("no acknowledged changelog entry was lost");
         assertThat(renderWith(lossless, new AppendOutcome(true, 0, List.of(), List.of())))
