@@ -14,7 +14,7 @@ import org.mfsha.lab.bench.Trial.Tool;
 final class Cells {
     private static final int TRIALS = 5;
     private static final long MILLION = 1_000_000;
-    private static final int LOSS_TRIALS = 10;
+    private static final int LOSS_TRIALS = 4;
     private static final int FAULTS_PER_TRIAL = 10;
     private static final long OVERHEAD_FILES = 10_000;
 
@@ -32,9 +32,9 @@ final class Cells {
             stall(Tool.MFSHA, Case.HOST_LOSS, 10 * MILLION, 4, 50, "-50-mounts"),
             stall(Tool.MFSHA, Case.SWITCHOVER, 10 * MILLION, 16, 2, "-16-chunkservers"),
             stall(Tool.MFSHA, Case.SWITCHOVER, 10 * MILLION, 4, 50, "-50-mounts"),
-            losses("host-loss", "--hosts", true),
-            losses("partition", "--partitions", true),
-            losses("host-loss", "--hosts", false),
+            losses("host-loss", "--hosts", true, LOSS_TRIALS),
+            losses("partition", "--partitions", true, 2),
+            losses("host-loss", "--hosts", false, LOSS_TRIALS),
             new Cell(
                     "overhead",
                     "overhead",
@@ -45,8 +45,8 @@ final class Cells {
             sizes(2 * MILLION),
             sizes(5 * MILLION),
             sizes(10 * MILLION),
-            losses("process-kill", "--kills", false),
-            losses("switchover", "--switchovers", false));
+            losses("process-kill", "--kills", false, LOSS_TRIALS),
+            losses("switchover", "--switchovers", false, LOSS_TRIALS));
 
     static final List<Cell> ALL =
             Stream.concat(DEFAULT.stream(), OPTIONAL.stream()).toList();
@@ -115,11 +115,11 @@ final class Cells {
                 (runner, _) -> runner.sizes(files));
     }
 
-    private static Cell losses(String fault, String option, boolean synchronous) {
+    private static Cell losses(String fault, String option, boolean synchronous, int trials) {
         return new Cell(
                 "losses-" + fault + (synchronous ? "-synchronous" : "-asynchronous"),
                 Cell.LOSSES,
-                LOSS_TRIALS,
+                trials,
                 150,
                 Map.of("fault", fault, "synchronous", synchronous, "faults", FAULTS_PER_TRIAL),
                 (runner, _) -> runner.losses(option, synchronous, FAULTS_PER_TRIAL));
