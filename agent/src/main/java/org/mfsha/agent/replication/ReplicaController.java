@@ -327,6 +327,7 @@ public final class ReplicaController
             try {
                 Optional<ActiveMaster> activeMaster = shared.state.ifServing();
                 if (activeMaster.isPresent()) {
+                    virtualIp.revealClientCloses();
                     launcher.reloadIfChanged(
                             activeMaster.get().directory(), activeMaster.get().master());
                 }

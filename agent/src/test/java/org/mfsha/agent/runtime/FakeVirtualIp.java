@@ -116,6 +116,9 @@ final class FakeVirtualIp implements VirtualIp {
     public void muteClients() {}
 
     @Override
+    public void revealClientCloses() {}
+
+    @Override
     public TransparentProxy interceptClients() throws IOException {
         calls.run("intercept clients");
         throw new IOException("no transparent sockets");

@@ -301,6 +301,14 @@ public final class Firewall implements AutoCloseable {
         }
     }
 
+    /** Exempts the client port from {@link Rule#SUPPRESS_CLOSE}, from now on for one second. */
+    public void revealClientCloses() throws IOException {
+        Nft.apply("""
+                flush set %1$s revealed
+                add element %1$s revealed { %2$s timeout 1s }
+                """.formatted(name, ports.clients));
+    }
+
     /** Deletes the table. */
     @Override
     public void close() throws IOException {
@@ -318,6 +326,7 @@ public final class Firewall implements AutoCloseable {
                 add table %1$s
                 add set %1$s connected { type ipv4_addr . inet_service; size 65535; }
                 add set %1$s blocked { type inet_service; flags timeout; }
+                add set %1$s revealed { type inet_service; flags timeout; }
                 add chain %1$s outgoing { type filter hook output priority 0; policy accept; }
                 add chain %1$s incoming { type filter hook input priority 0; policy accept; }
                 add chain %1$s divert { type filter hook output priority 1; policy accept; }
@@ -372,6 +381,7 @@ public final class Firewall implements AutoCloseable {
             text.append("add rule " + name + " outgoing tcp flags & (fin | rst) == 0x0 accept\n"); // The common case.
             text.append(
                     "add rule " + name + " outgoing meta mark " + TransparentProxy.VISIBLE_CLOSE_MARK + " accept\n");
+            text.append("add rule " + name + " outgoing tcp sport @revealed accept\n");
             appendDropRule(text, "fin == fin");
             appendDropRule(text, "(rst | ack) == (rst | ack)");
             appendDropRule(text, "rst == rst ip daddr . tcp dport @connected");

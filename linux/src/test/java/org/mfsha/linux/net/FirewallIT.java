@@ -44,6 +44,24 @@ class FirewallIT extends ConnectionFixture {
     }
 
     @Test
+    void closesAreRevealedOnlyBriefly() throws Exception {
+        firewall = onServer(() -> Firewall.open(List.of(virtualIp), PORTS));
+        onServer(() -> {
+            firewall.revealClientCloses();
+            firewall.apply(EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE));
+            return true;
+        });
+        accepted.close();
+        assertThat(clientReads()).isEqualTo("end");
+
+        client.close();
+        openConnection();
+        Thread.sleep(1_100);
+        accepted.close();
+        assertReceivesNothing(client);
+    }
+
+    @Test
     void clientSeesServerCloseImmediatelyWithoutSuppressCloseRule() throws Exception {
         accepted.close();
         assertThat(clientReads()).isEqualTo("end");

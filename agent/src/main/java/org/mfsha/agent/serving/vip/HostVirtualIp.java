@@ -270,6 +270,15 @@ final class HostVirtualIp implements VirtualIp {
     }
 
     @Override
+    public synchronized void revealClientCloses() {
+        try {
+            firewall.revealClientCloses();
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not update the firewall, so clients may reconnect late: {0}", e.getMessage());
+        }
+    }
+
+    @Override
     public synchronized void restoreRules() throws IOException {
         if (!firewall.isInstalled()) {
             firewall.apply(rules);

@@ -109,6 +109,12 @@ public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
     /** Immediately denies local users, except for root and the given user, access to the metalogger port of any host. */
     void restrictLocalUsers(int uid) throws IOException;
 
+    /**
+     * Briefly lets clients notice that mfsmaster closes their connections, as it does when it reloads changed exports
+     * (matoclserv.c, matoclserv_reload_sessions, 3.0.117 and 4.59.2). A failure is logged.
+     */
+    void revealClientCloses();
+
     /** Reinstalls the firewall rules if they are missing, for example after {@code nft flush ruleset}. */
     void restoreRules() throws IOException;
 
