@@ -284,7 +284,7 @@ public final class RecoveryPolicy {
                 .isPresent();
         if (request.type == Messages.WRITE_CHUNK) {
             request.catchingUp = wasLocked || sessions.isCatchingUp(request.session(), now);
-            bufferedWrites.requested(request.session(), request.slot.orElseThrow(), request.catchingUp);
+            trackBufferedWrite(request, request.slot.orElseThrow());
         } else if (request.type == Messages.WRITE_CHUNK_END && isGrantedEarlier(request)) {
             // The master does not check which session ends a write, so this request must not overlap another session's
             // lock on the chunk.
@@ -294,8 +294,15 @@ public final class RecoveryPolicy {
                     && inherited.isOpen(request.session(), Messages.inode(request.packet))) {
                 request.catchingUp = true;
                 inheritedLocks.ending(chunkId, true);
-                bufferedWrites.requested(request.session(), earlierWrite(request), true);
+                trackBufferedWrite(request, earlierWrite(request));
             }
+        }
+    }
+
+    /** If the master knows a file's reservations, its appenders keep writing, and would only prolong the recovery. */
+    private void trackBufferedWrite(Request request, Slot slot) {
+        if (!scheduler.hasAllReservations(slot.inode())) {
+            bufferedWrites.requested(request.session(), slot, request.catchingUp);
         }
     }
 

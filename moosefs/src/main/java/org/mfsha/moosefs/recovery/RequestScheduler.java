@@ -175,7 +175,7 @@ final class RequestScheduler {
     }
 
     /** Returns whether the master knows every offset in the file that the previous master reserved. */
-    private boolean hasAllReservations(long inode) {
+    boolean hasAllReservations(long inode) {
         return !carriedOver.isEmpty() && carriedOver.containsAll(inherited.openers(inode));
     }
 

@@ -283,6 +283,22 @@ final class AppendReservationTest {
     }
 
     @Test
+    void awaitsResentWritesOnlyToFilesWhoseReservationsAreUnknown() {
+        var scenario = new Scenario(Map.of(5L, Set.of(1L, 2L), 6L, Set.of(2L, 3L)));
+        scenario.policy.reservationsCarriedOver(Set.of(1L, 2L));
+        scenario.reconnect(1);
+        scenario.reconnect(3);
+        Mount writer = scenario.reconnect(2);
+
+        writer.assertForwarded(write(1, 5));
+        writer.assertForwarded(write(2, 6));
+
+        assertThat(scenario.policy.pendingWork(scenario.now))
+                .filteredOn(event -> event.contains("inode"))
+                .containsExactly("session 2 to end its write to inode 6");
+    }
+
+    @Test
     void reportsAnAppendAfterTheTimeoutForTheOwnerOfAChunkLock() {
         var inherited = Scenario.inherited(OPEN_IN_BOTH_SESSIONS, Map.of(), openWrite(CHUNK, FILE, false));
         var scenario = new Scenario(inherited, false, Duration.ZERO);
