@@ -62,7 +62,11 @@ class Ipv6LabTest extends SharedClusterTests {
                 standby,
                 "that it has received newer changelog entries",
                 status -> version(status, standby) > leaderVersion);
-        cluster.awaitHot(standby);
+        // Without IPv4, the standby is not synchronous, which awaitHot would require.
+        cluster.awaitStatus(
+                leader,
+                "that the standby is hot",
+                status -> status.node(standby).orElseThrow().hot());
         assertThat(cluster.mfsha("w1", "switchover")).returns(0, Commands.Result::exit);
         workload.assertNothingLostSince(fault);
     }

@@ -189,6 +189,7 @@ class RecoveryLabTest extends RecoveryTests {
         List<FileChannel> channels = new ArrayList<>();
         List<FileChannel> others = new ArrayList<>();
         try {
+            setSynchronous(false); // With a complete changelog, the proxy awaits a lock's owner until it has given up.
             for (Path file : files) {
                 channels.add(FileChannel.open(first.resolve(second.relativize(file)), APPEND));
                 others.add(FileChannel.open(file, APPEND));
@@ -224,8 +225,20 @@ class RecoveryLabTest extends RecoveryTests {
             for (FileChannel channel : channels) {
                 channel.close();
             }
+            setSynchronous(true);
         }
         assertThat(files).allSatisfy(file -> assertThat(file).hasContent(CONTENT + "12"));
+    }
+
+    private void setSynchronous(boolean on) throws Exception {
+        cluster.setOnCandidates("SYNCHRONOUS", on ? "on" : "off");
+        for (String node : cluster.candidates()) {
+            assertThat(cluster.mfsha(node, "reload").exit()).isZero();
+        }
+        for (String node : cluster.candidates()) {
+            cluster.awaitStatus(
+                    node, "the new mode", status -> status.synchronous().isEmpty() != on);
+        }
     }
 
     private void assertKeepsBufferedAppend(String name, Callable<AgentStatus> takeover) throws Exception {
