@@ -363,6 +363,7 @@ public final class RecoveryPolicy {
         } else if (!querying) {
             versionRepair.remove(request);
             if (granted != 0) {
+                versionRepair.granted(slot);
                 locks.granted(slot, request.session(), granted, now);
                 bufferedWrites.granted(request.session(), slot, now);
                 request.client.wrote(slot, granted);

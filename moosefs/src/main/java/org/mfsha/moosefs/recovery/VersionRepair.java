@@ -143,6 +143,11 @@ final class VersionRepair {
         refused.remove(request);
     }
 
+    /** Records that the chunk has a valid copy. Requests that were refused earlier now wait only for its lock. */
+    void granted(Slot slot) {
+        refused.keySet().removeIf(request -> !request.inFlight && request.slot.equals(Optional.of(slot)));
+    }
+
     /** Returns whether no request depends on this class. After the handover, such a request would fail. */
     boolean isEmpty() {
         return refused.isEmpty();

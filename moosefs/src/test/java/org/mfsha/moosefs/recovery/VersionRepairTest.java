@@ -62,6 +62,18 @@ final class VersionRepairTest {
         mount.masterSends(new Packet(441, copies.array()));
     }
 
+    @Test
+    void stopsWaitingForAValidCopyOnceAnotherMountHasLockedTheChunk() {
+        refuseAndAnswerQueries(3, 1, 0, "22");
+        assertThat(scenario.policy.isRecovered(scenario.now)).isFalse();
+
+        Mount other = scenario.reconnect(2);
+        other.assertForwarded(ClientPackets.write(1, FILE));
+        other.masterSends(ClientPackets.chunkLocationReply(RecoveryFixtures.WRITE, 1, CHUNK, 2));
+
+        assertThat(scenario.policy.pendingWork(scenario.now)).noneMatch(event -> event.contains("valid copy"));
+    }
+
     private void assertRetried() {
         assertThat(scenario.policy.isRecovered(scenario.now)).isFalse();
         scenario.advance(160);
