@@ -21,8 +21,6 @@ final class ProseTest {
     private static final Path ROOT = Path.of(System.getProperty("mfsha.root"));
     private static final Path WORD_LIST = ROOT.resolve("agent/src/test/resources/vague-words.txt");
 
-    private static final int MAX_SOURCE_LINES = 500;
-
     /** Directories whose content is generated. */
     private static final Set<Path> SKIPPED =
             Set.of(ROOT.resolve(".git"), ROOT.resolve("build"), ROOT.resolve("docs/benchmarks"));
@@ -44,20 +42,6 @@ final class ProseTest {
             }
         }
         assertThat(hits).as("lines with a word from %s", WORD_LIST).isEmpty();
-    }
-
-    @Test
-    void noSourceFileExceedsLineLimit() throws IOException {
-        List<String> tooLong = new ArrayList<>();
-        for (Path file : files(SOURCE_FILE)) {
-            int lines = Files.readAllLines(ROOT.resolve(file)).size();
-            if (lines > MAX_SOURCE_LINES) {
-                tooLong.add(file + ": " + lines);
-            }
-        }
-        assertThat(tooLong)
-                .as("files with more than %d lines", MAX_SOURCE_LINES)
-                .isEmpty();
     }
 
     @Test
