@@ -24,6 +24,7 @@ public final class HealthTable {
     private final Map<String, Map<String, String>> settings = new TreeMap<>();
     private volatile long installedConfigVersion;
     private volatile boolean adoptingConfig;
+    private volatile long reloadedAtNanos;
 
     /** Stores a node's report. */
     public synchronized void accept(String node, HealthReport report) {
@@ -99,6 +100,16 @@ public final class HealthTable {
         installedConfigVersion = version;
         configVersionExists(version);
         setAdoptingConfig(false);
+    }
+
+    /** Records that this node's mfsmaster has been signalled to reload a new configuration. */
+    public void configReloaded() {
+        reloadedAtNanos = BootClock.nanos();
+    }
+
+    /** Returns the time since {@link #configReloaded}, or since the host's start if it was never called. */
+    public Duration timeSinceReload() {
+        return Duration.ofNanos(BootClock.nanos() - reloadedAtNanos);
     }
 
     /**

@@ -68,7 +68,7 @@ final class AgentOperations {
         this.node = node;
         this.router = new OperationRouter(self, cluster.network()::request, table);
         this.switchover = new SwitchoverOperation(
-                self, cluster.core(), node.hooks(), cluster.history(), cluster.health()::degradationsOf);
+                self, cluster.core(), node.hooks(), cluster.history(), cluster.health());
         long promotionMillis = config.cluster().settleMillis() + config.master().startTimeoutMillis();
         this.failoverManager = new FailoverManagerOperations(
                 cluster.core(), node::pollVirtualIp, node::hasUnmanagedMaster, Duration.ofMillis(promotionMillis));

@@ -40,6 +40,23 @@ class AbsentMountLabTest extends RecoveryTests {
         awaitStatusText(leader, "no acknowledged change was lost");
     }
 
+    /** The agent can join only the session of a mount that has registered again under the new exports. */
+    @Tag("long")
+    @Test
+    void absentMountKeepsItsAppendIfTheExportsHaveJustChanged() throws Exception {
+        awaitRecovery();
+        String content = AbsentAppender.appendAcross(cluster, "exports.log", () -> {
+            Files.writeString(cluster.lab().host(leader).etc("mfsexports.cfg"), "10.9.9.9 / ro\n", APPEND);
+            assertThat(cluster.mfsha(leader, "apply").exit()).isZero();
+            int logStart = cluster.log(standby).length();
+            cluster.lab().switchover(Optional.empty());
+            assertThat(cluster.log(standby).substring(logStart)).contains("restored the append reservations");
+            return cluster.awaitLeaderAbove(epoch);
+        });
+
+        assertThat(content).isEqualTo("012");
+    }
+
     @Tag("long")
     @Test
     void absentMountsFileIsReportedAfterACrash() throws Exception {

@@ -7,10 +7,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.mfsha.agent.admin.hooks.HookService;
 import org.mfsha.agent.admin.hooks.HookType;
 import org.mfsha.agent.cluster.CoreClient;
+import org.mfsha.agent.cluster.HealthTable;
 import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Caller;
@@ -44,28 +44,35 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
     /** Long enough for a successor with a slow disk to take over and report that in its next heartbeat. */
     private static final Duration SERVICE_TIMEOUT = Duration.ofSeconds(20);
 
+    /**
+     * After a reload of changed exports, every mount registers again, and mfsmaster then refuses further reconnections
+     * from its address for 1 s (iptosesid.c, 3.0.117 and 4.59.2). The append reservations could not be read meanwhile.
+     */
+    private static final Duration RELOAD_SETTLE_TIME = Duration.ofSeconds(2);
+
+    private static final Duration RENEWAL_TIMEOUT = Duration.ofMillis(500);
+
     private final NodeId self;
     private final CoreClient core;
     private final Optional<HookService> hooks;
     private final TakeoverHistory history;
     private final AtomicBoolean failingBack = new AtomicBoolean();
-    private final Function<String, List<Degradation>> degradations;
+    private final HealthTable health;
 
     /**
      * @param hooks the operator's hooks, which can veto a switchover; empty on a witness
-     * @param degradations returns the degradations of a node, given its name
      */
     public SwitchoverOperation(
             NodeId self,
             CoreClient core,
             Optional<HookService> hooks,
             TakeoverHistory history,
-            Function<String, List<Degradation>> degradations) {
+            HealthTable health) {
         this.self = self;
         this.core = core;
         this.hooks = hooks;
         this.history = history;
-        this.degradations = degradations;
+        this.health = health;
     }
 
     @Override
@@ -102,7 +109,7 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
     }
 
     private void refuseIfDegraded(String successor) throws OperationException {
-        List<Degradation> found = degradations.apply(successor);
+        List<Degradation> found = health.degradationsOf(successor);
         if (!found.isEmpty()) {
             throw new OperationException("switchover refused: " + successor + " is degraded: "
                     + found.getFirst().message() + ". `mfsha switchover --force` proceeds anyway");
@@ -112,6 +119,7 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
     /** Attempts a switchover before this agent exits. Returns whether another node has become the leader. */
     public boolean switchOverBeforeShutdown() {
         try {
+            awaitSettledReload();
             long epoch = core.view().leaderEpoch();
             boolean elected = core.submit(new Event.SwitchoverRequested(Optional.empty()))
                             .accepted()
@@ -155,8 +163,21 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
         return describe(switchOver(Optional.empty(), false, progress));
     }
 
+    /**
+     * Returns the node to which the core would switch over. The core learns that a standby is ready only with its next
+     * grants, so a refusal is final only after two further lease renewals.
+     */
+    private String successor(Optional<NodeId> target, String errorPrefix) throws OperationException {
+        var dryRun = new Event.SwitchoverDryRun(target);
+        for (int renewals = 0; renewals < 2 && !core.submit(dryRun).accepted(); renewals++) {
+            Optional<Long> lease = core.view().leaseUntil();
+            core.await(view -> lease.isEmpty() || !view.leaseUntil().equals(lease), RENEWAL_TIMEOUT);
+        }
+        return core.submitOrThrow(dryRun, errorPrefix);
+    }
+
     private String dryRun(Optional<NodeId> target, boolean force) throws OperationException {
-        String successor = core.submitOrThrow(new Event.SwitchoverDryRun(target), "a switchover would be refused: ");
+        String successor = successor(target, "a switchover would be refused: ");
         if (!force) {
             refuseIfDegraded(successor);
         }
@@ -169,9 +190,11 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
         if (!force && target.isPresent()) {
             refuseIfDegraded(target.get().name());
         } else if (!force) {
-            refuseIfDegraded(core.submitOrThrow(new Event.SwitchoverDryRun(target), "switchover refused: "));
+            refuseIfDegraded(successor(target, "switchover refused: "));
         }
         runVetoHooks(target);
+        awaitSettledReload();
+        successor(target, "switchover refused: ");
         progress.accept("starting within one second, timed to the chunkservers' reconnect interval");
         awaitStartTime();
         long epoch = core.view().leaderEpoch();
@@ -248,6 +271,14 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
         if (view.leaderEpoch() == epoch) {
             throw new OperationException(
                     "the switchover was aborted, and " + self + " is still the leader: see its log for the reason");
+        }
+    }
+
+    private void awaitSettledReload() throws OperationException {
+        try {
+            Thread.sleep(RELOAD_SETTLE_TIME.minus(health.timeSinceReload()));
+        } catch (InterruptedException e) {
+            throw CoreClient.interrupted();
         }
     }
 

@@ -362,6 +362,7 @@ public final class ConfigSync {
             } catch (ExecutionException | TimeoutException e) {
                 throw new IOException("the serving mfsmaster has not reloaded " + current + ": " + e, e);
             }
+            health.configReloaded();
             state = new State(current.version(), current.digest(), 0, List.of());
             problem = Optional.empty();
             validated = false;

@@ -24,8 +24,10 @@ import org.mfsha.agent.admin.hooks.HookService;
 import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.EventQueue;
+import org.mfsha.agent.cluster.HealthTable;
 import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.Views;
+import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.OperationException;
@@ -47,6 +49,7 @@ final class SwitchoverOperationTest {
     private HookService hooks;
     private SwitchoverOperation switchover;
     private TakeoverHistory history;
+    private final HealthTable health = new HealthTable();
 
     @BeforeEach
     void setUp() throws IOException {
@@ -65,7 +68,7 @@ final class SwitchoverOperationTest {
                 new CoreClient(new EventQueue(), new CurrentView(Views.leading(LeaderStage.SERVING))),
                 Optional.of(hooks),
                 history,
-                node -> node.equals("m3") ? List.of(SLOW) : List.of());
+                health);
     }
 
     @AfterEach
@@ -100,6 +103,7 @@ final class SwitchoverOperationTest {
 
     @Test
     void refusesADegradedTargetUnlessForced() {
+        health.accept("m3", new HealthReport(0, 0, 0, 0, List.of(), List.of(SLOW), ""));
         assertThatThrownBy(() -> switchOverTo("m3", false)).hasMessageContaining("m3 is degraded: its disk is slow");
         assertThatThrownBy(() -> switchOverTo("m3", true)).hasMessageContaining("before-switchover/10-no");
     }
