@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.EventQueue;
@@ -271,8 +272,8 @@ public final class ActiveMaster implements AutoCloseable {
     }
 
     /** See {@link Recovery#sessionsWithUnknownReservations}. */
-    Set<Long> sessionsWithUnknownReservations() {
-        return recovery.sessionsWithUnknownReservations();
+    Set<Long> sessionsWithUnknownReservations(Predicate<Long> isConnected) {
+        return recovery.sessionsWithUnknownReservations(isConnected);
     }
 
     private void awaitReleasedReplies(long deadline) throws InterruptedException {

@@ -232,7 +232,8 @@ public final class LeaderController {
             listening = true;
             Instant listeningAt = Instant.ofEpochMilli(System.currentTimeMillis());
             Set<Long> carriedOver = recovery.isProxying() ? reservations.restore(fetched) : Set.of();
-            recovery.start(result.inherited(), carriedOver, adopted || request.hasAllAcked(), () -> {
+            boolean complete = adoption.map(Adoption.Result::drained).orElse(request.hasAllAcked());
+            recovery.start(result.inherited(), carriedOver, complete, () -> {
                 launcher.allowReplication(standby.replica().directory());
                 master.reload();
             });

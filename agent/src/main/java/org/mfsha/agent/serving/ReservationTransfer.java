@@ -53,8 +53,12 @@ public final class ReservationTransfer {
 
     /** Reads the reservations of the local mfsmaster, which must be drained and must not serve again. */
     static AppendReservations read(VirtualIp virtualIp) {
+        return read(new ReservationClient(virtualIp, TIMEOUT), virtualIp);
+    }
+
+    private static AppendReservations read(ReservationClient client, VirtualIp virtualIp) {
         try {
-            return new ReservationClient(virtualIp, TIMEOUT).read();
+            return client.read();
         } finally {
             virtualIp.removeAgentRouting();
         }
@@ -62,8 +66,10 @@ public final class ReservationTransfer {
 
     /** Reads the reservations of the leader's mfsmaster after its final drain, and keeps them for the successor. */
     void offer(ActiveMaster master) {
-        Set<Long> unsettled = master.sessionsWithUnknownReservations();
-        offer = new Offer(master.lineage().epoch(), read(virtualIp).incompleteFor(unsettled));
+        var client = new ReservationClient(virtualIp, TIMEOUT);
+        AppendReservations found = read(client, virtualIp);
+        Set<Long> unsettled = master.sessionsWithUnknownReservations(client::wasConnected);
+        offer = new Offer(master.lineage().epoch(), found.incompleteFor(unsettled));
     }
 
     /** Replies to the successor's {@link #REQUEST}. */

@@ -72,6 +72,22 @@ class AbsentMountLabTest extends RecoveryTests {
                 .doesNotContain("no acknowledged change was lost", "risk.log");
     }
 
+    @Tag("long")
+    @Test
+    void switchoverAfterTheRecoveryFromACrashStillReportsTheAbsentMount() throws Exception {
+        awaitRecovery();
+        AbsentAppender.appendAcross(cluster, "late.log", () -> {
+            cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
+            long interim = cluster.awaitLeaderAbove(epoch).epoch();
+            cluster.restoreSteadyState();
+            awaitRecovery();
+            cluster.lab().switchover(Optional.empty());
+            return cluster.awaitLeaderAbove(interim);
+        });
+
+        cluster.awaitProblem("w1", inodeOf("late.log"));
+    }
+
     private String inodeOf(String name) throws Exception {
         return "inode " + Files.getAttribute(second.resolve(name), "unix:ino");
     }

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.codec.ClientConnection;
@@ -271,9 +272,13 @@ public final class Recovery implements AutoCloseable {
      * Returns the sessions that may still hold append reservations which this mfsmaster does not know. A successor must
      * wait for them even after a switchover.
      */
-    public Set<Long> sessionsWithUnknownReservations() {
+    public Set<Long> sessionsWithUnknownReservations(Predicate<Long> isConnected) {
         Phase phase = status().phase();
-        return phase == Phase.HANDOVER || phase == Phase.COMPLETE ? Set.of() : notCarriedOver;
+        if (phase != Phase.HANDOVER && phase != Phase.COMPLETE) {
+            return notCarriedOver;
+        }
+        return (proxyFailure.isPresent() ? notCarriedOver : appendRisks().absentSessions())
+                .stream().filter(isConnected.negate()).collect(Collectors.toUnmodifiableSet());
     }
 
     private void proxyFailed(Exception e) {
