@@ -183,13 +183,14 @@ class RecoveryLabTest extends RecoveryTests {
 
     /** A write stalls only if the frozen chunkserver is the second in its chain, which mfsmaster chooses. */
     @Tag("long")
-    @Test
-    void keepsAppendsThatAreStalledOnFrozenChunkserver() throws Exception {
-        List<Path> files = writeFiles("stalled", 12);
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void keepsAppendsThatAreStalledOnFrozenChunkserver(boolean synchronous) throws Exception {
+        List<Path> files = writeFiles("stalled-" + synchronous, 12);
         List<FileChannel> channels = new ArrayList<>();
         List<FileChannel> others = new ArrayList<>();
         try {
-            setSynchronous(false); // With a complete changelog, the proxy awaits a lock's owner until it has given up.
+            setSynchronous(synchronous);
             for (Path file : files) {
                 channels.add(FileChannel.open(first.resolve(second.relativize(file)), APPEND));
                 others.add(FileChannel.open(file, APPEND));
@@ -204,17 +205,20 @@ class RecoveryLabTest extends RecoveryTests {
                     "the chunk locks to reach the standby",
                     Cluster.TIMEOUT,
                     () -> countEntries("|WRITE(") >= writes + files.size());
+            int logStart = cluster.log(standby).length();
             cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
             cluster.awaitLeaderAbove(epoch);
 
             List<Future<FileChannel>> later = others.stream()
                     .map(other -> start(() -> append(other, "2")))
                     .toList();
+            // With a complete changelog, the proxy awaits a lock's owner until the owner has given up.
+            String report = synchronous ? "takeover is waiting for" : "stalled on an absent chunkserver";
             Await.until(
-                    "the proxy to stop waiting for the owners of the locks",
+                    "the proxy to report its wait for the owners of the locks",
                     Cluster.TIMEOUT,
                     () -> later.stream().anyMatch(Future::isDone)
-                            || cluster.log(standby).contains("stalled on an absent chunkserver"));
+                            || cluster.log(standby).substring(logStart).contains(report));
             thawChunkservers();
             for (Future<FileChannel> append : later) {
                 result(append);

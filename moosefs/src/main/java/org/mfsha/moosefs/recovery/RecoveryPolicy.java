@@ -301,7 +301,7 @@ public final class RecoveryPolicy {
 
     /** If the master knows a file's reservations, its appenders keep writing, and would only prolong the recovery. */
     private void trackBufferedWrite(Request request, Slot slot) {
-        if (!scheduler.hasAllReservations(slot.inode())) {
+        if (!request.catchingUp || !scheduler.hasAllReservations(slot.inode())) {
             bufferedWrites.requested(request.session(), slot, request.catchingUp);
         }
     }
