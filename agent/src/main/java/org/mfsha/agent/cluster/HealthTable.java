@@ -22,9 +22,15 @@ public final class HealthTable {
     private final Map<String, Received> reports = new TreeMap<>();
     private final AtomicLong knownConfigVersion = new AtomicLong();
     private final Map<String, Map<String, String>> settings = new TreeMap<>();
+    private final VoterTable voters = new VoterTable();
     private volatile long installedConfigVersion;
     private volatile boolean adoptingConfig;
     private volatile long reloadedAtNanos;
+
+    /** Returns the peers' reports about their voter states. */
+    public VoterTable voters() {
+        return voters;
+    }
 
     /** Stores a node's report. */
     public synchronized void accept(String node, HealthReport report) {

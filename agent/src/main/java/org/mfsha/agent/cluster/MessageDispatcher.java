@@ -25,7 +25,6 @@ public final class MessageDispatcher implements Consumer<Received> {
     private final SenderFilter filter;
     private final PeerTable nonMembers = new PeerTable();
     private final HealthTable health = new HealthTable();
-    private final VoterTable voters = new VoterTable();
     private volatile Consumer<Event> electionListener = _ -> {};
 
     private volatile BiConsumer<String, String> keyListener = (_, _) -> {};
@@ -53,7 +52,7 @@ public final class MessageDispatcher implements Consumer<Received> {
 
     /** Returns the table of received voter reports. */
     public VoterTable voters() {
-        return voters;
+        return health.voters();
     }
 
     /** Returns the table of received health reports. */
@@ -128,7 +127,7 @@ public final class MessageDispatcher implements Consumer<Received> {
                         health.acceptSettings(from.name(), values);
                     }
                 }
-                case PeerMessage.VoterReport report -> voters.accept(from.name(), report);
+                case PeerMessage.VoterReport report -> health.voters().accept(from.name(), report);
                 case PeerMessage.NewestKey(String fingerprint) -> keyListener.accept(from.name(), fingerprint);
                 case PeerMessage.Connections message -> connections.accept(message);
             }

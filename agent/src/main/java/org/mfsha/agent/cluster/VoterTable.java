@@ -55,6 +55,15 @@ public final class VoterTable {
         return !cluster.isExternal() && cluster.self().kind().votes() && state.promised() == 0;
     }
 
+    /** Returns whether a node votes. In an existing cluster, a node with an empty disk does not. */
+    public boolean counts(Node node, ClusterConfig cluster, VoterState state) {
+        boolean established = state.accepted().epoch() > 0;
+        return node.kind().votes()
+                && (cluster.isExternal()
+                        || (!established && isNew(cluster))
+                        || (node.equals(cluster.self()) ? established : isEstablished(node)));
+    }
+
     /** Returns this node's report. Only members receive reports, so a node that is not added yet is not lost. */
     public VoterReport localReport(ClusterConfig cluster, VoterState state) {
         return new VoterReport(

@@ -126,6 +126,15 @@ public final class ConfigStore {
         Files.move(temporary, target, StandardCopyOption.ATOMIC_MOVE);
     }
 
+    /** Fails if mfsmaster would ignore a line of the configuration's mfsmaster.cfg, which it may do silently. */
+    public void checkSyntax(SharedConfig config) throws IOException {
+        Optional<String> ignored = masterCfg(config).ignoredKey();
+        if (ignored.isPresent()) {
+            throw new IOException("mfsmaster.cfg: the line that starts with \"" + ignored.get()
+                    + "\" is not a valid KEY = VALUE setting; correct or delete it");
+        }
+    }
+
     /** Returns the complete mfsmaster.cfg for a configuration, including the host-specific settings. */
     MasterConfigFile masterCfg(SharedConfig config) throws IOException {
         return config.masterCfg(MasterConfigFile.read(masterCfg)).withWarningsLogged();

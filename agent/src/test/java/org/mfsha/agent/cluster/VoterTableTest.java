@@ -51,4 +51,14 @@ final class VoterTableTest {
 
         assertThat(table.problems(cluster, PROMISED)).asString().contains("m3 has lost its voter state");
     }
+
+    @Test
+    void twoBlankVotersDoNotCountWhileTheThirdIsUnreachable() {
+        table.accept("m2", new VoterReport(false, false));
+        assertThat(cluster.nodes()).noneMatch(node -> table.counts(node, cluster, BLANK));
+
+        table.accept("m2", new VoterReport(false, false));
+        table.accept("m3", new VoterReport(false, false));
+        assertThat(cluster.nodes()).allMatch(node -> table.counts(node, cluster, BLANK));
+    }
 }

@@ -133,6 +133,20 @@ public final class MasterConfigFile {
                 .findFirst();
     }
 
+    /**
+     * Returns the first word of a line that has no effect although it is not a comment: it is malformed, or has an
+     * invalid {@link #CHANGELOG_SAVE_MODE}, which mfsha replaces. The rest of the line may be a secret.
+     */
+    public Optional<String> ignoredKey() {
+        return lines.stream()
+                .filter(line -> !line.isBlank() && !line.strip().startsWith("#") && definition(line).isEmpty())
+                .map(line -> line.strip().split("\\W", 2)[0])
+                .findFirst()
+                .or(() -> value(CHANGELOG_SAVE_MODE)
+                        .filter(mode -> !mode.matches("[012](\\s.*)?"))
+                        .map(_ -> CHANGELOG_SAVE_MODE));
+    }
+
     /** Returns a copy followed by the lines of another file that define the selected keys. */
     public MasterConfigFile plus(MasterConfigFile other, Predicate<String> keys) {
         List<String> all = new ArrayList<>(lines);

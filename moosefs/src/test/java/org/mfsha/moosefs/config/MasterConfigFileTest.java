@@ -86,4 +86,11 @@ class MasterConfigFileTest {
         assertThat(MasterConfigFile.parse("BACK_LOGS = 7\t# \u00c4\u0085\n").value("BACK_LOGS"))
                 .contains("7");
     }
+
+    @Test
+    void namesTheFirstWordOfALineWithoutEffect() {
+        assertThat(MasterConfigFile.parse("AUTH_CODE secret").ignoredKey()).contains("AUTH_CODE");
+        assertThat(MasterConfigFile.parse("CHANGELOG_SAVE_MODE = 7").ignoredKey()).contains("CHANGELOG_SAVE_MODE");
+        assertThat(MasterConfigFile.parse(" # note\n\nCHANGELOG_SAVE_MODE = 2").ignoredKey()).isEmpty();
+    }
 }

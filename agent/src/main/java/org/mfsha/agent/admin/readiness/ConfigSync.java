@@ -190,10 +190,13 @@ public final class ConfigSync {
                         + " is still starting or runs an older version of mfsha; try again, or upgrade it");
             }
         }
-        long voters = reporting.stream().filter(nodes::isVoter).count();
+        long voters = nodes.nodes().stream()
+                .filter(node -> reporting.contains(node.name())
+                        && health.voters().counts(node, nodes, cluster.view().get().voterState()))
+                .count();
         if (voters < quorum) {
             throw new IOException("nothing was changed: only " + voters + " of "
-                    + nodes.voters().size() + " nodes are reachable, but a quorum requires " + quorum);
+                    + nodes.voters().size() + " nodes are reachable and can vote, but a quorum requires " + quorum);
         }
         return nodes.nodes().stream()
                 .filter(node -> reporting.contains(node.name()))
@@ -237,6 +240,7 @@ public final class ConfigSync {
 
     private List<String> validateLocally(Update update) throws IOException, InterruptedException {
         List<String> changes = new ArrayList<>(settings.validate(update.settings()));
+        store.checkSyntax(update.config());
         List<String> warnings = launcher.validator().warnings(update.config());
         if (!warnings.isEmpty()) {
             throw new IOException(String.join("\n", warnings));
