@@ -80,6 +80,7 @@ class AbsentMountLabTest extends RecoveryTests {
             cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
             long interim = cluster.awaitLeaderAbove(epoch).epoch();
             cluster.restoreSteadyState();
+            Files.readString(second.resolve("late.log")); // Shows the proxy that this mount does not own the lock.
             awaitRecovery();
             cluster.lab().switchover(Optional.empty());
             return cluster.awaitLeaderAbove(interim);
