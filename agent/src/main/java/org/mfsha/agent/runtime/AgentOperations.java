@@ -67,8 +67,8 @@ final class AgentOperations {
         this.cluster = cluster;
         this.node = node;
         this.router = new OperationRouter(self, cluster.network()::request, table);
-        this.switchover = new SwitchoverOperation(
-                self, cluster.core(), node.hooks(), cluster.history(), cluster.health());
+        this.switchover =
+                new SwitchoverOperation(self, cluster.core(), node.hooks(), cluster.history(), cluster.health());
         long promotionMillis = config.cluster().settleMillis() + config.master().startTimeoutMillis();
         this.failoverManager = new FailoverManagerOperations(
                 cluster.core(), node::pollVirtualIp, node::hasUnmanagedMaster, Duration.ofMillis(promotionMillis));

@@ -139,7 +139,9 @@ public final class MasterConfigFile {
      */
     public Optional<String> ignoredKey() {
         return lines.stream()
-                .filter(line -> !line.isBlank() && !line.strip().startsWith("#") && definition(line).isEmpty())
+                .filter(line -> !line.isBlank()
+                        && !line.strip().startsWith("#")
+                        && definition(line).isEmpty())
                 .map(line -> line.strip().split("\\W", 2)[0])
                 .findFirst()
                 .or(() -> value(CHANGELOG_SAVE_MODE)

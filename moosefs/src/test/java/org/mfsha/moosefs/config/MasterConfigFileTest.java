@@ -90,7 +90,9 @@ class MasterConfigFileTest {
     @Test
     void namesTheFirstWordOfALineWithoutEffect() {
         assertThat(MasterConfigFile.parse("AUTH_CODE secret").ignoredKey()).contains("AUTH_CODE");
-        assertThat(MasterConfigFile.parse("CHANGELOG_SAVE_MODE = 7").ignoredKey()).contains("CHANGELOG_SAVE_MODE");
-        assertThat(MasterConfigFile.parse(" # note\n\nCHANGELOG_SAVE_MODE = 2").ignoredKey()).isEmpty();
+        assertThat(MasterConfigFile.parse("CHANGELOG_SAVE_MODE = 7").ignoredKey())
+                .contains("CHANGELOG_SAVE_MODE");
+        assertThat(MasterConfigFile.parse(" # note\n\nCHANGELOG_SAVE_MODE = 2").ignoredKey())
+                .isEmpty();
     }
 }

@@ -63,11 +63,7 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
      * @param hooks the operator's hooks, which can veto a switchover; empty on a witness
      */
     public SwitchoverOperation(
-            NodeId self,
-            CoreClient core,
-            Optional<HookService> hooks,
-            TakeoverHistory history,
-            HealthTable health) {
+            NodeId self, CoreClient core, Optional<HookService> hooks, TakeoverHistory history, HealthTable health) {
         this.self = self;
         this.core = core;
         this.hooks = hooks;

@@ -192,7 +192,8 @@ public final class ConfigSync {
         }
         long voters = nodes.nodes().stream()
                 .filter(node -> reporting.contains(node.name())
-                        && health.voters().counts(node, nodes, cluster.view().get().voterState()))
+                        && health.voters()
+                                .counts(node, nodes, cluster.view().get().voterState()))
                 .count();
         if (voters < quorum) {
             throw new IOException("nothing was changed: only " + voters + " of "
