@@ -4,18 +4,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.mfsha.lab.MooseFs;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.failover.Cluster;
 import org.mfsha.lab.system.Await;
@@ -54,6 +58,12 @@ class InFlightWritesLabTest extends TwoMountsTests {
      */
     private void assertStreamSurvivesTakeover(String name, WriteHistory history, ConcurrentAction afterTheTakeover)
             throws Exception {
+        assertStreamSurvivesTakeover(name, history, () -> true, afterTheTakeover);
+    }
+
+    private void assertStreamSurvivesTakeover(
+            String name, WriteHistory history, Callable<?> beforeTheTakeover, ConcurrentAction afterTheTakeover)
+            throws Exception {
         Path path = first.resolve(name);
         Files.write(path, new byte[(STREAM_BLOCKS + 1) * BLOCK_BYTES]);
         Object inode = Files.getAttribute(path, "unix:ino"); // During the stream, this call would flush it.
@@ -68,6 +78,7 @@ class InFlightWritesLabTest extends TwoMountsTests {
                     written.add(write);
                 }
                 Await.until("the mount to lock the chunk", Cluster.TIMEOUT, () -> holdsLock(inode));
+                beforeTheTakeover.call();
                 cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
                 assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
                 assertThat(holdsLock(inode))
@@ -146,6 +157,36 @@ class InFlightWritesLabTest extends TwoMountsTests {
                     .isInstanceOf(TimeoutException.class);
             return waiting;
         });
+    }
+
+    /** A request that has to wait for a chunk crashes an mfsmaster whose timers have not run yet. */
+    @Tag("moosefs")
+    @Test
+    void readerOfASnapshotDoesNotCrashTheNewMaster() throws Exception {
+        List<FileChannel> copy = new ArrayList<>();
+        Callable<?> openSnapshot = () -> {
+            assertThat(cluster.on("client2", "mfsmakesnapshot", second + "/read", second + "/read-copy")
+                            .exit())
+                    .isZero();
+            copy.add(FileChannel.open(second.resolve("read-copy")));
+            Thread.sleep(1_000 - System.currentTimeMillis() % 1_000); // The timers run on whole seconds.
+            return true;
+        };
+        assertStreamSurvivesTakeover("read", new WriteHistory(), openSnapshot, () -> {
+            Files.createDirectory(second.resolve("reconnected"));
+            var reader = new FutureTask<>(() -> {
+                try (FileChannel file = copy.getFirst()) {
+                    return file.read(ByteBuffer.allocate(1));
+                }
+            });
+            Thread.ofPlatform().daemon().name("reader").start(reader);
+            if (MooseFs.selected().version().middle() != 57) { // 4.57.5 serves this read despite the lock.
+                assertThatThrownBy(() -> reader.get(1, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
+            }
+            return reader;
+        });
+
+        assertThat(cluster.log(standby)).doesNotContain("signal 11");
     }
 
     private static void write(Path path, WriteHistory history) throws IOException {

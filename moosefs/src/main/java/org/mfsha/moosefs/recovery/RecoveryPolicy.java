@@ -20,7 +20,7 @@ import org.mfsha.moosefs.wire.ProtocolException;
  *
  * <p>{@link RequestScheduler} lists the requests that are delayed, {@link #onReply} the replies that are retried or
  * corrected. Everything else passes unchanged. A delayed request never delays another one. Each request gets exactly
- * one reply, and is repeated only after the master has refused it.
+ * one reply, and is repeated only after the master has refused it, or by {@link SnapshotReads}.
  *
  * <p>The caller reports every message and calls {@link #tick} every few milliseconds. When {@link #isRecovered} becomes true it
  * stops accepting connections and calls {@link #startHandover}. Not thread-safe.
@@ -139,9 +139,12 @@ public final class RecoveryPolicy {
 
     /** Handles a message from the master. */
     public void onReply(Client client, Packet reply, long now) {
-        if (client.isHandedOver()) {
-            return;
+        if (!client.isHandedOver()) {
+            scheduler.snapshotReads.translate(client, reply).ifPresent(message -> dispatch(client, message, now));
         }
+    }
+
+    private void dispatch(Client client, Packet reply, long now) {
         int id = Messages.id(reply);
         Optional<Request> request = client.request(id).filter(found -> found.inFlight);
         if (!client.isRegistered()) {
@@ -176,6 +179,7 @@ public final class RecoveryPolicy {
         locks.expire(now);
         bufferedWrites.expire(now);
         scheduler.forwardDelayed(now);
+        scheduler.snapshotReads.repeat(now);
         inheritedLocks.expire(sessions, progress, now).forEach(this::unlock);
         if (handingOver) {
             clients.forEach(client -> advanceHandover(client, now));

@@ -32,6 +32,8 @@ final class RequestScheduler {
     static final long MIN_RETRY_INTERVAL = Duration.ofMillis(10).toNanos();
     static final long MAX_RETRY_INTERVAL = Duration.ofMillis(160).toNanos();
 
+    final SnapshotReads snapshotReads = new SnapshotReads();
+
     private final InheritedState inherited;
     private final long startedAt;
     private final Sessions sessions;
@@ -59,6 +61,9 @@ final class RequestScheduler {
         this.inheritedLocks = inheritedLocks;
         this.locks = locks;
         this.bufferedWrites = bufferedWrites;
+        if (inherited.writes().stream().anyMatch(write -> write.shared())) {
+            snapshotReads.enable();
+        }
     }
 
     /** Forwards a new request, or delays it if it has to wait. */
@@ -249,6 +254,9 @@ final class RequestScheduler {
             }
         } else if (request.type == Messages.SNAPSHOT || request.type == Messages.APPEND_SLICE) {
             inheritedLocks.snapshotForwarded();
+            snapshotReads.enable();
+        } else if (request.type == Messages.READ_CHUNK) {
+            packet = snapshotReads.forward(request, now);
         } else if (request.type == Messages.TRUNCATE && Messages.reservesAppend(packet)) {
             recordIfTimedOut(Messages.inode(packet), now);
         }

@@ -1,5 +1,6 @@
 package org.mfsha.moosefs.wire;
 
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetSocketAddress;
@@ -18,6 +19,9 @@ import java.util.concurrent.locks.ReentrantLock;
  */
 public final class MasterProbe implements AutoCloseable {
     private static final int MAX_PAYLOAD_BYTES = 5_000_000; // enough for the longest possible chunkserver list
+
+    private static final int LOOPBACK_TIMEOUT_MILLIS = 100;
+    private static final Duration FIRST_TIMER = Duration.ofMillis(1_100);
 
     private final PacketChannel channel;
     private final Duration requestTimeout;
@@ -41,11 +45,44 @@ public final class MasterProbe implements AutoCloseable {
     }
 
     /**
-     * Like {@link #connect}, for a master on this host. The connection comes from 127.0.0.1, so it bypasses the recovery proxy and
-     * cannot reach another host that has taken the address over.
+     * Like {@link #connect}, for a master on this host. The connection cannot reach another host that has taken the
+     * address over.
      */
     public static MasterProbe connectLocally(InetSocketAddress master, Duration requestTimeout) throws IOException {
-        return connect(new Route(Inet4Address.ofLiteral("127.0.0.1"), master), requestTimeout);
+        return new MasterProbe(
+                new PacketChannel(openLocally(master, requestTimeout), MAX_PAYLOAD_BYTES), requestTimeout);
+    }
+
+    /** Some firewalls admit 127.0.0.1 only to 127.0.0.0/8. They admit the master's own address as part of its network. */
+    private static TcpConnection openLocally(InetSocketAddress master, Duration timeout) throws IOException {
+        int millis = Math.clamp(timeout.toMillis(), 1, Integer.MAX_VALUE);
+        try {
+            return TcpConnection.open(
+                    new Route(Inet4Address.ofLiteral("127.0.0.1"), master), Math.min(millis, LOOPBACK_TIMEOUT_MILLIS));
+        } catch (IOException _) {
+            return TcpConnection.open(new Route(master.getAddress(), master), millis);
+        }
+    }
+
+    /**
+     * Makes a master on this host, which has just started to listen, safe for clients. Its table of requests that wait
+     * for a chunk is initialized only by a timer of one second or by a disconnection, and an earlier request of that kind
+     * crashes it (matoclserv.c, lwchunkshashtail, 3.0.117 to 4.59.2). The master closes its side of a connection after it
+     * has processed the disconnection. If that cannot be observed, this method waits for the timer.
+     */
+    public static void initialize(InetSocketAddress master) throws InterruptedException {
+        long deadline = System.nanoTime() + FIRST_TIMER.toNanos();
+        try (TcpConnection connection = openLocally(master, FIRST_TIMER)) {
+            connection.shutdownOutput();
+            var channel = new PacketChannel(connection, MAX_PAYLOAD_BYTES);
+            while (System.nanoTime() - deadline < 0) {
+                var _ = channel.receive(Duration.ofNanos(deadline - System.nanoTime()));
+            }
+        } catch (EOFException _) {
+            // The expected outcome.
+        } catch (IOException _) {
+            Thread.sleep(Duration.ofNanos(deadline - System.nanoTime()));
+        }
     }
 
     /**

@@ -52,6 +52,10 @@ final class TcpConnection implements PacketChannel.Connection {
         socket.getOutputStream().write(bytes);
     }
 
+    void shutdownOutput() throws IOException {
+        socket.shutdownOutput();
+    }
+
     @Override
     public boolean hasInput() {
         try {

@@ -208,4 +208,21 @@ final class InheritedLocksTest {
         lossy.advance(20);
         appender.assertMasterReceived(reserve(1, FILE));
     }
+
+    @Test
+    void repeatsAReadThroughASnapshotAndDeliversOnlyTheFirstReply() {
+        int substitute = Integer.MIN_VALUE;
+        second.assertForwarded(other(468, 2));
+        second.clientSends(read(1, FILE + 1));
+        second.assertMasterReceived(read(substitute, FILE + 1));
+
+        scenario.advance(500);
+        second.assertMasterReceived(read(substitute, FILE + 1));
+        second.masterSends(chunkLocationReply(Messages.READ_CHUNK, substitute, CHUNK, 2));
+        second.assertClientReceived(chunkLocationReply(Messages.READ_CHUNK, 1, CHUNK, 2));
+
+        second.clientSends(read(1, FILE + 2));
+        second.masterSends(chunkLocationReply(Messages.READ_CHUNK, substitute, CHUNK, 2));
+        second.assertClientReceived();
+    }
 }

@@ -209,9 +209,12 @@ public final class Recovery implements AutoCloseable {
 
     private void run(Optional<ProxyLoop> loop, Thread polling, long startedAt) {
         try {
+            MasterProbe.initialize(master);
             if (loop.isPresent()) {
                 loop.get().run();
             }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         } catch (IOException | RuntimeException e) {
             proxyFailed(e);
         } finally {
