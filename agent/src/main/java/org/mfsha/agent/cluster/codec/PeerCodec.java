@@ -222,7 +222,15 @@ public final class PeerCodec {
         }
         List<Degradation> degradations = new ArrayList<>();
         for (int remaining = in.readUnsignedByte(); remaining > 0; remaining--) {
-            degradations.add(new Degradation(in.readUTF(), ProblemId.valueOf(in.readUTF()), in.readUTF()));
+            String node = in.readUTF();
+            String cause = in.readUTF();
+            String message = in.readUTF();
+            // Skip a cause that only a newer agent knows: takeovers depend on the rest of the report.
+            for (ProblemId id : ProblemId.values()) {
+                if (id.name().equals(cause)) {
+                    degradations.add(new Degradation(node, id, message));
+                }
+            }
         }
         return new HealthReport(
                 knownConfigVersion, configVersion, configDigest, accountsDigest, addresses, degradations, in.readUTF());

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -16,7 +17,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.status.AppendOutcome;
+import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.agent.cluster.transport.DatagramTransport;
 import org.mfsha.core.MemberSet;
@@ -51,6 +55,17 @@ final class PeerCodecTest {
                 assertThat(PeerCodec.decode(PeerCodec.encode(message))).isEqualTo(message);
             }
         }
+    }
+
+    @Test
+    void healthReportSurvivesAnUnknownProblemId() throws IOException {
+        var unknown = new Degradation("m1", ProblemId.SLOW_DISK, "first");
+        var known = new Degradation("m2", ProblemId.CLOCK_OFFSET, "second");
+        byte[] sent = PeerCodec.encode(new HealthReport(4, 3, 2, 1, List.of(), List.of(unknown, known), "end"));
+        String newer = new String(sent, StandardCharsets.ISO_8859_1).replace("SLOW_DISK", "NEW_CAUSE");
+
+        assertThat(PeerCodec.decode(newer.getBytes(StandardCharsets.ISO_8859_1)))
+                .isEqualTo(new HealthReport(4, 3, 2, 1, List.of(), List.of(known), "end"));
     }
 
     @Test
