@@ -13,7 +13,7 @@ import org.mfsha.moosefs.config.MasterPorts;
  * @param ports the listen ports of every mfsmaster that the agent starts, as read from {@code cfg} at agent startup
  * @param dataPath MooseFS's own data directory, from which the initial metadata is taken
  * @param hangMillis how long a serving mfsmaster may be both idle and unresponsive before it is considered failed
- * @param startTimeoutMillis how long a promoted mfsmaster may take to listen on all its ports
+ * @param startTimeoutMillis how long a promoted mfsmaster may neither listen on all its ports nor use the CPU
  * @param chunkserverWaitMillis how long writes wait after a takeover for a chunkserver that has not reconnected
  * @param replicaMaxAgeHours the age at which a standby's mfsmaster process is replaced by a new one
  * @param verifyHours the interval at which a standby's replica is verified against the leader; 0 disables automatic

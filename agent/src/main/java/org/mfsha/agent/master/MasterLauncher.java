@@ -105,7 +105,12 @@ public final class MasterLauncher {
                 @Override
                 public Gate openGate(Path directory, ChangelogFile changelog, long checkpointVersion)
                         throws IOException {
-                    return PipeGate.open(directory, changelog.file(), checkpointVersion, changelog::sizeBytes);
+                    return PipeGate.open(
+                            directory,
+                            changelog.file(),
+                            checkpointVersion,
+                            changelog::sizeBytes,
+                            changelog::nextVersion);
                 }
             };
         }

@@ -33,6 +33,7 @@ import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.AckSubscription;
 import org.mfsha.agent.serving.ActiveMaster;
 import org.mfsha.agent.serving.LeaderController;
+import org.mfsha.agent.serving.ReplayBarrier;
 import org.mfsha.agent.serving.ReplicaThread;
 import org.mfsha.agent.serving.ReservationTransfer;
 import org.mfsha.agent.serving.vip.VirtualIp;
@@ -280,6 +281,12 @@ public final class ReplicaController
         };
     }
 
+    /** Returns how many entries before a version the standby's mfsmaster has yet to replay; 0 without a standby. */
+    public long unreplayedBefore(long version) {
+        long replayed = shared.state.ifHot().map(Standby::replayedVersion).orElse(version);
+        return Math.max(0, version - replayed);
+    }
+
     /** Returns the changelog entries that this node's mfsmaster cannot replay. */
     public RejectedEntries rejectedEntries() {
         return store.rejectedEntries();
@@ -403,13 +410,16 @@ public final class ReplicaController
     public boolean canHandle(String request) {
         return request.equals(LogFetchHandler.REQUEST)
                 || request.equals(AckSubscription.REQUEST)
+                || request.equals(ReplayBarrier.REQUEST)
                 || request.equals(ReservationTransfer.REQUEST);
     }
 
-    /** Handles another agent's request for changelog entries, acknowledgements or append reservations. */
+    /** Handles another agent's request for changelog entries, acknowledgements, reservations or the replay. */
     public void handle(String request, InputStream body, OutputStream response) throws IOException {
         if (request.equals(AckSubscription.REQUEST)) {
             standbyController.replicator().ackService().handle(body, response);
+        } else if (request.equals(ReplayBarrier.REQUEST)) {
+            ReplayBarrier.handle(shared.state.ifHot(), body, response);
         } else if (request.equals(ReservationTransfer.REQUEST)) {
             leaderController.reservations().handle(body, response);
         } else {

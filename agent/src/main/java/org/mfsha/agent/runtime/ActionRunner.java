@@ -92,8 +92,8 @@ final class ActionRunner {
             case Action.Suspend _ -> onLeader(LeaderController::suspend);
             case Action.Resume(long until) -> onLeader(leader -> leader.resume(until));
             case Action.BumpEpoch(Lineage lineage) -> onLeader(leader -> leader.bumpEpoch(lineage));
-            case Action.Drain(long epoch) -> onLeader(leader -> leader.drain(epoch, false));
-            case Action.FinalDrain(long epoch) -> onLeader(leader -> leader.drain(epoch, true));
+            case Action.Drain(long epoch, var replayedBy) -> onLeader(leader -> leader.drain(epoch, replayedBy, false));
+            case Action.FinalDrain(long epoch) -> onLeader(leader -> leader.drain(epoch, Optional.empty(), true));
             case Action.FailBack(NodeId target) -> failBack.accept(target);
             case Action.Undrain _ -> onLeader(LeaderController::undrain);
             case Action.AwaitAcks(long _, Set<NodeId> standbys) -> onLeader(leader -> leader.awaitAcks(standbys));

@@ -36,6 +36,7 @@ import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.rpc.OperationTable;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Node;
+import org.mfsha.agent.serving.ReplayBarrier;
 import org.mfsha.core.NodeId;
 import org.mfsha.linux.BootClock;
 
@@ -67,8 +68,8 @@ final class AgentOperations {
         this.cluster = cluster;
         this.node = node;
         this.router = new OperationRouter(self, cluster.network()::request, table);
-        this.switchover =
-                new SwitchoverOperation(self, cluster.core(), node.hooks(), cluster.history(), cluster.health());
+        this.switchover = new SwitchoverOperation(
+self, cluster.core(), node.hooks(), cluster.history(), (standby, version, timeout) -> ReplayBarrier.await(cluster.network(), standby, version, timeout), cluster.health());
         long promotionMillis = config.cluster().settleMillis() + config.master().startTimeoutMillis();
         this.failoverManager = new FailoverManagerOperations(
                 cluster.core(), node::pollVirtualIp, node::hasUnmanagedMaster, Duration.ofMillis(promotionMillis));

@@ -91,7 +91,10 @@ final class HeartbeatBuilder {
                 current.leaseUntil()
                         .map(until -> Math.max(0, until - now) / 1_000_000)
                         .orElse(0L),
-                localTakeover());
+                localTakeover(),
+                replica.map(local -> local.unreplayedBefore(
+                                current.localStatus().position().version()))
+                        .orElse(0L));
     }
 
     /**

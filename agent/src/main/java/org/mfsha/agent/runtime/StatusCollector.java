@@ -224,7 +224,7 @@ final class StatusCollector {
                 hasReplica && status.metadataId() != 0 ? Optional.of(status.position()) : Optional.empty(),
                 hasReplica && status.metadataId() != 0
                         ? leaderPosition.map(at ->
-                                Math.max(0, at.version() - status.position().version()))
+                                Math.max(0, at.version() - status.position().version()) + status.unreplayed())
                         : Optional.empty(),
                 MooseVersion.parse(status.masterVersion()).map(MooseVersion::toString),
                 ageMillis,

@@ -251,9 +251,10 @@ public final class ActiveMaster implements AutoCloseable {
      * Blocks all clients and waits until every entry that was acknowledged to them has reached the agent.
      *
      * @param requestedNanos the time at which the drain was requested, on {@code CLOCK_BOOTTIME}
+     * @param replayedBy the successor whose mfsmaster must replay the entries, or the drain fails
      * @return the final log position
      */
-    Position drain(long requestedNanos) throws IOException, InterruptedException {
+    Position drain(long requestedNanos, Optional<NodeId> replayedBy) throws IOException, InterruptedException {
         if (drainedAt.isPresent()) {
             return drainedAt.get();
         }
@@ -261,6 +262,11 @@ public final class ActiveMaster implements AutoCloseable {
         recovery.paused(Recovery.Pause.DRAINING, true);
         clientBlocker.block();
         var end = new Position(lineage.epoch(), tailer.drain(deadline));
+        Duration remaining = Duration.ofNanos(deadline - BootClock.nanos());
+        if (replayedBy.isPresent()
+                && !ReplayBarrier.await(cluster.network(), replayedBy.get(), end.version(), remaining)) {
+            throw new IOException(replayedBy.get() + " did not catch up in time: it has not replayed the last entries");
+        }
         // Wait for queued replies to be delivered. A client that gets no reply retries on the new leader, where a
         // non-idempotent operation can fail.
         awaitReleasedReplies(deadline);

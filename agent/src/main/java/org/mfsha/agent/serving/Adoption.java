@@ -117,6 +117,9 @@ public final class Adoption {
             long deadline = BootClock.nanos() + DRAIN_TIMEOUT.toNanos();
             replication.drain(deadline);
             standby.fsync();
+            if (!standby.awaitReplayed(standby.nextVersion(), Duration.ofNanos(deadline - BootClock.nanos()))) {
+                throw new IOException("the standby is still replaying a long operation: try again later");
+            }
             knownConnections.replace(epoch, virtualIp.established(), Duration.ZERO);
             // Collect entries that mfsmaster has generated on its own in the meantime, so that no metalogger is ahead.
             replication.drain(deadline);

@@ -47,7 +47,7 @@ import org.mfsha.moosefs.takeover.LostTail;
  */
 public final class LeaderController {
     private static final Logger LOG = System.getLogger(LeaderController.class.getName());
-    /** The start timeout of mfsmaster is added. Only an unresponsive disk makes a takeover take longer. */
+    /** Limits each step of a takeover other than the replay. Only an unresponsive disk makes one take longer. */
     private static final Duration TAKEOVER_TIMEOUT = Duration.ofSeconds(30);
 
     private static final Duration TERMINATION_REPORT_PERIOD = Duration.ofDays(1);
@@ -138,8 +138,7 @@ public final class LeaderController {
         LOG.log(Level.INFO, "elected leader for epoch {0}; starting the takeover", String.valueOf(epoch));
         // Discard the previous expiry, because a pause may have extended it by hours.
         lease.set(Optional.of(new Lease(epoch, request.leaseUntilNanos())));
-        Duration timeout = TAKEOVER_TIMEOUT.plusMillis(config.get().master().startTimeoutMillis());
-        thread.runWithin(timeout, "serve in epoch " + epoch, () -> {
+        thread.runWithin(TAKEOVER_TIMEOUT, request.phases()::progressAtNanos, "serve in epoch " + epoch, () -> {
             Optional<String> failure = takeOver(request);
             // The core waits for one of these two events, so one must always be posted.
             events.post(
@@ -396,12 +395,12 @@ public final class LeaderController {
     }
 
     /** Blocks the clients and determines the final log position. A final drain also reads the reservations. */
-    public void drain(long epoch, boolean isFinal) {
+    public void drain(long epoch, Optional<NodeId> replayedBy, boolean isFinal) {
         long requestedNanos = BootClock.nanos();
         thread.run("drain the clients", () -> {
             try {
                 var master = replica.activeMaster().orElseThrow(() -> new IOException("this node is not serving"));
-                Position end = master.drain(requestedNanos);
+                Position end = master.drain(requestedNanos, replayedBy);
                 if (isFinal) {
                     reservations.offer(master);
                 }

@@ -9,6 +9,7 @@ import org.mfsha.linux.BootClock;
 public final class PhaseTimer {
     private final List<Phase> phases = new ArrayList<>();
     private long lastEndNanos;
+    private volatile long progressAtNanos = BootClock.nanos();
 
     /** Starts the first phase now. */
     public PhaseTimer() {
@@ -29,6 +30,17 @@ public final class PhaseTimer {
     public void endPhase(String name, long atNanos) {
         phases.add(new Phase(name, Math.max(0, atNanos - lastEndNanos) / 1_000));
         lastEndNanos = atNanos;
+        recordProgress();
+    }
+
+    /** Records that the current phase is still advancing. */
+    void recordProgress() {
+        progressAtNanos = BootClock.nanos();
+    }
+
+    /** Returns when a phase last ended or advanced, on {@code CLOCK_BOOTTIME}. May be called by any thread. */
+    long progressAtNanos() {
+        return progressAtNanos;
     }
 
     /** Returns the phases completed so far. */

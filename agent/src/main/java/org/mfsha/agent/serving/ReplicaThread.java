@@ -13,8 +13,10 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.LongSupplier;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
+import org.mfsha.linux.BootClock;
 
 /**
  * The single thread that changes this node's replica and role. Submitting a task does not block. Thread-safe.
@@ -53,14 +55,19 @@ public final class ReplicaThread {
 
     /**
      * Queues a task whose result another component waits for. The agent exits if the task throws an unchecked
-     * exception or has not finished within the timeout, counted from this call.
+     * exception or makes no progress for the timeout, which includes the time in the queue.
+     *
+     * @param progressAtNanos supplies the time of the task's latest progress, on {@code CLOCK_BOOTTIME}
      */
-    void runWithin(Duration timeout, String description, Work work) {
+    void runWithin(Duration timeout, LongSupplier progressAtNanos, String description, Work work) {
         var done = new CompletableFuture<Void>();
-        var _ = done.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS).exceptionally(_ -> {
-            LOG.log(Level.ERROR, "could not {0} within {1} s; the agent exits", description, timeout.toSeconds());
+        watch(done, timeout.toNanos(), () -> progressAtNanos.getAsLong() + timeout.toNanos(), () -> {
+            LOG.log(
+                    Level.ERROR,
+                    "could not {0}: no progress for {1} s; the agent exits",
+                    description,
+                    timeout.toSeconds());
             exitAgent.run();
-            return null;
         });
         submit(() -> {
             try {
@@ -68,6 +75,18 @@ public final class ReplicaThread {
             } finally {
                 done.complete(null);
             }
+        });
+    }
+
+    private static void watch(CompletableFuture<Void> done, long waitNanos, LongSupplier deadline, Runnable onTimeout) {
+        var _ = done.copy().orTimeout(waitNanos, TimeUnit.NANOSECONDS).exceptionally(_ -> {
+            long remaining = deadline.getAsLong() - BootClock.nanos();
+            if (remaining > 0) {
+                watch(done, remaining, deadline, onTimeout);
+            } else {
+                onTimeout.run();
+            }
+            return null;
         });
     }
 

@@ -29,9 +29,6 @@ public final class Takeover {
     private static final Duration LISTEN_POLL_INTERVAL = Duration.ofMillis(10);
     private static final Duration VIRTUAL_IP_TIMEOUT = Duration.ofSeconds(1);
 
-    /** The additional time that mfsmaster gets for each SNAPSHOT entry, which can reserve 16,000 inodes. */
-    private static final Duration SNAPSHOT_TIMEOUT = Duration.ofMillis(15);
-
     private final VirtualIp virtualIp;
     private final Duration startTimeout;
     private final LostTail lost;
@@ -40,7 +37,7 @@ public final class Takeover {
      * Prepares a takeover.
      *
      * @param virtualIp the virtual IP
-     * @param startTimeout how long mfsmaster may take to start listening after the gate is opened
+     * @param startTimeout how long mfsmaster may neither listen nor use the CPU after the gate is opened
      * @param lost the entries of the previous master that the standby lacks
      */
     public Takeover(VirtualIp virtualIp, Duration startTimeout, LostTail lost) {
@@ -133,10 +130,7 @@ public final class Takeover {
         boolean listening = false;
         try {
             standby.openGate();
-            long snapshots = plan.entries().stream()
-                    .filter(entry -> entry.text().contains("|SNAPSHOT("))
-                    .count();
-            awaitListeningOrServed(standby, startTimeout.plus(SNAPSHOT_TIMEOUT.multipliedBy(snapshots)));
+            awaitListeningOrServed(standby, phases);
             clear(marker);
             listening = true;
         } finally {
@@ -177,9 +171,9 @@ public final class Takeover {
      * Waits until mfsmaster is listening. Also succeeds if mfsmaster has written changelog entries: it may have
      * acknowledged them to clients, even if it died before it was seen listening.
      */
-    private void awaitListeningOrServed(Standby standby, Duration timeout) throws IOException, InterruptedException {
+    private void awaitListeningOrServed(Standby standby, PhaseTimer phases) throws IOException, InterruptedException {
         try {
-            awaitListening(standby, timeout);
+            awaitListening(standby, phases);
         } catch (IOException e) {
             if (!hasWrittenEntries(standby, e)) {
                 throw e;
@@ -202,14 +196,24 @@ public final class Takeover {
 
     /**
      * Polls the client port, which is the last one that mfsmaster opens (init.h, 3.0.117 to 4.59.2). mfsmaster's
-     * startup log line only shortens the wait.
+     * startup log line only shortens the wait. An mfsmaster that uses the CPU is still replaying, which any other
+     * candidate would have to do as well.
      */
-    private void awaitListening(Standby standby, Duration timeout) throws IOException, InterruptedException {
-        long deadline = BootClock.nanos() + timeout.toNanos();
+    private void awaitListening(Standby standby, PhaseTimer phases) throws IOException, InterruptedException {
+        var detector = new HangDetector(startTimeout, 0, BootClock.nanos());
+        Duration cpuTime = Duration.ZERO;
         while (!standby.master().awaitInitialized(LISTEN_POLL_INTERVAL) && !isListening(standby)) {
-            if (BootClock.nanos() - deadline >= 0) {
-                throw new IOException("mfsmaster did not start listening within " + timeout.toMillis() + " ms");
+            long now = BootClock.nanos();
+            Duration before = cpuTime;
+            cpuTime = standby.master().cpuTime();
+            if (cpuTime.compareTo(before) > 0) {
+                detector.recordProgress(now);
             }
+            if (detector.isHung(now)) {
+                throw new IOException("mfsmaster did not start listening within "
+                        + detector.timeSinceReply(now).toMillis() + " ms, and appears to hang");
+            }
+            phases.recordProgress();
         }
     }
 

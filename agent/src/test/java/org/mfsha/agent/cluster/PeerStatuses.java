@@ -29,6 +29,7 @@ public final class PeerStatuses {
                 MasterPorts.DEFAULT,
                 wallMillis,
                 0,
-                takeover);
+                takeover,
+                0);
     }
 }

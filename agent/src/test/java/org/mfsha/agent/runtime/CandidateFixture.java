@@ -296,6 +296,14 @@ final class CandidateFixture implements AutoCloseable {
                 }
 
                 @Override
+                public long replayedVersion() {
+                    return changelog.nextVersion();
+                }
+
+                @Override
+                public void flush() {}
+
+                @Override
                 public CompletableFuture<Void> finished() {
                     return new CompletableFuture<>();
                 }

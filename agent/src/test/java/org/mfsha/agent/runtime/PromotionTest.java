@@ -275,7 +275,7 @@ final class PromotionTest {
 
         startServing();
 
-        assertRolledBack("did not start listening within 50 ms");
+        assertRolledBack("did not start listening within");
         assertThat(node.calls.guardCommands()).containsExactly("serve " + lease, "kill");
     }
 

@@ -6,7 +6,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.mfsha.linux.BootClock;
 
 final class ReplicaThreadTest {
     private final CountDownLatch processExited = new CountDownLatch(1);
@@ -44,7 +46,7 @@ final class ReplicaThreadTest {
 
     @Test
     void runtimeExceptionExitsProcessIfResultIsAwaited() throws IOException {
-        thread.runWithin(Duration.ofHours(1), "take over", () -> {
+        thread.runWithin(Duration.ofHours(1), () -> 0, "take over", () -> {
             throw new IllegalStateException("unexpected");
         });
         thread.close(() -> {});
@@ -56,9 +58,24 @@ final class ReplicaThreadTest {
     void timeoutExitsProcessWhileEarlierTaskBlocksThread() throws Exception {
         thread.run("wait for the disk", processExited::await);
 
-        thread.runWithin(Duration.ofMillis(1), "take over", () -> {});
+        thread.runWithin(Duration.ofMillis(1), () -> 0, "take over", () -> {});
 
         assertThat(processExited.await(30, TimeUnit.SECONDS)).isTrue();
+        thread.close(() -> {});
+    }
+
+    @Test
+    void timeoutRestartsUntilProgressEnds() throws Exception {
+        var checks = new AtomicInteger();
+
+        thread.runWithin(
+                Duration.ofMillis(200),
+                () -> checks.incrementAndGet() < 3 ? BootClock.nanos() : 0,
+                "take over",
+                processExited::await);
+
+        assertThat(processExited.await(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(checks).hasValue(3);
         thread.close(() -> {});
     }
 }

@@ -105,6 +105,30 @@ final class TakeoverIT {
     }
 
     @Test
+    void replayMayTakeLongerThanStartTimeout() throws Exception {
+        host.run(() -> {
+            var timer = new PhaseTimer();
+            VirtualIp virtualIp = openVirtualIp();
+
+            opened.add(new Takeover(virtualIp, Duration.ofMillis(300), LostTail.UNBOUNDED)
+                    .run(
+                            loadStandby(),
+                            AFTER,
+                            new FixedLease(lease(60_000)),
+                            host.store().leaderLog(8),
+                            false,
+                            timer)
+                    .leaderLog());
+            virtualIp.stopAnnouncing();
+
+            assertThat(timer.phases())
+                    .filteredOn(phase -> phase.name().equals("open-gate-to-listening"))
+                    .singleElement()
+                    .satisfies(phase -> assertThat(phase.micros()).isGreaterThan(300_000));
+        });
+    }
+
+    @Test
     void promotesReplicaWithEmptyChangelog() throws Exception {
         host.run(() -> {
             takeOver(loadStandby(), openVirtualIp(), lease(20_000));

@@ -1,5 +1,6 @@
 package org.mfsha.core.protocol;
 
+import java.util.Optional;
 import java.util.Set;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.NodeId;
@@ -81,8 +82,15 @@ public sealed interface Action {
     /**
      * Blocks clients and determines the final log position. The result is {@link Event.Drained} or
      * {@link Event.DrainFailed}.
+     *
+     * @param replayedBy the successor, if the drain must fail unless its mfsmaster replays all entries in time
      */
-    record Drain(long epoch) implements Action {}
+    record Drain(long epoch, Optional<NodeId> replayedBy) implements Action {
+        /** Creates a drain that does not wait for a replay. */
+        public Drain(long epoch) {
+            this(epoch, Optional.empty());
+        }
+    }
 
     /**
      * Like {@link Drain}, which may have preceded it, but no {@link Undrain} can follow. The agent may therefore read

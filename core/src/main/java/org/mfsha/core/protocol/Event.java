@@ -92,8 +92,17 @@ public sealed interface Event {
      */
     sealed interface Command extends Event {}
 
-    /** Requests a switchover. Without a target, the most suitable standby is chosen. */
-    record SwitchoverRequested(Optional<NodeId> target) implements Command {}
+    /**
+     * Requests a switchover. Without a target, the most suitable standby is chosen.
+     *
+     * @param awaitReplay whether the leader keeps serving unless the target's mfsmaster has replayed all entries
+     */
+    record SwitchoverRequested(Optional<NodeId> target, boolean awaitReplay) implements Command {
+        /** Creates the request of a leader that cannot keep serving, for which the target only needs to have the entries. */
+        public SwitchoverRequested(Optional<NodeId> target) {
+            this(target, false);
+        }
+    }
 
     /**
      * Checks whether a switchover would be accepted now. The result contains the name of the successor or the reason

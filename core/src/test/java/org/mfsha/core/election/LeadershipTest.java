@@ -174,6 +174,18 @@ final class LeadershipTest {
     // Switchover
 
     @Test
+    void drainNamesChosenSuccessorOnlyIfItsReplayIsAwaited() {
+        assertThat(servingAWithHotB()
+                        .on(new Event.SwitchoverRequested(Optional.empty(), true))
+                        .actions())
+                .contains(new Action.Drain(1, Optional.of(B)));
+        assertThat(servingAWithHotB()
+                        .on(new Event.SwitchoverRequested(Optional.empty()))
+                        .actions())
+                .contains(new Action.Drain(1));
+    }
+
+    @Test
     void switchoverDrainsThenWaitsForTargetThenResigns() {
         ScriptedNode a = servingAWithHotB();
         assertThat(a.on(new Event.SwitchoverRequested(Optional.of(B))).emitted(Action.Drain.class))

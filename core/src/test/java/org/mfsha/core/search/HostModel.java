@@ -167,7 +167,7 @@ final class HostModel {
             case Action.AwaitAcks(long _, var standbys) -> clients.onAgreed(world, node, standbys);
             case Action.FinalDrain(long epoch) ->
                 next.add(new Event.Drained(epoch, data(world, node).position()));
-            case Action.Drain(long epoch) ->
+            case Action.Drain(long epoch, var _) ->
                 next.add(new Event.Drained(epoch, data(world, node).position()));
             case Action.Salvage(long epoch) ->
                 next.add(new Event.Salvaged(epoch, data(world, node).position()));

@@ -137,7 +137,7 @@ final class SimLeaderController {
                 pendingEpochBump = Optional.of(lineage);
                 bumpEpochIfServing();
             }
-            case Action.Drain(long epoch) -> drain(epoch);
+            case Action.Drain(long epoch, var _) -> drain(epoch);
             case Action.FinalDrain(long epoch) -> drain(epoch);
             case Action.Undrain _ -> service.setDraining(false);
             case Action.AwaitAcks(long _, Set<NodeId> awaited) -> {

@@ -19,6 +19,12 @@ public interface Gate extends AutoCloseable {
     /** Returns the number of bytes of the changelog that have been passed to mfsmaster. Thread-safe. */
     long passedBytes();
 
+    /** Returns the version of the first entry that mfsmaster is not known to have replayed. Thread-safe; does not block. */
+    long replayedVersion();
+
+    /** Starts to pass the new entries now, instead of with the next batch. Thread-safe. */
+    void flush();
+
     /** Starts to pass the remaining entries, after which {@link #finished} completes. Thread-safe. */
     void release() throws IOException;
 

@@ -5,6 +5,7 @@ import static org.mfsha.linux.NativeFunction.INT;
 import static org.mfsha.linux.NativeFunction.POINTER;
 
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -22,8 +23,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.mfsha.linux.Errno;
 import org.mfsha.linux.FileDescriptor;
@@ -33,6 +35,8 @@ import org.mfsha.linux.ProcessState;
 
 /** Implements the {@link Gate} with a named pipe (fifo(7)). The package documentation explains the steps. */
 public final class PipeGate implements Gate {
+    private static final System.Logger LOG = System.getLogger(PipeGate.class.getName());
+
     /** The gate's directory as mfsmaster reaches it; see {@code GATE_DIRECTORY_FD} in {@code guard/guard.h}. */
     private static final Path INHERITED_DIRECTORY = Path.of("/proc/self/fd/100");
 
@@ -74,8 +78,10 @@ public final class PipeGate implements Gate {
     private final Path directory;
     private final Path changelog;
     private final LongSupplier completeBytes;
+    private final LongSupplier nextVersion;
     private final byte[] stub;
-    private final CountDownLatch ended = new CountDownLatch(1);
+    private final Semaphore wakeups = new Semaphore(0);
+    private final AtomicLong replayedVersion;
     private final CompletableFuture<Void> finished = new CompletableFuture<>();
     /** Kept open, because the owner of the data directory could put another file under its name. */
     private Optional<FileChannel> tripwire = Optional.empty();
@@ -84,12 +90,22 @@ public final class PipeGate implements Gate {
     private String acceptedLink = "";
     private volatile Optional<Thread> feeder = Optional.empty();
     private volatile long passedBytes;
+    private volatile long passedVersion;
+    private volatile long masterPid;
+    private volatile boolean released;
     private volatile boolean closed;
 
-    private PipeGate(Path directory, Path changelog, long checkpointVersion, LongSupplier completeBytes) {
+    private PipeGate(
+            Path directory,
+            Path changelog,
+            long checkpointVersion,
+            LongSupplier completeBytes,
+            LongSupplier nextVersion) {
         this.directory = directory;
         this.changelog = changelog;
         this.completeBytes = completeBytes;
+        this.nextVersion = nextVersion;
+        this.replayedVersion = new AtomicLong(checkpointVersion);
         // MooseFS 3 finds the last version only in a file with two lines (changelog_findlastversion). The entry
         // fails because inode 0 does not exist; MooseFS 3 would ignore a syntax error (restore.c, restore_file).
         this.stub = (checkpointVersion + ": 1|ACCESS(0)\n").repeat(2).getBytes(StandardCharsets.US_ASCII);
@@ -103,10 +119,16 @@ public final class PipeGate implements Gate {
      * @param changelog the only changelog in the data directory
      * @param checkpointVersion the version of the checkpoint in the data directory
      * @param completeBytes supplies the length of the complete lines in the changelog; thread-safe and never decreasing
+     * @param nextVersion supplies the version after the last of those lines; likewise
      */
-    public static PipeGate open(Path directory, Path changelog, long checkpointVersion, LongSupplier completeBytes)
+    public static PipeGate open(
+            Path directory,
+            Path changelog,
+            long checkpointVersion,
+            LongSupplier completeBytes,
+            LongSupplier nextVersion)
             throws IOException {
-        var gate = new PipeGate(directory, changelog, checkpointVersion, completeBytes);
+        var gate = new PipeGate(directory, changelog, checkpointVersion, completeBytes, nextVersion);
         try {
             gate.createFiles();
             return gate;
@@ -176,6 +198,7 @@ public final class PipeGate implements Gate {
 
     @Override
     public boolean poll(long pid) throws IOException {
+        masterPid = pid;
         switch (step) {
             case FIRST_PROBE -> respondToFirstProbe();
             case SECOND_PROBE -> respondToSecondProbe();
@@ -283,7 +306,11 @@ public final class PipeGate implements Gate {
                     finished.complete(null);
                     return;
                 }
-                last = ended.await(BATCH_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+                if (!released && wakeups.tryAcquire(BATCH_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
+                    wakeups.drainPermits();
+                }
+                last = released;
+                var _ = replayedVersion(); // Under load, mfsmaster is most likely to be idle just before a batch.
             }
         } catch (IOException | InterruptedException e) {
             finished.completeExceptionally(e);
@@ -291,6 +318,7 @@ public final class PipeGate implements Gate {
     }
 
     private boolean passNewEntries(FileChannel file, FileDescriptor pipe, MemorySegment buffer) throws IOException {
+        long version = nextVersion.getAsLong();
         long end = completeBytes.getAsLong();
         for (long offset = passedBytes; offset < end; ) {
             ByteBuffer target =
@@ -305,6 +333,7 @@ public final class PipeGate implements Gate {
             offset += length;
             passedBytes = offset;
         }
+        passedVersion = version;
         return true;
     }
 
@@ -319,8 +348,27 @@ public final class PipeGate implements Gate {
     }
 
     @Override
+    public long replayedVersion() {
+        long passed = passedVersion;
+        try {
+            if (passed > replayedVersion.get() && ProcessState.of(masterPid) == ProcessState.SLEEPING) { // As in poll.
+                return replayedVersion.accumulateAndGet(passed, Math::max);
+            }
+        } catch (IOException e) {
+            LOG.log(Level.DEBUG, "could not read the state of mfsmaster, so its entries count as not replayed", e);
+        }
+        return replayedVersion.get();
+    }
+
+    @Override
+    public void flush() {
+        wakeups.release();
+    }
+
+    @Override
     public void release() {
-        ended.countDown();
+        released = true;
+        flush();
     }
 
     @Override
@@ -331,7 +379,7 @@ public final class PipeGate implements Gate {
     @Override
     public void close() throws IOException {
         closed = true;
-        ended.countDown();
+        flush();
         try {
             if (feeder.isEmpty()) {
                 removeFiles();

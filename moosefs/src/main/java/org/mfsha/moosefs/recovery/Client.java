@@ -42,6 +42,12 @@ public final class Client {
     /** A request of an unknown type that is unanswered for this long is assumed to have no reply. */
     private static final long REPLY_TIMEOUT = Duration.ofMinutes(2).toNanos();
 
+    /**
+     * After this time, requests that wait in the master for a chunk no longer prevent the handover. A mount with several
+     * of them may always have one in flight. If one is granted just then, its chunk stays locked for two minutes.
+     */
+    private static final long HANDOVER_TIMEOUT = Duration.ofMinutes(10).toNanos();
+
     private static final int REQUEST_OVERHEAD_BYTES = 200;
     private static final int MAX_NOTIFICATIONS = 256;
     private static final int REGISTER_CODE_OFFSET = 64;
@@ -287,8 +293,10 @@ public final class Client {
             drainStartedAt = now;
             phaseEndsAt = now + DRAIN_TIMEOUT;
         }
+        boolean overdue = now - handoverDueAt.orElseThrow() >= HANDOVER_TIMEOUT;
         List<Request> inFlight = requests.values().stream()
                 .filter(request -> request.inFlight && (isKnown(request) || now - request.arrivedAt < REPLY_TIMEOUT))
+                .filter(request -> !(overdue && request.slot.isPresent() && now - request.arrivedAt >= DRAIN_INTERVAL))
                 .toList();
         if (inFlight.isEmpty() && interruptsInFlight <= 0) {
             return handOver();

@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -220,19 +219,16 @@ public final class RecoveryPolicy {
         return inherited.sessions().stream().anyMatch(session -> sessions.isPending(session, now));
     }
 
-    /** Describes, for logging, the events other than chunk registration for which the proxy is still waiting. */
-    public List<String> pendingWork(long now) {
+    /** Describes the events other than chunk registration for which the proxy is still waiting. */
+    public Stream<String> pendingWork(long now) {
         if (handingOver) {
-            return clients.stream()
-                    .flatMap(client -> client.describeInFlight(now))
-                    .toList();
+            return clients.stream().flatMap(client -> client.describeInFlight(now));
         }
         Stream<String> absent = inherited.sessions().stream()
                 .filter(session -> sessions.isPending(session, now))
                 .map(session -> "session " + session + " to reconnect and resend its requests");
         return Stream.of(absent, inheritedLocks.describe(), bufferedWrites.describe(), versionRepair.describe())
-                .flatMap(events -> events)
-                .toList();
+                .flatMap(events -> events);
     }
 
     /** Hands the clients over to direct connections from now on. New connections must no longer reach the proxy. */

@@ -11,7 +11,7 @@ import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
  * Derives the progress of chunk registration from periodic samples of the master's counters.
  *
  * <p>Each stage ends based on the state that the master reports. Timeouts apply only to a chunkserver that does not
- * reconnect, and they restart whenever another one does. Not thread-safe.
+ * reconnect or does not finish registering, and they restart with any progress. Not thread-safe.
  */
 public final class Registration {
     /** A chunkserver sends its labels one round trip after it connects (masterconn.c, masterconn_master_ack). */
@@ -28,6 +28,15 @@ public final class Registration {
 
     /** The master empties its repair queue at 500 chunks per 5 ms (chunks.c, chunk_jobs_main) and does not report when. */
     private static final long REPAIR_QUEUE_DELAY = Duration.ofMillis(250).toNanos();
+
+    /**
+     * How long registration may continue without reducing the missing copies. The master reports it for as long as any
+     * chunkserver scans a disk (hddspacemgr.c, hdd_sendingchunks), which can take hours, or never end on a failing disk.
+     */
+    private static final long STALL_TIMEOUT = Duration.ofMinutes(1).toNanos();
+
+    /** Without progress for this long, the rate so far does not predict the end. */
+    private static final long ESTIMATE_LIFETIME = Duration.ofSeconds(6).toNanos();
 
     /**
      * The chunkservers to wait for.
@@ -52,11 +61,11 @@ public final class Registration {
      *     in maintenance or its host was lost
      * @param copiesRegistered the chunk copies registered with the master, counted up to each chunk's goal
      * @param copiesExpected the sum of the goals of all chunks
-     * @param remaining the time remaining, estimated from the rate so far; empty until a rate is known
+     * @param remaining the time remaining, estimated from the rate so far; empty if there is no current rate
      * @param writable whether new chunks can be placed with all their copies
      * @param spaceKnown whether the master's value for the available space is correct
-     * @param finished whether no chunkserver is registering or awaited, so that a chunk without a copy is really
-     *     missing
+     * @param finished whether the wait for chunkservers and their copies has ended, so that a chunk without a copy
+     *     counts as missing
      * @param settled whether the master has been allowed to replicate, and again wakes requests that wait for a chunk
      *     lock
      */
@@ -83,6 +92,9 @@ public final class Registration {
     private boolean absent = true;
     private int maxConnected;
     private long lastArrivalAt;
+    private long fewestMissing = Long.MAX_VALUE;
+    private long lastCopyAt;
+    private boolean responding = true;
     private Optional<Long> completeAt = Optional.empty();
     private Optional<Long> writableAt = Optional.empty();
     private Optional<Long> replicatingAt = Optional.empty();
@@ -96,6 +108,7 @@ public final class Registration {
         this.expectation = expectation;
         this.expected = expectation.count();
         this.lastArrivalAt = now;
+        this.lastCopyAt = now;
     }
 
     /**
@@ -103,6 +116,13 @@ public final class Registration {
      */
     public void observe(ChunkserverList list, ChunkProgress counters, long now) {
         chunks = Optional.of(counters);
+        responding = true;
+        // Neither new chunks nor a chunkserver that keeps reconnecting can lower this minimum.
+        long missing = counters.expectedCopies() - counters.registeredCopies();
+        if (missing < fewestMissing) {
+            fewestMissing = missing;
+            lastCopyAt = now;
+        }
         connected = (int) list.servers().stream().filter(Chunkserver::connected).count();
         long survivors = list.servers().stream()
                 .filter(server -> server.connected() && !expectation.lostHost().contains(server.address()))
@@ -131,6 +151,7 @@ public final class Registration {
 
     /** Records that the master did not respond. Chunkservers cannot connect then either, so the timeouts restart. */
     public void unreachable(long now) {
+        responding = false;
         lastArrivalAt = now;
     }
 
@@ -149,7 +170,7 @@ public final class Registration {
         if (writableAt.isEmpty() && (complete || (writeTimedOut && (connected > 0 || chunks.isEmpty())))) {
             writableAt = Optional.of(now);
         }
-        finished |= complete && !chunks.map(ChunkProgress::registering).orElse(false);
+        finished |= complete && (!isRegistering() || stalledFor(now) >= stallTimeout());
         return new Progress(
                 connected,
                 expected,
@@ -163,9 +184,41 @@ public final class Registration {
                 replicatingAt.filter(since -> now - since >= REPAIR_QUEUE_DELAY).isPresent());
     }
 
+    private boolean isRegistering() {
+        return chunks.map(ChunkProgress::registering).orElse(false);
+    }
+
+    private long stalledFor(long now) {
+        return Math.min(now - lastCopyAt, now - lastArrivalAt);
+    }
+
+    private long stallTimeout() {
+        return Math.max(STALL_TIMEOUT, expectation.replicationTimeout().toNanos());
+    }
+
+    /** Completes the phrase "waiting for ..." until the latest {@link #progress} is settled. */
+    public String waitingFor(long now) {
+        if (finished) {
+            return "mfsmaster to start chunk replication";
+        }
+        if (!responding) {
+            return "a reply from mfsmaster";
+        }
+        if (isRegistering() && stalledFor(now) >= ESTIMATE_LIFETIME) {
+            return "a chunkserver that registers no missing copies and may be scanning a disk, for another "
+                    + Duration.ofNanos(stallTimeout() - stalledFor(now)).toSeconds() + " s";
+        }
+        return completeAt.isEmpty() && !isRegistering()
+                ? "chunkservers to reconnect"
+                : "chunkservers to register their chunks";
+    }
+
     private Optional<Duration> remaining(long now) {
         if (finished) {
             return Optional.of(Duration.ZERO);
+        }
+        if (stalledFor(now) >= ESTIMATE_LIFETIME) {
+            return Optional.empty();
         }
         return firstCopies.flatMap(first -> chunks.filter(
                         latest -> latest.registering() && latest.registeredCopies() > first.copies())

@@ -23,6 +23,9 @@ final class RequestScheduler {
      */
     static final long INVALIDATION_TIMEOUT = Duration.ofMillis(2_500).toNanos();
 
+    /** A CHECK changes nothing, and an operator needs it to investigate a slow registration. */
+    private static final long CHECK_TIMEOUT = Duration.ofMinutes(1).toNanos();
+
     /** mfsmount has 250 write workers (writedata.c, MAX_WORKERS), some of which may be busy with granted writes. */
     private static final int MANY_WRITE_WORKERS = 150;
 
@@ -151,13 +154,18 @@ final class RequestScheduler {
             // Reports a full file system until the space of all chunkservers has been added up.
             case Messages.STATFS -> registration.spaceKnown();
             // REPAIR erases unregistered chunks or accepts an outdated copy; CHECK reports them as missing.
-            case Messages.REPAIR, Messages.CHECK -> registration.finished();
+            case Messages.REPAIR -> registration.finished();
+            case Messages.CHECK -> registration.finished() || hasAllCopies() || now - startedAt >= CHECK_TIMEOUT;
             default -> true;
         };
         return ready
                 && request.slot
                         .map(slot -> locks.admits(request, slot) && inheritedLocks.admits(request, slot, now))
                         .orElse(true);
+    }
+
+    private boolean hasAllCopies() {
+        return registration.copiesExpected() > 0 && registration.copiesRegistered() == registration.copiesExpected();
     }
 
     /** Records that the session is reconnecting, and receives no cache invalidations meanwhile. */

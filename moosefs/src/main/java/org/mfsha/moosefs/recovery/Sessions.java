@@ -29,6 +29,9 @@ final class Sessions {
     /** Bounds memory use while a client keeps creating sessions. A session that is dropped counts as not seen yet. */
     static final int MAX_SESSIONS = 32_768;
 
+    /** A session that loses its connection this often, for longer than a chunk lock lasts, is presumed dead. */
+    private static final int MAX_DISCONNECTIONS = 10;
+
     private static final long MAX_SLEEP = Duration.ofSeconds(10).toNanos();
     private static final double NANOS_PER_SECOND = 1e9;
 
@@ -36,6 +39,9 @@ final class Sessions {
         boolean connected;
         boolean endedAWrite;
         boolean unmounted;
+        boolean abandoned;
+        int disconnections;
+        long firstDisconnectedAt;
         long disconnectedAt;
         long goneAt;
         long resendsUntil;
@@ -74,11 +80,16 @@ final class Sessions {
 
     void reconnected(long id, long now) {
         Session before = get(id);
+        if (before.abandoned) {
+            return;
+        }
         long disconnected = before.connected ? 0 : now - before.disconnectedAt;
         // n attempts take about 0.15 n^2 s, and the next sleep is 0.3 n s.
         long sleep = Math.min(MAX_SLEEP, (long) Math.sqrt(0.6 * NANOS_PER_SECOND * disconnected));
         var session = new Session();
         session.connected = true;
+        session.disconnections = before.disconnections;
+        session.firstDisconnectedAt = before.firstDisconnectedAt;
         session.resendsUntil = now + (disconnected < RECONNECT_INTERVAL ? RESEND_WINDOW : sleep + RESEND_WINDOW / 2);
         session.stalledUntil = now;
         put(id, session);
@@ -87,8 +98,13 @@ final class Sessions {
     /** Records that the session has lost its connection while it may still have had data from before the takeover. */
     void disconnected(long id, long now) {
         var session = new Session();
+        Session before = get(id);
+        session.disconnections = before.disconnections + 1;
+        session.firstDisconnectedAt = before.disconnections == 0 ? now : before.firstDisconnectedAt;
+        session.abandoned = session.disconnections >= MAX_DISCONNECTIONS
+                && now - session.firstDisconnectedAt >= ChunkLocks.LOCK_TIMEOUT;
         session.disconnectedAt = now;
-        session.goneAt = now + RECONNECT_TIMEOUT;
+        session.goneAt = session.abandoned ? now : now + RECONNECT_TIMEOUT;
         put(id, session);
     }
 

@@ -130,6 +130,23 @@ final class AppendReservationTest {
     }
 
     @Test
+    void stopsWaitingForASessionThatKeepsLosingItsConnectionAndReportsIt() {
+        var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
+        Mount appender = scenario.reconnect(2);
+        appender.assertDelayed(reserve(1, FILE));
+
+        for (int seconds = 0; seconds <= 120; seconds += 2) {
+            appender.assertMasterReceived();
+            scenario.policy.close(scenario.reconnect(1).client, scenario.now);
+            scenario.advance(2_000);
+        }
+
+        appender.assertMasterReceived(reserve(1, FILE));
+        scenario.reconnect(1);
+        assertThat(scenario.policy.appendRisks(scenario.now).absentSessions()).containsExactly(1L);
+    }
+
+    @Test
     void restartsSessionTimeoutsAfterMasterWasSuspended() {
         var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
         Mount appender = scenario.reconnect(2);

@@ -68,6 +68,17 @@ final class HandoverTest {
     }
 
     @Test
+    void requestThatWaitsForAChunkPreventsTheHandoverForAtMostTenMinutes() {
+        mount.assertForwarded(write(1, FILE));
+        startHandover();
+
+        scenario.advance(599_000);
+        assertThat(mount.handedOver).isFalse();
+        scenario.advance(4_000);
+        assertThat(mount.handedOver).isTrue();
+    }
+
+    @Test
     void retriesHandoverWhenSlowReplyArrivesBeforeClientRepeatsRequest() {
         mount.assertForwarded(write(1, FILE));
         startHandover();

@@ -3,6 +3,7 @@ package org.mfsha.moosefs.recovery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -161,5 +162,53 @@ final class RegistrationTest {
         registration = expecting(0);
 
         assertThat(sample(1_000, "", 0, false).writable()).isFalse();
+    }
+
+    @Test
+    void endsAMinuteAfterTheLastMissingCopyAlthoughADiskScanContinues() {
+        sample(400, "+++", 100, true);
+        sample(2_000, "+++", 1_000, true);
+
+        assertThat(sample(12_000, "+++", 1_000, true).remaining()).isEmpty();
+        assertThat(registration.waitingFor(nanos(12_000))).contains("scanning a disk", "50 s");
+        assertThat(sample(61_999, "+++", 1_000, true).finished()).isFalse();
+        assertThat(sample(62_000, "+++", 1_000, true).finished()).isTrue();
+    }
+
+    @Test
+    void chunkserverThatKeepsRegisteringTheSameCopiesDoesNotProlongRegistration() {
+        sample(400, "+++", 100, true);
+        sample(2_000, "+++", 900, true);
+        sample(30_000, "++-", 600, true);
+
+        assertThat(sample(62_000, "+++", 900, true).finished()).isTrue();
+    }
+
+    @Test
+    void namesTheEventThatItWaitsFor() {
+        sample(100, "+--", 0, false);
+        assertThat(registration.waitingFor(nanos(100))).contains("to reconnect");
+        registration.unreachable(nanos(200));
+        assertThat(registration.waitingFor(nanos(200))).contains("a reply from mfsmaster");
+        sample(300, "+++", 10, true);
+        assertThat(registration.waitingFor(nanos(300))).contains("to register");
+        sample(400, "+++", 1_000, false);
+        assertThat(registration.waitingFor(nanos(400))).contains("replication");
+    }
+
+    @Test
+    void fileCheckWaitsOnlyForMissingCopiesAndAtMostAMinute() {
+        var scenario = new Scenario(Map.of());
+        Scenario.Mount mount = scenario.reconnect(1);
+        mount.assertDelayed(ClientPackets.other(Messages.REPAIR, 1));
+        mount.assertDelayed(ClientPackets.other(Messages.CHECK, 2));
+
+        scenario.registration(sample(100, "+++", 1_000, true));
+        mount.assertMasterReceived(ClientPackets.other(Messages.CHECK, 2));
+
+        scenario.registration(Scenario.REGISTERING);
+        mount.assertDelayed(ClientPackets.other(Messages.CHECK, 3));
+        scenario.advance(60_000);
+        mount.assertMasterReceived(ClientPackets.other(Messages.CHECK, 3));
     }
 }

@@ -3,11 +3,13 @@ package org.mfsha.agent.admin.operations;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.rpc.OperationTable;
+import org.mfsha.core.election.Coordinator.LeaderStage;
 import org.mfsha.core.election.Coordinator.View;
 import org.mfsha.core.protocol.Event;
 
@@ -57,6 +59,10 @@ public final class FailoverManagerOperations {
         View view = core.view();
         if (CoreClient.isServing(view)) {
             return "this node is the leader in epoch " + view.leaderEpoch();
+        }
+        if (view.leading().equals(Optional.of(LeaderStage.STARTING))) {
+            // A failure would make the failover manager end the takeover. It learns the outcome from its next checks.
+            return "this node is taking over in epoch " + view.leaderEpoch() + "; its mfsmaster is still replaying";
         }
         throw new OperationException("could not promote this node: "
                 + core.submit(new Event.CheckRequested()).text());

@@ -1,5 +1,6 @@
 package org.mfsha.agent.admin.operations;
 
+import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -51,11 +52,16 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
     private static final Duration RELOAD_SETTLE_TIME = Duration.ofSeconds(2);
 
     private static final Duration RENEWAL_TIMEOUT = Duration.ofMillis(500);
+    /** The leader serves meanwhile. Short enough for the timeouts of the command and of the systemd unit. */
+    private static final Duration REPLAY_TIMEOUT = Duration.ofSeconds(30);
+
+    private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(5);
 
     private final NodeId self;
     private final CoreClient core;
     private final Optional<HookService> hooks;
     private final TakeoverHistory history;
+    private final Replay replay;
     private final AtomicBoolean failingBack = new AtomicBoolean();
     private final HealthTable health;
 
@@ -63,11 +69,17 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
      * @param hooks the operator's hooks, which can veto a switchover; empty on a witness
      */
     public SwitchoverOperation(
-            NodeId self, CoreClient core, Optional<HookService> hooks, TakeoverHistory history, HealthTable health) {
+            NodeId self,
+            CoreClient core,
+            Optional<HookService> hooks,
+            TakeoverHistory history,
+            Replay replay,
+            HealthTable health) {
         this.self = self;
         this.core = core;
         this.hooks = hooks;
         this.history = history;
+        this.replay = replay;
         this.health = health;
     }
 
@@ -114,6 +126,11 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
 
     /** Attempts a switchover before this agent exits. Returns whether another node has become the leader. */
     public boolean switchOverBeforeShutdown() {
+        try {
+            awaitReplay(Optional.empty(), message -> LOG.log(Level.INFO, message));
+        } catch (OperationException e) {
+            LOG.log(Level.INFO, "shutting down without waiting for a successor''s replay: {0}", e.getMessage());
+        }
         try {
             awaitSettledReload();
             long epoch = core.view().leaderEpoch();
@@ -189,15 +206,42 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
             refuseIfDegraded(successor(target, "switchover refused: "));
         }
         runVetoHooks(target);
+        awaitReplay(target, progress);
         awaitSettledReload();
-        successor(target, "switchover refused: ");
         progress.accept("starting within one second, timed to the chunkservers' reconnect interval");
         awaitStartTime();
         long epoch = core.view().leaderEpoch();
-        String plan = core.submitOrThrow(new Event.SwitchoverRequested(target), "switchover refused: ");
+        String plan = core.submitOrThrow(new Event.SwitchoverRequested(target, true), "switchover refused: ");
         progress.accept(plan + ": clients wait while it receives the last changelog entries");
         awaitElection(epoch, plan, progress);
         return awaitService(epoch, target);
+    }
+
+    /** Waits, while clients are still served, until the successor has replayed the current entries. */
+    private void awaitReplay(Optional<NodeId> target, Consumer<String> progress) throws OperationException {
+        var successor = new NodeId(successor(target, "switchover refused: "));
+        awaitReplay(successor, REPLAY_TIMEOUT, progress);
+    }
+
+    void awaitReplay(NodeId successor, Duration timeout, Consumer<String> progress) throws OperationException {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        try {
+            boolean reported = false;
+            while (!replay.await(successor, core.view().localStatus().position().version(), REPLY_TIMEOUT)) {
+                if (System.nanoTime() - deadline >= 0) {
+                    throw new OperationException("switchover refused: " + successor
+                            + " is still replaying the changelog. Try again when `mfsha status` shows no lag");
+                }
+                if (!reported) {
+                    progress.accept("waiting for " + successor + " to replay the changelog; clients are still served");
+                    reported = true;
+                }
+            }
+        } catch (IOException e) {
+            throw new OperationException("switchover refused: " + Failures.message(e));
+        } catch (InterruptedException e) {
+            throw CoreClient.interrupted();
+        }
     }
 
     /**
@@ -295,6 +339,12 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
         } catch (IllegalArgumentException e) {
             throw new OperationException(Failures.message(e));
         }
+    }
+
+    /** Queries a standby's replay. */
+    public interface Replay {
+        /** See {@link org.mfsha.agent.serving.ReplayBarrier#await}. */
+        boolean await(NodeId standby, long version, Duration timeout) throws IOException, InterruptedException;
     }
 
     /** A further condition for a failback. */

@@ -189,6 +189,7 @@ public final class PeerCodec {
         out.writeUTF(status.takeover()
                 .filter(json -> prefixLength(json, MAX_TAKEOVER_BYTES) == json.length())
                 .orElse(""));
+        out.writeLong(status.unreplayed());
     }
 
     private static void writeHealth(DataOutputStream out, HealthReport report) throws IOException {
@@ -266,6 +267,7 @@ public final class PeerCodec {
                 out.writeInt((int) session);
             }
         }
+        out.writeUTF(truncate(status.waitingFor().orElse("")));
     }
 
     private static Optional<AppendOutcome> readAppends(DataInputStream in) throws IOException {
@@ -302,7 +304,8 @@ public final class PeerCodec {
                 in.readLong(),
                 in.readInt(),
                 Optional.of(in.readUTF()).filter(reason -> !reason.isEmpty()),
-                readAppends(in));
+                readAppends(in),
+                Optional.of(in.readUTF()).filter(event -> !event.isEmpty()));
     }
 
     private static void writeNotice(DataOutputStream out, PauseNotice notice) throws IOException {
@@ -378,7 +381,8 @@ public final class PeerCodec {
                 readPorts(in),
                 in.readLong(),
                 in.readLong(),
-                Optional.of(in.readUTF()).filter(json -> !json.isEmpty()));
+                Optional.of(in.readUTF()).filter(json -> !json.isEmpty()),
+                in.readLong());
     }
 
     private static void writeConnections(DataOutputStream out, Connections connections) throws IOException {

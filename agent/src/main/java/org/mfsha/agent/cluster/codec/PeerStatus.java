@@ -22,6 +22,7 @@ import org.mfsha.moosefs.config.MasterPorts;
  * @param wallMillis the node's wall-clock time, in milliseconds since 1970
  * @param leaseMillis the remaining lease time, if the node is the leader
  * @param takeover the node's last takeover as one line of JSON; empty if it has not taken over since its agent started
+ * @param unreplayed how many entries of the node's log its standby mfsmaster has yet to replay
  */
 public record PeerStatus(
         String role,
@@ -37,4 +38,5 @@ public record PeerStatus(
         MasterPorts masterPorts,
         long wallMillis,
         long leaseMillis,
-        Optional<String> takeover) {}
+        Optional<String> takeover,
+        long unreplayed) {}

@@ -11,7 +11,7 @@ import java.util.Optional;
  * @param registrationMillis the duration of chunk registration; empty while it is in progress
  * @param copiesRegistered the chunk copies registered with the master, counted up to each chunk's goal
  * @param copiesExpected the sum of the goals of all chunks
- * @param remainingMillis the estimated time until registration finishes; empty until a rate has been measured
+ * @param remainingMillis the estimated time until registration finishes; empty if there is no current rate
  * @param proxiedClients the client sessions currently connected through the recovery proxy
  * @param proxiedClientsTotal the client connections that have had a session through the proxy
  * @param delayedRequests the requests currently waiting in the proxy
@@ -19,6 +19,7 @@ import java.util.Optional;
  * @param resolvedCreates the resent create requests that the proxy answered with the result of their first execution
  * @param proxyFailure the reason why clients were not, or are no longer, proxied
  * @param appends the effect on appends so far; empty if the leader does not report it
+ * @param waitingFor an event without which the recovery cannot end; completes the phrase "waiting for ..."
  */
 public record RecoveryStatus(
         boolean active,
@@ -36,7 +37,8 @@ public record RecoveryStatus(
         long delayedRequestsTotal,
         int resolvedCreates,
         Optional<String> proxyFailure,
-        Optional<AppendOutcome> appends) {
+        Optional<AppendOutcome> appends,
+        Optional<String> waitingFor) {
     /** The phases of a recovery, in order. */
     public enum Phase {
         /** Chunkservers are reconnecting and registering their chunks. */

@@ -108,7 +108,10 @@ public final class StatusText {
                 "Recovery:   " + style.warning(phase) + ", "
                         + copies(recovery.copiesRegistered(), recovery.copiesExpected()) + remaining,
                 INDENT + "chunkservers: " + recovery.chunkserversConnected() + " of " + recovery.chunkserversExpected()
-                        + ", " + failure.orElse(proxy));
+                        + ", " + failure.orElse(proxy)
+                        + recovery.waitingFor()
+                                .map(event -> "\n" + INDENT + "waiting for " + event)
+                                .orElse(""));
     }
 
     private static String outcome(RecoveryRecord recovery) {

@@ -269,6 +269,37 @@ public final class Standby implements ChangelogSink, AutoCloseable {
         return position;
     }
 
+    /** Returns the version of the first entry that mfsmaster is not known to have replayed. Does not block. */
+    public long replayedVersion() {
+        return gate.replayedVersion();
+    }
+
+    /**
+     * Waits until mfsmaster has replayed all entries before a version, which need not have arrived yet. A single entry,
+     * such as a large snapshot, can take minutes.
+     *
+     * @return false on timeout
+     * @throws IOException if mfsmaster exits
+     */
+    public boolean awaitReplayed(long version, Duration timeout) throws IOException, InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        for (long polls = 1; replayedVersion() < version; polls++) {
+            if (System.nanoTime() - deadline >= 0) {
+                return false;
+            }
+            gate.flush();
+            try { // mfsmaster does not report its progress.
+                var _ = exited().get(Math.min(polls, GATE_POLL_MILLIS), TimeUnit.MILLISECONDS);
+                throw new IOException("the standby mfsmaster has exited");
+            } catch (ExecutionException e) {
+                throw new IOException("could not wait for the standby mfsmaster", e);
+            } catch (TimeoutException _) {
+                // It is still running.
+            }
+        }
+        return true;
+    }
+
     /** Returns the epochs that this standby's entries belong to. */
     public synchronized Lineage lineage() {
         return lineage;

@@ -96,6 +96,8 @@ final class ProxyLoop {
     private boolean evicted;
     private boolean handingOver;
     private long connecting;
+    private volatile Optional<String> waitingFor = Optional.empty();
+    private long nextDescriptionAt;
     private long nextReportAt = BootClock.nanos() + REPORT_INTERVAL.toNanos();
 
     /**
@@ -294,10 +296,19 @@ final class ProxyLoop {
         publish();
     }
 
+    /** Returns one of the events for which the proxy waits, as of the last second. Thread-safe. */
+    Optional<String> waitingFor() {
+        return waitingFor;
+    }
+
     private void logPendingWork(long now) {
+        if (now - nextDescriptionAt >= 0) {
+            nextDescriptionAt = now + Duration.ofSeconds(1).toNanos();
+            waitingFor = policy.pendingWork(now).findFirst();
+        }
         if (now - nextReportAt >= 0) {
             nextReportAt = now + REPORT_INTERVAL.toNanos();
-            List<String> pending = policy.pendingWork(now);
+            List<String> pending = policy.pendingWork(now).toList();
             if (!pending.isEmpty()) {
                 LOG.log(
                         Level.INFO,

@@ -90,7 +90,7 @@ public final class Recovery implements AutoCloseable {
     private final List<ClientConnection> awaitedChunkservers;
     private final List<ClientConnection> formerClients;
     private final Registration.Expectation expectation;
-    private final Duration outage;
+    private final long outageStartNanos;
     private final AbsentPeers absentPeers;
     private final Optional<Interceptor> interceptor;
     private final Set<Pause> pauses = EnumSet.noneOf(Pause.class);
@@ -100,6 +100,7 @@ public final class Recovery implements AutoCloseable {
     private volatile Optional<Duration> duration = Optional.empty();
     private volatile Set<Long> notCarriedOver = Set.of();
     private volatile boolean appendsPreserved;
+    private volatile Duration outage = Duration.ZERO;
 
     private Recovery(VirtualIp virtualIp, Predecessor predecessor, MasterConfig config) {
         this.master = virtualIp.clientEndpoint();
@@ -114,7 +115,8 @@ public final class Recovery implements AutoCloseable {
                 predecessor.lostHost(),
                 Duration.ofMillis(config.chunkserverWaitMillis()),
                 Duration.ofSeconds(config.replicationsDelaySeconds()));
-        this.outage = predecessor.outage().orElse(UNKNOWN_OUTAGE);
+        this.outageStartNanos =
+                BootClock.nanos() - predecessor.outage().orElse(UNKNOWN_OUTAGE).toNanos();
         this.absentPeers = new AbsentPeers(
                 Stream.concat(
                                 names("chunkserver", awaitedChunkservers, Set.of()),
@@ -186,6 +188,7 @@ public final class Recovery implements AutoCloseable {
     public void start(
             InheritedState inherited, Set<Long> carriedOver, boolean complete, ReplicationSwitch replication) {
         long now = BootClock.nanos();
+        outage = Duration.ofNanos(now - outageStartNanos); // Includes the replay, which can be long.
         notCarriedOver = inherited.sessions().stream()
                 .filter(session -> !carriedOver.contains(session))
                 .collect(Collectors.toUnmodifiableSet());
@@ -328,7 +331,11 @@ public final class Recovery implements AutoCloseable {
                 counters.delayedTotal(),
                 counters.resolvedCreates(),
                 proxyFailure,
-                Optional.of(appendOutcome()));
+                Optional.of(appendOutcome()),
+                current.monitor()
+                        .waitingFor()
+                        .or(() -> current.loop().flatMap(ProxyLoop::waitingFor))
+                        .filter(_ -> total.isEmpty()));
     }
 
     /**

@@ -38,6 +38,7 @@ final class RegistrationMonitor {
     private volatile Registration.Progress progress = Registration.Progress.NONE;
     private volatile Optional<Duration> duration = Optional.empty();
     private volatile Optional<String> problem = Optional.empty();
+    private volatile Optional<String> waitingFor = Optional.empty();
     private Optional<MasterProbe> probe = Optional.empty();
     private boolean replicating;
 
@@ -61,6 +62,11 @@ final class RegistrationMonitor {
         return progress;
     }
 
+    /** Returns the event for which registration waits; empty once it has settled. */
+    Optional<String> waitingFor() {
+        return waitingFor.filter(_ -> !progress.settled());
+    }
+
     /** Returns how long registration took, or empty while it is in progress. */
     Optional<Duration> duration() {
         return duration;
@@ -81,6 +87,7 @@ final class RegistrationMonitor {
                     sample(registration);
                 }
                 progress = registration.progress(BootClock.nanos());
+                waitingFor = Optional.of(registration.waitingFor(BootClock.nanos()));
                 if (progress.finished() && duration.isEmpty()) {
                     finished(Duration.ofNanos(BootClock.nanos() - startedAt));
                 }

@@ -220,7 +220,8 @@ function renderRecovery(recovery) {
   updateChildren($("#recovery output"), [percent, remaining], () => [percent + "%", element("small", {}, remaining)]);
   $("#recovery progress").value = percent / 100;
   setText($("#registration"), formatCopies(recovery) + " · " + recovery.chunkserversConnected + " of "
-    + formatCount(recovery.chunkserversExpected, "chunkserver"));
+    + formatCount(recovery.chunkserversExpected, "chunkserver")
+    + (recovery.waitingFor ? " · waiting for " + recovery.waitingFor : ""));
   setText($("#proxy"), recovery.proxyFailure ? "Proxy failed: " + recovery.proxyFailure
     : formatCount(recovery.proxiedClients, "proxied client") + " · " + formatCount(recovery.delayedRequests, "delayed request"));
 }

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -50,6 +51,7 @@ final class SwitchoverOperationTest {
     private SwitchoverOperation switchover;
     private TakeoverHistory history;
     private final HealthTable health = new HealthTable();
+    private int replayPolls = 3;
 
     @BeforeEach
     void setUp() throws IOException {
@@ -68,6 +70,7 @@ final class SwitchoverOperationTest {
                 new CoreClient(new EventQueue(), new CurrentView(Views.leading(LeaderStage.SERVING))),
                 Optional.of(hooks),
                 history,
+                (_, _, _) -> --replayPolls < 0,
                 health);
     }
 
@@ -124,6 +127,22 @@ final class SwitchoverOperationTest {
 
         assertThatThrownBy(() -> switchover.awaitService(4, Optional.empty()))
                 .hasMessageContaining("the switchover failed");
+    }
+
+    @Test
+    void waitsForReplayAndReportsItOnce() throws OperationException {
+        List<String> progress = new ArrayList<>();
+
+        switchover.awaitReplay(new NodeId("m2"), Duration.ofMinutes(1), progress::add);
+
+        assertThat(replayPolls).isNegative();
+        assertThat(progress).singleElement().asString().contains("waiting for m2 to replay");
+    }
+
+    @Test
+    void refusesSuccessorThatIsStillReplayingAtTimeout() {
+        assertThatThrownBy(() -> switchover.awaitReplay(new NodeId("m2"), Duration.ZERO, _ -> {}))
+                .hasMessageContaining("refused: m2 is still replaying");
     }
 
     private void recordTakeover(long epoch, String leader) {

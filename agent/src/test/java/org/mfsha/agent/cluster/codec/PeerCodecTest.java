@@ -328,6 +328,7 @@ final class PeerCodecTest {
                 new MasterPorts(65_535, 65_534, 65_533),
                 -1,
                 -1,
-                takeover);
+                takeover,
+                -1);
     }
 }

@@ -144,7 +144,8 @@ final class RandomPeerMessages {
                         random.nextBoolean() ? MasterPorts.DEFAULT : new MasterPorts(1, 2, 1 + random.nextInt(65_535)),
                         anyLong(),
                         anyLong(),
-                        maybe(() -> "{" + text(200))));
+                        maybe(() -> "{" + text(200)),
+                        anyLong()));
     }
 
     private PeerMessage pauseUpdate() {

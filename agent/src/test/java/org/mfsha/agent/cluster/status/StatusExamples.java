@@ -84,7 +84,8 @@ public final class StatusExamples {
                 130,
                 1,
                 Optional.empty(),
-                Optional.empty());
+                Optional.empty(),
+                Optional.of("chunkservers to register their chunks"));
     }
 
     /** Returns a recovery that completed after 31 s. */
@@ -110,6 +111,7 @@ public final class StatusExamples {
                 250,
                 2,
                 proxyFailure,
-                appends);
+                appends,
+                Optional.empty());
     }
 }

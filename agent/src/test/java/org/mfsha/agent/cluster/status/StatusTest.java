@@ -202,6 +202,7 @@ final class StatusTest {
         assertThat(StatusText.render(status)).contains("""
                 Recovery:   registering chunks, 8,400,000 of 20,000,000 copies (42%), about 15 s remaining
                             chunkservers: 3 of 4, proxied clients: 12, delayed requests: 5 now, 130 in total
+                            waiting for chunkservers to register their chunks
                 """);
         assertThat(JSON.std.asString(RecordJson.toMap(status))).contains("\"recovery\":{\"active\":true,");
         assertThat(roundTrip(status).recovery()).contains(StatusExamples.registering(9_000));

@@ -3,6 +3,8 @@ package org.mfsha.agent.master.standby;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -14,6 +16,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -27,6 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.master.MasterLauncher;
+import org.mfsha.agent.serving.ReplayBarrier;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
@@ -184,6 +188,26 @@ final class StandbyIT {
 
             assertThat(host.store().lineage(replica.directory())).isEqualTo(later);
             assertThat(standby.position()).isEqualTo(new Position(9, standby.nextVersion()));
+        });
+    }
+
+    @Test
+    void entryCountsAsReplayedOnlyAfterMasterHasProcessedIt() throws Exception {
+        host.run(() -> {
+            Standby standby = loadStandby(host.createReplica(VALID_ENTRY));
+            long version = standby.nextVersion();
+            assertThat(standby.awaitReplayed(version, Duration.ofSeconds(10))).isTrue();
+            signal(standby, "STOP");
+            standby.append(new ChangelogEntry(version, VALID_ENTRY));
+
+            var reply = new ByteArrayOutputStream();
+            ReplayBarrier.handle(Optional.of(standby), new ByteArrayInputStream(new byte[Long.BYTES]), reply);
+            assertThat(reply.toByteArray()).containsExactly(0);
+            assertThat(standby.replayedVersion()).isEqualTo(version);
+
+            signal(standby, "CONT");
+            assertThat(standby.awaitReplayed(version + 1, Duration.ofSeconds(10)))
+                    .isTrue();
         });
     }
 
