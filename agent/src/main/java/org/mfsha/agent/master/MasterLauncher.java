@@ -29,6 +29,7 @@ import org.mfsha.linux.gate.PipeGate;
 import org.mfsha.moosefs.config.ChangelogSaveMode;
 import org.mfsha.moosefs.config.InodeReuseDelay;
 import org.mfsha.moosefs.config.MasterConfigFile;
+import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.config.MasterUser;
 import org.mfsha.moosefs.config.MetaloggerListenHost;
 import org.mfsha.moosefs.files.ChangelogFile;
@@ -43,6 +44,7 @@ import org.mfsha.moosefs.wire.MooseVersion;
  *       interface, mfsmaster cannot listen and exits. With several virtual IPs, the client port is bound to all addresses instead, because mfsmaster accepts only one; the firewall then refuses clients at any other address.
  *   <li>{@code MATOML_LISTEN_PORT}, {@code MATOCS_LISTEN_PORT} and {@code MATOCL_LISTEN_PORT} retain the values they
  *       had when this agent started. mfsmaster rereads them on SIGHUP, but the agent continues to use the old values.
+ *   <li>Until {@link #allowClients}, the client port is the private one, at the first virtual IP only.
  *   <li>{@code MATOML_LISTEN_HOST} is the node address if the operator has restricted this setting. Standbys replicate
  *       through the node address, which remains when the virtual IP is removed.
  *   <li>{@code REPLICATIONS_DELAY_INIT} disables chunk replication until the chunkservers have registered after a
@@ -82,6 +84,7 @@ public final class MasterLauncher {
     private final Map<Path, Long> revisionsRead = new ConcurrentHashMap<>();
 
     private volatile Optional<Path> replicationEnabledDir = Optional.empty();
+    private volatile Optional<Path> publicPortDir = Optional.empty();
     private volatile Optional<Path> inodeReuseDir = Optional.empty();
     private volatile Duration inodeReuseDelay = Duration.ZERO;
     private volatile String version = "";
@@ -344,6 +347,12 @@ public final class MasterLauncher {
         writeConfiguration(replicaDir);
     }
 
+    /** Moves this replica's mfsmaster from the private port to the client port at its next reload. */
+    public void allowClients(Path replicaDir) throws IOException {
+        publicPortDir = Optional.of(replicaDir);
+        writeConfiguration(replicaDir);
+    }
+
     /** Returns the operator's {@code INODE_REUSE_DELAY}, as of the latest start or reload of an mfsmaster. */
     public Duration inodeReuseDelay() {
         return inodeReuseDelay;
@@ -372,14 +381,17 @@ public final class MasterLauncher {
         if (!inodeReuseDir.equals(Optional.of(replicaDir))) {
             overrides.put(InodeReuseDelay.KEY, InodeReuseDelay.doubled(configured));
         }
-        overrides.putAll(config.master().ports().settings());
+        boolean isPublic = publicPortDir.equals(Optional.of(replicaDir));
+        MasterPorts ports = config.master().ports();
+        overrides.putAll((isPublic ? ports : ports.withPrivateClients()).settings());
         overrides.put(MasterConfigFile.DATA_PATH, replicaDir.toString());
         MetaloggerListenHost metaloggers =
                 MetaloggerListenHost.of(configured, config.cluster().self().masterAddress());
         metaloggerPortOnAllAddresses = metaloggers.isWildcard();
         overrides.put(MasterConfigFile.METALOGGERS_HOST, metaloggers.effective());
         overrides.put(MasterConfigFile.CHUNKSERVERS_HOST, address);
-        overrides.put(MasterConfigFile.CLIENTS_HOST, config.virtualIps().size() > 1 ? "*" : address);
+        overrides.put(
+                MasterConfigFile.CLIENTS_HOST, isPublic && config.virtualIps().size() > 1 ? "*" : address);
         MasterConfigFile derived = ChangelogSaveMode.withForegroundWrites(configured.with(overrides));
         ConfigStore.writeForMaster(files.configuration(replicaDir), derived.text(), ownership());
         revisionsRead.put(replicaDir, written);

@@ -134,7 +134,7 @@ public final class ActiveMaster implements AutoCloseable {
                 this::requestSwitchover);
         Workers.start("disk-reserve", () -> reserve.runUntil(closed));
         this.health = new HealthCheck(
-                virtualIp.clientEndpoint(),
+                virtualIp,
                 master()::cpuTime,
                 Duration.ofMillis(settings.hangMillis()),
                 HangDetector.countConsecutiveFailures(lineage),

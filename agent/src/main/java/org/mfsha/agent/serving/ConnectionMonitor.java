@@ -104,7 +104,12 @@ final class ConnectionMonitor {
      */
     private void switchOverIfIsolated() throws IOException {
         Optional<String> secondary = virtualIp.secondaryLinkProblem();
-        Optional<String> reason = virtualIp.linkProblem().or(() -> secondary).or(cluster.network()::isolationReason);
+        Optional<String> reason = virtualIp
+                .linkProblem()
+                .or(() -> secondary)
+                .or(cluster.network()::isolationReason)
+                .or(() -> recovery.portProblem()
+                        .filter(_ -> health.unresponsiveFor().isZero()));
         failedLinkChecks = reason.isEmpty() ? 0 : failedLinkChecks + 1;
         boolean hadHotStandby = sawHotStandby;
         sawHotStandby = cluster.peers().hasHotStandby();

@@ -1,7 +1,6 @@
 package org.mfsha.agent.serving;
 
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
@@ -10,6 +9,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
+import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.wire.MasterProbe;
@@ -26,7 +26,7 @@ final class HealthCheck implements AutoCloseable {
 
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
 
-    private final InetSocketAddress master;
+    private final VirtualIp virtualIp;
     private final Supplier<Duration> cpuTime;
     private final HangDetector hangDetector;
     private final Duration probeTimeout;
@@ -44,7 +44,6 @@ final class HealthCheck implements AutoCloseable {
     private volatile Optional<Duration> busyFor = Optional.empty();
 
     /**
-     * @param master the client port at the virtual IP
      * @param cpuTime supplies the total CPU time of the mfsmaster process
      * @param hangTimeout how long mfsmaster may fail to reply while it uses no CPU time
      * @param consecutiveFailures the number of consecutive mfsmaster failures that preceded this leadership
@@ -55,7 +54,7 @@ final class HealthCheck implements AutoCloseable {
      * @param onVersion receives the version of mfsmaster's next changelog entry after each reply
      */
     HealthCheck(
-            InetSocketAddress master,
+            VirtualIp virtualIp,
             Supplier<Duration> cpuTime,
             Duration hangTimeout,
             int consecutiveFailures,
@@ -63,7 +62,7 @@ final class HealthCheck implements AutoCloseable {
             Runnable onRecovered,
             BooleanSupplier repliesHeld,
             LongConsumer onVersion) {
-        this.master = master;
+        this.virtualIp = virtualIp;
         this.cpuTime = cpuTime;
         this.hangDetector = new HangDetector(hangTimeout, consecutiveFailures, BootClock.nanos());
         this.probeTimeout = hangTimeout.compareTo(MAX_PROBE_TIMEOUT) < 0 ? hangTimeout : MAX_PROBE_TIMEOUT;
@@ -109,7 +108,8 @@ final class HealthCheck implements AutoCloseable {
                 boolean wasHung = hung;
                 hung = isHung();
                 if (hung) {
-                    whileHung.accept("mfsmaster has not replied on port " + master.getPort() + " for "
+                    whileHung.accept("mfsmaster has not replied on port "
+                            + virtualIp.ports().clients() + " for "
                             + hangDetector.timeSinceReply(BootClock.nanos()).toMillis() + " ms");
                 } else if (wasHung) {
                     onRecovered.run();
@@ -144,7 +144,7 @@ final class HealthCheck implements AutoCloseable {
         Optional<MasterProbe> probe = existing;
         try {
             if (probe.isEmpty()) {
-                probe = Optional.of(MasterProbe.connectLocally(master, probeTimeout));
+                probe = Optional.of(virtualIp.probeMaster(probeTimeout));
             }
             probe.get().version();
             hangDetector.recordReply(BootClock.nanos());

@@ -235,6 +235,9 @@ public final class LeaderController {
             recovery.start(result.inherited(), carriedOver, complete, () -> {
                 launcher.allowReplication(standby.replica().directory());
                 master.reload();
+            }, () -> {
+                launcher.allowClients(standby.replica().directory());
+                master.reload();
             });
             var activeMaster = new ActiveMaster(
                     standby,

@@ -53,21 +53,13 @@ public final class ReservationTransfer {
 
     /** Reads the reservations of the local mfsmaster, which must be drained and must not serve again. */
     static AppendReservations read(VirtualIp virtualIp) {
-        return read(new ReservationClient(virtualIp, TIMEOUT), virtualIp);
-    }
-
-    private static AppendReservations read(ReservationClient client, VirtualIp virtualIp) {
-        try {
-            return client.read();
-        } finally {
-            virtualIp.removeAgentRouting();
-        }
+        return new ReservationClient(virtualIp, TIMEOUT).read();
     }
 
     /** Reads the reservations of the leader's mfsmaster after its final drain, and keeps them for the successor. */
     void offer(ActiveMaster master) {
         var client = new ReservationClient(virtualIp, TIMEOUT);
-        AppendReservations found = read(client, virtualIp);
+        AppendReservations found = client.read();
         Set<Long> unsettled = master.sessionsWithUnknownReservations(client::wasConnected);
         offer = new Offer(master.lineage().epoch(), found.incompleteFor(unsettled));
     }
@@ -117,11 +109,7 @@ public final class ReservationTransfer {
         try {
             AppendReservations reservations = fetched.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             if (!reservations.files().isEmpty()) {
-                try {
-                    new ReservationClient(virtualIp, TIMEOUT).restore(reservations);
-                } finally {
-                    virtualIp.removeAgentRouting();
-                }
+                new ReservationClient(virtualIp, TIMEOUT).restore(reservations);
                 LOG.log(
                         Level.INFO,
                         "restored the append reservations of {0} files",

@@ -72,7 +72,7 @@ public final class Takeover {
      * @param lineage the lineage, whose last epoch is the one to serve in
      * @param lease supplies the current lease expiry, and is notified when the guard has received it
      * @param leaderLogFile the file in which to start the leader log
-     * @param proxied whether the recovery proxy intercepts the clients' connections
+     * @param proxied whether the recovery proxy receives the clients' connections
      * @param phases records the duration of each step
      * @return the state that is needed to start serving
      * @throws IOException if a step failed and no client was served; the caller must roll back the epoch
@@ -195,7 +195,7 @@ public final class Takeover {
     }
 
     /**
-     * Polls the client port, which is the last one that mfsmaster opens (init.h, 3.0.117 to 4.59.2). mfsmaster's
+     * Polls the private client port, which is the last one that mfsmaster opens (init.h, 3.0.117 to 4.59.2). mfsmaster's
      * startup log line only shortens the wait. An mfsmaster that uses the CPU is still replaying, which any other
      * candidate would have to do as well.
      */

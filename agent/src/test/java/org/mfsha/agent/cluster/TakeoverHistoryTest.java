@@ -162,7 +162,7 @@ final class TakeoverHistoryTest {
 
     @Test
     void recordsARecoveryOnceWhenItCompletes() throws IOException {
-        RecoveryStatus result = StatusExamples.recovered(Optional.of("no nft_tproxy"));
+        RecoveryStatus result = StatusExamples.recovered(Optional.of("no nft_ct"));
         history.add(record(5, PHASES, List.of()));
         report(5, StatusExamples.registering(1_000));
         assertThat(recovery(5)).isEmpty();

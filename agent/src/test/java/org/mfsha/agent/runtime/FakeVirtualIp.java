@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -110,7 +111,27 @@ final class FakeVirtualIp implements VirtualIp {
     }
 
     @Override
-    public void removeAgentRouting() {}
+    public void releaseClientPorts() {}
+
+    @Override
+    public void rehearseProxy() throws IOException {
+        calls.run("rehearse");
+    }
+
+    @Override
+    public ServerSocket listenForTest(InetSocketAddress local) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public boolean isOverloaded() {
+        return false;
+    }
+
+    @Override
+    public InetSocketAddress masterEndpoint() {
+        return clientEndpoint();
+    }
 
     @Override
     public void muteClients() {}
@@ -119,8 +140,8 @@ final class FakeVirtualIp implements VirtualIp {
     public void revealClientCloses() {}
 
     @Override
-    public TransparentProxy interceptClients() throws IOException {
-        calls.run("intercept clients");
+    public TransparentProxy openProxy() throws IOException {
+        calls.run("open proxy");
         throw new IOException("no transparent sockets");
     }
 

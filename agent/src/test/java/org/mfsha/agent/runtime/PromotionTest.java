@@ -79,7 +79,7 @@ final class PromotionTest {
         assertThat(node.calls.all())
                 .filteredOn(call -> !call.equals("check listener"))
                 .startsWith(
-                        "intercept clients",
+                        "open proxy",
                         "check ports",
                         "guard serve " + lease,
                         "open gate",
@@ -463,7 +463,7 @@ final class PromotionTest {
         assertThat(node.position()).isEqualTo(new Position(1, END));
         assertThat(node.store.lineage(node.directory())).isEqualTo(BEFORE);
         assertThat(node.cluster.history().of(2)).isEmpty();
-        assertThat(node.replica.notReadyReason()).contains("its last takeover failed");
+        assertThat(node.replica.blockers()).asString().contains("its last takeover failed");
         node.assertNoEvent();
     }
 

@@ -102,7 +102,7 @@ final class AdoptionIT {
             virtualIp.stopAnnouncing();
 
             unmanaged.awaitExit(TIMEOUT);
-            assertServes();
+            assertServes(MasterPorts.DEFAULT.privateClients());
             assertThat(hasVirtualIp()).isTrue();
         });
     }
@@ -130,7 +130,7 @@ final class AdoptionIT {
                     .hasMessageContaining("the lease of this node has expired");
 
             assertThat(unmanaged.isAlive()).isTrue();
-            assertServes();
+            assertServes(9421);
         });
     }
 
@@ -158,8 +158,8 @@ final class AdoptionIT {
                 .run(standby, 1, () -> leaseUntilNanos, new PhaseTimer());
     }
 
-    private void assertServes() throws IOException {
-        var clients = new InetSocketAddress(host.virtualIp().address(), 9421);
+    private void assertServes(int port) throws IOException {
+        var clients = new InetSocketAddress(host.virtualIp().address(), port);
         try (MasterProbe probe = MasterProbe.connect(clients, TIMEOUT)) {
             assertThat(probe.version().toString()).isNotEmpty();
         }

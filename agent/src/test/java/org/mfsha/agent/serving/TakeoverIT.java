@@ -242,7 +242,7 @@ final class TakeoverIT {
 
                 @Override
                 public void onGuardArmed() {
-                    opened.add(listening(9421));
+                    opened.add(listening(19_421));
                 }
             };
 
@@ -265,7 +265,7 @@ final class TakeoverIT {
 
                 @Override
                 public void onGuardArmed() {
-                    opened.add(listening(9421));
+                    opened.add(listening(19_421));
                     // Simulates an entry that mfsmaster writes between two polls, just before it dies.
                     try {
                         Files.writeString(
@@ -414,7 +414,7 @@ final class TakeoverIT {
     }
 
     private InetSocketAddress clients() {
-        return new InetSocketAddress(host.virtualIp().address(), 9421);
+        return new InetSocketAddress(host.virtualIp().address(), 19_421);
     }
 
     private boolean hasVirtualIp() throws IOException {

@@ -334,30 +334,6 @@ class RecoveryLabTest extends RecoveryTests {
         assertThat(result(read).output()).contains("No such device or address");
     }
 
-    /** The first fault makes nft reject the proxy's table; the others block its upstream connections. */
-    @Tag("long")
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "add table ip mfsha-proxy-10.77.0.100; add chain ip mfsha-proxy-10.77.0.100 intercept",
-                "add table ip fault; add chain ip fault in { type filter hook input priority 0; };"
-                        + " add rule ip fault in tcp dport 9421 tcp sport 512-1023 drop",
-                "add table ip fault; add chain ip fault in { type filter hook input priority 0; };"
-                        + " add rule ip fault in tcp dport 9421 tcp sport 512-1023 reject with tcp reset"
-            })
-    void takesOverAndReportsProblemWhenProxyFails(String fault) throws Exception {
-        assertThat(cluster.on(standby, "nft", fault).exit()).isZero();
-        freezeChunkservers(); // Otherwise the recovery could end before the proxy fails.
-
-        cluster.lab().switchover(Optional.empty());
-
-        cluster.awaitProblem(standby, "recovery proxy failed during this node's takeover");
-        thawChunkservers();
-        Path created = Files.createTempDirectory(first, "direct");
-        assertThat(second.resolve(created.getFileName())).isDirectory();
-        awaitRecovery();
-    }
-
     private List<Path> chunkFiles() throws IOException {
         List<Path> files = new ArrayList<>();
         for (String server : SERVERS) {

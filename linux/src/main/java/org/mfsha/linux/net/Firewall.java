@@ -97,7 +97,7 @@ public final class Firewall implements AutoCloseable {
     private boolean dropSettingApplied = true;
 
     /** The ports on which mfsmaster listens at the virtual IP. */
-    public record Ports(int metaloggers, int chunkservers, int clients) {}
+    public record Ports(int metaloggers, int chunkservers, int clients, int privateClients) {}
 
     private Firewall(List<Inet4Address> virtualIps, Ports ports) {
         this.virtualIp = anyOf(virtualIps);
@@ -148,7 +148,7 @@ public final class Firewall implements AutoCloseable {
 
     /** Fails if the nft program or the kernel rejects any rule that a candidate requires. */
     public static void checkRules() throws IOException {
-        var dummy = new Firewall(List.of(Inet4Address.ofLiteral("0.0.0.0")), new Ports(1, 2, 3));
+        var dummy = new Firewall(List.of(Inet4Address.ofLiteral("0.0.0.0")), new Ports(1, 2, 3, 4));
         dummy.dropsUnqueuedReplies = true;
         dummy.restrictLocalUsers(0);
         dummy.resetOrphaned(Set.of(new InetSocketAddress(Inet4Address.ofLiteral("0.0.0.0"), 1)));
@@ -346,6 +346,8 @@ public final class Firewall implements AutoCloseable {
                 add rule %1$s outgoing ip daddr %3$s tcp sport %2$s oifname != lo drop
                 add rule %1$s divert tcp dport %2$s oifname lo accept
                 """.formatted(name, Integer.toString(TransparentProxy.AGENT_PORT), virtualIp));
+        text.append("add rule " + name + " incoming tcp dport " + ports.privateClients + " ip daddr " + virtualIp
+                + " iifname != lo drop\n");
         if (!connected.isEmpty()) {
             text.append("add element " + name + " connected { " + connected + " }\n");
         }
@@ -367,7 +369,7 @@ public final class Firewall implements AutoCloseable {
         if (rules.contains(Rule.BLOCK_INCOMING)) {
             String timeout = " timeout " + BLOCK_TIMEOUT.toSeconds() + "s";
             text.append("add element " + name + " blocked { " + ports.chunkservers + timeout + ", " + ports.clients
-                    + timeout + " }\n");
+                    + timeout + ", " + ports.privateClients + timeout + " }\n");
         }
         text.append("add rule " + name + " outgoing ip saddr ")
                 .append(virtualIp)
@@ -443,11 +445,11 @@ public final class Firewall implements AutoCloseable {
      * payload directly only since Linux 5.16.
      */
     private void appendReplyRules(StringBuilder text) {
-        text.append(
-                """
+        text.append("""
                 add rule %1$s divert ip saddr %2$s tcp sport %3$s jump commands
                 add rule %1$s divert ip saddr %2$s tcp sport { %3$s, %4$s } jump replies
-                """.formatted(name, virtualIp, Integer.toString(ports.chunkservers), Integer.toString(ports.clients)));
+                """.formatted(
+                name, virtualIp, Integer.toString(ports.chunkservers), ports.clients + ", " + ports.privateClients));
         for (int words : USUAL_TCP_HEADER_WORDS) {
             CHUNK_CREATION_COMMANDS.forEach((type, length) -> appendCommandExemption(text, words, type, length));
         }

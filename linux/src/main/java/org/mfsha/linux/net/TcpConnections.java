@@ -47,6 +47,9 @@ public final class TcpConnections {
     private static final int ADDRESS_OFFSET = 24;
 
     private static final int COOKIE_OFFSET = 60;
+    /** The offset of idiag_rqueue, which idiag_wqueue follows. For a listener, they are its backlog and the limit. */
+    private static final int QUEUE_OFFSET = 72;
+
     private static final int REQUEST_BYTES = 16 + 56;
 
     /** The two endpoints of a connection, as seen from this host. */
@@ -130,6 +133,15 @@ public final class TcpConnections {
         }
         found.retainAll(ports);
         return found;
+    }
+
+    /** Returns whether a socket listens at a local address and is too far behind to accept further connections. */
+    public static boolean isBacklogFull(InetSocketAddress local) throws IOException {
+        Connection listener = new Connection(local, new InetSocketAddress("0.0.0.0", 0));
+        try (Netlink kernel = Netlink.open(Netlink.SOCK_DIAG)) {
+            ByteBuffer found = kernel.query(request(SOCK_DIAG_BY_FAMILY, Netlink.REQUEST, listener, NO_COOKIE));
+            return isSuccess(found) && found.getInt(QUEUE_OFFSET) >= found.getInt(QUEUE_OFFSET + Integer.BYTES);
+        }
     }
 
     /**

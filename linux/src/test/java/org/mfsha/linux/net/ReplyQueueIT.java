@@ -154,7 +154,7 @@ class ReplyQueueIT extends ConnectionFixture {
 
     @Test
     void chunkCreationCommandsBypassReplyQueue(@TempDir Path directory) throws Exception {
-        ReplyQueue queue = openReplyQueue(directory, new Firewall.Ports(19_419, PORT, 19_420));
+        ReplyQueue queue = openReplyQueue(directory, new Firewall.Ports(19_419, PORT, 19_420, 19_429));
         setReleaseCondition(queue, 7);
         assertChunkserverReceives(commands(1, 110, 12));
         assertChunkserverReceives(commands(3, 110, 12));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.net.BindException;
 import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -32,6 +33,8 @@ import org.mfsha.linux.Network;
 final class TransparentProxyIT {
     private static final Inet4Address VIRTUAL_IP = Inet4Address.ofLiteral(Network.VIRTUAL_IP);
     private static final InetSocketAddress SERVER = new InetSocketAddress(VIRTUAL_IP, 9421);
+    private static final Inet4Address CLIENT = Inet4Address.ofLiteral("10.0.0.2");
+    private static final Firewall.Ports PORTS = new Firewall.Ports(9419, 9420, 9421, 19_421);
     private static final int TIMEOUT_MILLIS = 10_000;
 
     private final List<AutoCloseable> resources = new ArrayList<>();
@@ -40,13 +43,15 @@ final class TransparentProxyIT {
     private ServerSocket server;
 
     @BeforeEach
-    void intercept() throws Exception {
+    void listen() throws Exception {
         network = closeAfterTest(new Network());
-        proxy = onServer(() -> TransparentProxy.open(SERVER, List.of(VIRTUAL_IP)));
+        proxy = new TransparentProxy(List.of(VIRTUAL_IP), PORTS);
+        proxy.reserve();
+        runOnServer(() -> proxy.listen(CLIENT));
         closeAfterTest(proxy.listener());
         network.ip(network.server(), "addr", "add", Network.VIRTUAL_IP + "/24", "dev", "e0");
         server = closeAfterTest(onServer(() -> ServerSocketChannel.open(StandardProtocolFamily.INET)
-                .bind(SERVER)
+                .bind(new InetSocketAddress(VIRTUAL_IP, PORTS.privateClients()))
                 .socket()));
         server.setSoTimeout(TIMEOUT_MILLIS);
     }
@@ -63,7 +68,9 @@ final class TransparentProxyIT {
     void serverSeesTheAddressOfARemoteOrLocalClient(boolean local) throws Exception {
         nft("add table ip wall; add chain ip wall in { type filter hook input priority 0; policy drop; };"
                 + " add rule ip wall in ct state established accept; add rule ip wall in iifname lo accept;"
-                + " add rule ip wall in tcp dport 9421 accept");
+                + " add rule ip wall in tcp dport 9421 accept;"
+                + " add chain ip wall nat { type nat hook postrouting priority 100; };"
+                + " add rule ip wall nat ip saddr 10.0.0.2 masquerade");
         Socket client = connect(local ? network.server() : network.client());
         SocketChannel downstream = accept();
         assertThat(downstream.getRemoteAddress()).isEqualTo(client.getLocalSocketAddress());
@@ -72,7 +79,6 @@ final class TransparentProxyIT {
         Socket accepted = closeAfterTest(server.accept());
 
         assertThat(accepted.getInetAddress()).isEqualTo(client.getLocalAddress());
-        assertThat(TransparentProxy.isUpstreamPort(accepted.getPort())).isTrue();
         accepted.getOutputStream().write(7);
         upstream.configureBlocking(true);
         upstream.finishConnect();
@@ -81,19 +87,71 @@ final class TransparentProxyIT {
     }
 
     @Test
-    void closingTheListenerAloneSendsNewConnectionsToTheServer() throws Exception {
-        proxy.listener().close();
+    void remoteClientCannotReachThePrivatePort() {
+        assertThatThrownBy(() -> Namespace.call(network.client(), () -> {
+                    closeAfterTest(new Socket()).connect(server.getLocalSocketAddress(), 300);
+                    return true;
+                }))
+                .hasStackTraceContaining("timed out");
+    }
 
-        Socket client = connect(network.client());
+    @Test
+    void probeAndRehearsalNameTheMissingFirewallRule() throws Exception {
+        runOnServer(() -> proxy.probe(CLIENT));
+        nft("add table ip wall; add chain ip wall in { type filter hook input priority 0; policy drop; };"
+                + " add rule ip wall in ip saddr 127.0.0.0/8 ip daddr 127.0.0.0/8 accept");
 
-        assertThat(closeAfterTest(server.accept()).getRemoteSocketAddress()).isEqualTo(client.getLocalSocketAddress());
+        assertThatThrownBy(() -> runOnServer(() -> proxy.probe(CLIENT))).hasStackTraceContaining("iifname lo accept");
+        server.close();
+        proxy.release();
+        assertThatThrownBy(() -> runOnServer(() -> proxy.rehearse(CLIENT)))
+                .hasStackTraceContaining("iifname lo accept");
+        nft("add rule ip wall in iifname lo accept");
+        runOnServer(() -> proxy.rehearse(CLIENT));
+    }
+
+    @Test
+    void probePassesWhileTheServerIsBusyOrHasMoved() throws Exception {
+        for (int i = 0; i < 55; i++) { // More than the backlog.
+            runOnServer(() -> proxy.probe(CLIENT));
+        }
+        assertThat(onServer(() -> TcpConnections.isBacklogFull(proxy.masterEndpoint())))
+                .isTrue();
+
+        server.close();
+
+        runOnServer(() -> proxy.probe(CLIENT));
+        assertThat(onServer(proxy::masterEndpoint)).isEqualTo(SERVER);
+    }
+
+    @Test
+    void takeoverEndsATestOfTheClientPort() throws Exception {
+        server.close();
+        proxy.release();
+        ServerSocket test = onServer(() -> proxy.listenForTest(VIRTUAL_IP));
+        assertThat(onServer(proxy::portsInUse)).isEmpty();
+
+        proxy.reserve();
+
+        assertThat(test.isClosed()).isTrue();
+        assertThatThrownBy(() -> proxy.listenForTest(VIRTUAL_IP)).isInstanceOf(BindException.class);
+    }
+
+    private interface Action {
+        void run() throws IOException;
+    }
+
+    private void runOnServer(Action action) throws Exception {
+        onServer(() -> {
+            action.run();
+            return true;
+        });
     }
 
     @Test
     void clientSeesOnlyTheCloseThatIsMadeVisible() throws Exception {
         onServer(() -> {
-            Firewall.open(List.of(VIRTUAL_IP), new Firewall.Ports(9419, 9420, 9421))
-                    .apply(EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE));
+            Firewall.open(List.of(VIRTUAL_IP), PORTS).apply(EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE));
             return true;
         });
         Socket hidden = connect(network.client());
@@ -124,16 +182,11 @@ final class TransparentProxyIT {
     }
 
     @Test
-    void replacesTheRulesOfADeadProcessAndLeavesNothingBehind() throws Exception {
-        proxy.listener().close();
-        proxy = onServer(() -> TransparentProxy.open(SERVER, List.of(VIRTUAL_IP)));
-        connect(network.client());
-        accept();
+    void adoptsTheRulesOfADeadProcessAndLeavesNothingBehind() throws Exception {
+        proxy = new TransparentProxy(List.of(VIRTUAL_IP), PORTS);
+        runOnServer(proxy::restoreRules);
 
-        onServer(() -> {
-            proxy.close();
-            return true;
-        });
+        runOnServer(proxy::close);
 
         assertThat(nft("list ruleset")).isEmpty();
         assertThat(network.ip(network.server(), "rule").lines()).hasSize(3);
@@ -151,6 +204,7 @@ final class TransparentProxyIT {
             var socket = new Socket();
             socket.connect(SERVER, TIMEOUT_MILLIS);
             socket.setSoTimeout(TIMEOUT_MILLIS);
+            socket.getOutputStream().write(0);
             return socket;
         }));
     }
@@ -160,7 +214,9 @@ final class TransparentProxyIT {
             proxy.listener().register(selector, SelectionKey.OP_ACCEPT);
             selector.select(TIMEOUT_MILLIS);
         }
-        return closeAfterTest(proxy.accept().orElseThrow());
+        SocketChannel channel = closeAfterTest(proxy.accept().orElseThrow());
+        channel.read(ByteBuffer.allocate(1));
+        return channel;
     }
 
     private String nft(String commands) throws IOException {

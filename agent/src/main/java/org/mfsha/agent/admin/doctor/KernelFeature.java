@@ -123,9 +123,9 @@ public enum KernelFeature {
                         "use nftables 0.9.8 or later and Linux 5.10 or later; an older host can still be a witness");
             case TRANSPARENT_PROXY ->
                 Finding.warning(
-                        "the recovery proxy cannot intercept connections" + cause,
+                        "the recovery proxy cannot use the clients' addresses" + cause,
                         "after a takeover by this node, clients stall until all chunks are registered, and concurrent appends can overwrite each other",
-                        "run `modprobe nft_tproxy`, or use a kernel with CONFIG_NFT_TPROXY and CONFIG_IP_MULTIPLE_TABLES");
+                        "run `modprobe nft_ct`, or use a kernel with CONFIG_NFT_CT and CONFIG_IP_MULTIPLE_TABLES");
             case PACKET_QUEUE ->
                 Finding.warning(
                         "synchronous replication cannot hold replies" + cause,

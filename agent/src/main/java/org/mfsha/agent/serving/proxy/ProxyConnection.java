@@ -47,7 +47,7 @@ final class ProxyConnection implements Client.Endpoint {
     /** How long a half-closed connection is kept. Both the client and mfsmaster drop an idle connection after 10 s. */
     private static final long CLOSE_TIMEOUT = Duration.ofSeconds(10).toNanos();
 
-    private final Interceptor interceptor;
+    private final ProxySockets sockets;
     private final RecoveryPolicy policy;
     private final Consumer<ProxyConnection> onOutput;
     private final Client state;
@@ -113,11 +113,11 @@ final class ProxyConnection implements Client.Endpoint {
             SocketChannel downstream,
             SocketChannel upstream,
             Selector selector,
-            Interceptor interceptor,
+            ProxySockets sockets,
             RecoveryPolicy policy,
             Consumer<ProxyConnection> onOutput)
             throws IOException {
-        this.interceptor = interceptor;
+        this.sockets = sockets;
         this.policy = policy;
         this.onOutput = onOutput;
         this.peer = (InetSocketAddress) downstream.getRemoteAddress();
@@ -162,7 +162,7 @@ final class ProxyConnection implements Client.Endpoint {
             }
             master.write(client.inputEnded);
             if (handedOver && !client.outputEnded) {
-                interceptor.makeCloseVisible(client.channel);
+                sockets.makeCloseVisible(client.channel);
             }
             client.write(master.inputEnded || (handedOver && !client.outbox.isStreaming()));
             if (client.inputEnded && master.inputEnded) {
@@ -192,9 +192,9 @@ final class ProxyConnection implements Client.Endpoint {
         return master.channel.isConnectionPending() && time - deadline >= 0;
     }
 
-    /** Returns whether establishing the upstream connection failed, in which case this connection is closed. */
-    boolean wasRefused() {
-        return refused;
+    /** Returns whether the upstream connection was refused, or is taking unusually long to establish. */
+    boolean cannotConnect(long time) {
+        return refused || (master.channel.isConnectionPending() && time - openedAt >= ACCEPT_DELAY);
     }
 
     /** Returns whether the connection has been half-closed or handed over for longer than {@link #CLOSE_TIMEOUT}. */
@@ -205,10 +205,6 @@ final class ProxyConnection implements Client.Endpoint {
     /** Returns whether the upstream connection may still be waiting in mfsmaster's listen backlog. */
     boolean isConnecting(long time) {
         return !masterResponded && time - openedAt < ACCEPT_DELAY;
-    }
-
-    boolean hasMasterResponded() {
-        return masterResponded;
     }
 
     boolean isProxiedSession() {
@@ -253,7 +249,7 @@ final class ProxyConnection implements Client.Endpoint {
         closed = true;
         if (visibly) {
             try {
-                interceptor.makeCloseVisible(client.channel);
+                sockets.makeCloseVisible(client.channel);
             } catch (IOException e) {
                 LOG.log(
                         Level.WARNING,

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
@@ -21,9 +20,11 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SequencedSet;
 import java.util.Set;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.recovery.AppendRisks;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
@@ -33,7 +34,7 @@ import org.mfsha.moosefs.recovery.Registration;
  * Relays all connections of the recovery proxy on one thread, from the takeover until the last client has been handed
  * over to a direct connection.
  *
- * <p>If the proxy fails, it resets its connections and stops intercepting, so that the clients reconnect directly. All
+ * <p>If the proxy fails, it lets mfsmaster have the client port and resets its connections, so that the clients reconnect directly. All
  * methods except {@link #run} may be called by any thread.
  */
 final class ProxyLoop {
@@ -52,17 +53,22 @@ final class ProxyLoop {
     /** The memory limit for all connections together. Running out of heap would terminate the agent. */
     static final long MAX_RETAINED_BYTES = 48L << 20;
 
-    /**
-     * Limits the unauthenticated connections from one address, so that half of that address's 512 upstream ports remain
-     * available to authenticated sessions.
-     */
+    /** Limits the unauthenticated connections from one address, because mfsmaster has few file descriptors. */
     static final int MAX_UNREGISTERED_PER_ADDRESS = 256;
 
-    /**
-     * Bounds the final accept loop before the handover: large enough to drain the listener's backlog of real clients,
-     * but finite in case a peer keeps connecting.
-     */
-    private static final int MAX_FINAL_ACCEPTS = 1_024;
+    /** Bounds one round of accepts, in case a peer keeps connecting. */
+    private static final int MAX_ACCEPTS = 256;
+
+    private static final Duration PROBE_INTERVAL = Duration.ofMillis(100);
+
+    /** How long the path to mfsmaster may be blocked. A firewall may drop all packets while it is reloaded. */
+    private static final Duration PATH_TIMEOUT = Duration.ofMillis(1_200);
+
+    /** With fewer failures within {@link #PATH_TIMEOUT}, this process was not running. */
+    private static final int MIN_FAILED_PROBES = 4;
+
+    /** How long the last connections may take to reach mfsmaster, while no new client can connect. */
+    private static final Duration LAST_CONNECT_TIMEOUT = Duration.ofMillis(100);
 
     /** A snapshot of the proxy's activity; the fields are those of {@link org.mfsha.agent.cluster.status.RecoveryStatus}. */
     record Counters(
@@ -75,7 +81,10 @@ final class ProxyLoop {
         static final Counters NONE = new Counters(false, 0, 0, 0, 0, 0);
     }
 
-    private final Interceptor interceptor;
+    private final ProxySockets sockets;
+    private final Supplier<CountDownLatch> movePort;
+    private final AcceptQueue accepted = new AcceptQueue(this::discard);
+    private final CountDownLatch finished = new CountDownLatch(1);
     private final RecoveryPolicy policy;
     private final Supplier<Registration.Progress> registration;
     private final SequencedSet<ProxyConnection> connections = new LinkedHashSet<>();
@@ -87,12 +96,15 @@ final class ProxyLoop {
     private volatile Counters counters = Counters.NONE;
     private volatile boolean awaitsResends = true;
     private volatile AppendRisks appendRisks = AppendRisks.NONE;
+    private volatile Optional<InetAddress> probedClient = Optional.empty();
+    private volatile Optional<IOException> pathFailure = Optional.empty();
     private volatile boolean stopped;
     private volatile boolean suspended;
     private OptionalLong suspendedAt = OptionalLong.empty();
-    private OptionalLong refusedAt = OptionalLong.empty();
-    private boolean reachedMaster;
-    private boolean acceptFailed;
+    private OptionalLong listenerClosedAt = OptionalLong.empty();
+    private boolean movingPort;
+    private boolean acceptPaused;
+    private boolean failureLogged;
     private boolean evicted;
     private boolean handingOver;
     private long connecting;
@@ -103,15 +115,18 @@ final class ProxyLoop {
     /**
      * Creates the loop; {@link #run} starts it.
      *
+     * @param movePort see {@link PortMove#start}
      * @param formerClients the address of each client connection of the previous master; empty if they are unknown
      */
     ProxyLoop(
-            Interceptor interceptor,
+            ProxySockets sockets,
+            Supplier<CountDownLatch> movePort,
             RecoveryPolicy policy,
             Supplier<Registration.Progress> registration,
             List<InetAddress> formerClients) {
         this.awaitedClients = new ArrayList<>(formerClients);
-        this.interceptor = interceptor;
+        this.sockets = sockets;
+        this.movePort = movePort;
         this.policy = policy;
         this.registration = registration;
     }
@@ -121,18 +136,50 @@ final class ProxyLoop {
      *
      * @throws IOException if the proxy cannot work on this host
      */
-    void run() throws IOException {
+    void run() throws IOException, InterruptedException {
+        Workers.start("proxy-path", this::monitorPath);
         try (Selector selector = Selector.open()) {
             try {
                 relay(selector);
+            } catch (IOException | RuntimeException e) {
+                closeListener(selector);
+                // A client that found the port closed would sleep for two seconds.
+                var _ = movePort.get().await(1, TimeUnit.SECONDS);
+                throw e;
             } finally {
-                interceptor.listener().close();
+                accepted.discardAll();
                 // When the node stops serving, clients must not reconnect before the next leader resets them.
                 connections.forEach(connection -> connection.close(!stopped));
                 connections.clear();
                 awaitsResends = false;
                 publish();
             }
+        } finally {
+            finished.countDown();
+            sockets.listener().close();
+        }
+    }
+
+    /** Makes {@link #run} fail if mfsmaster cannot be reached from a client's address for {@link #PATH_TIMEOUT}. */
+    private void monitorPath() {
+        long workedAt = BootClock.nanos();
+        int failures = 0;
+        try {
+            while (!finished.await(PROBE_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
+                try {
+                    if (!suspended && probedClient.isPresent()) {
+                        sockets.probe(probedClient.orElseThrow());
+                    }
+                    workedAt = BootClock.nanos();
+                    failures = 0;
+                } catch (IOException e) {
+                    if (++failures >= MIN_FAILED_PROBES && BootClock.nanos() - workedAt >= PATH_TIMEOUT.toNanos()) {
+                        pathFailure = Optional.of(e);
+                    }
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         }
     }
 
@@ -170,7 +217,7 @@ final class ProxyLoop {
     }
 
     private void relay(Selector selector) throws IOException {
-        SelectionKey listening = interceptor.listener().register(selector, SelectionKey.OP_ACCEPT);
+        SelectionKey listening = sockets.listener().register(selector, SelectionKey.OP_ACCEPT);
         long nextTick = BootClock.nanos();
         while (!stopped && !(handingOver && connections.isEmpty())) {
             selector.select(TICK.toMillis());
@@ -179,18 +226,21 @@ final class ProxyLoop {
                 if (key.attachment() instanceof ProxyConnection connection && key.isValid()) {
                     connection.ready(key, buffer, now);
                     unflushed.add(connection);
-                } else if (key.equals(listening)) {
-                    acceptAll(selector, MAX_CONNECTING);
+                } else if (key.equals(listening) && key.isValid()) {
+                    acceptAll(selector, now);
+                } else if (key.isValid()) {
+                    accepted.readable((SocketChannel) key.interestOps(0).channel());
                 }
             }
             selector.selectedKeys().clear();
+            connectAccepted(selector);
             if (now - nextTick >= 0) {
                 nextTick = now + TICK.toNanos();
                 tick(selector, now);
                 ticks.release();
             }
             if (listening.isValid()) {
-                listening.interestOps(connecting < MAX_CONNECTING ? SelectionKey.OP_ACCEPT : 0);
+                listening.interestOps(acceptPaused ? 0 : SelectionKey.OP_ACCEPT);
             }
             while (!unflushed.isEmpty()) {
                 List<ProxyConnection> due = List.copyOf(unflushed);
@@ -200,71 +250,75 @@ final class ProxyLoop {
         }
     }
 
-    private void acceptAll(Selector selector, long maxConnecting) throws IOException {
-        while (connecting < maxConnecting) {
-            Optional<SocketChannel> accepted = accept();
-            if (accepted.isEmpty()) {
-                return;
-            }
-            connecting++;
-            connect(accepted.get(), selector);
-        }
-    }
-
-    /**
-     * Accepts a connection. Once the proxy has reached mfsmaster, a failure such as a lack of file descriptors is only
-     * logged, so that it does not disconnect the existing clients.
-     */
-    private Optional<SocketChannel> accept() throws IOException {
+    /** A failure, such as a lack of file descriptors, is only logged, so that it does not disconnect the existing clients. */
+    private void acceptAll(Selector selector, long now) {
         try {
-            return interceptor.accept();
-        } catch (IOException e) {
-            if (!reachedMaster) {
-                throw e;
-            }
-            LOG.log(
-                    acceptFailed ? Level.DEBUG : Level.WARNING,
-                    "recovery proxy: could not accept a connection: {0}",
-                    e.getMessage());
-            acceptFailed = true;
-            connecting = MAX_CONNECTING; // Stop accepting until the next tick.
-            return Optional.empty();
-        }
-    }
-
-    private void connect(SocketChannel downstream, Selector selector) throws IOException {
-        try {
-            SocketChannel upstream =
-                    interceptor.connectAs(((InetSocketAddress) downstream.getRemoteAddress()).getAddress());
-            var connection = new ProxyConnection(downstream, upstream, selector, interceptor, policy, unflushed::add);
-            connections.add(connection);
-            unflushed.add(connection);
-        } catch (IOException e) {
-            try (downstream) {
-                interceptor.makeCloseVisible(downstream);
-                if (!reachedMaster) {
-                    throw new IOException(
-                            "could not connect to mfsmaster from a client's address: " + e.getMessage(), e);
+            for (int count = 0; count < MAX_ACCEPTS; count++) {
+                Optional<SocketChannel> channel = sockets.accept();
+                if (channel.isEmpty()) {
+                    return;
                 }
-                LOG.log(
-                        Level.WARNING,
-                        "recovery proxy: could not connect to mfsmaster on behalf of client {0}: {1}",
-                        downstream.getRemoteAddress(),
-                        e.getMessage());
+                channel.get().register(selector, SelectionKey.OP_READ);
+                accepted.add(channel.get(), now);
+            }
+        } catch (IOException e) {
+            logConnectionFailure("accept a connection", e);
+            acceptPaused = true;
+        }
+    }
+
+    private void connectAccepted(Selector selector) {
+        for (boolean first = true; !movingPort && accepted.hasNext() && connecting < MAX_CONNECTING; first = false) {
+            SocketChannel downstream = accepted.next();
+            InetAddress client = downstream.socket().getInetAddress();
+            connecting++;
+            try {
+                if (first) {
+                    sockets.restoreRules(); // Otherwise mfsmaster might see another address, and apply its exports.
+                }
+                var connection = new ProxyConnection(
+                        downstream, sockets.connectAs(client), selector, sockets, policy, unflushed::add);
+                connections.add(connection);
+                unflushed.add(connection);
+                probedClient = Optional.of(probedClient.orElse(client));
+            } catch (IOException e) {
+                logConnectionFailure("connect to mfsmaster for " + client.getHostAddress(), e);
+                probedClient = Optional.of(client);
+                discard(downstream);
             }
         }
+    }
+
+    private void discard(SocketChannel downstream) {
+        try (downstream) {
+            sockets.makeCloseVisible(downstream);
+        } catch (IOException e) {
+            logConnectionFailure("close a connection", e);
+        }
+    }
+
+    private void logConnectionFailure(String action, IOException e) {
+        LOG.log(
+                failureLogged ? Level.DEBUG : Level.WARNING,
+                "recovery proxy: could not {0}: {1}",
+                action,
+                e.getMessage());
+        failureLogged = true;
     }
 
     private void tick(Selector selector, long now) throws IOException {
+        if (pathFailure.isPresent()) {
+            throw pathFailure.orElseThrow();
+        }
         connecting = 0;
+        acceptPaused = false;
+        accepted.expire(now);
         for (ProxyConnection connection : connections) {
-            reachedMaster |= connection.hasMasterResponded();
             countReconnection(connection);
-            if (connection.wasRefused() && refusedAt.isEmpty()) {
-                refusedAt = OptionalLong.of(now);
+            if (connection.cannotConnect(now)) {
+                probedClient = Optional.of(connection.clientAddress()); // A firewall rule may match only this address.
             }
             if (connection.hasConnectTimedOut(now)) {
-                failUnlessMasterWasReached("time out");
                 connection.close(true);
             } else if (connection.hasCloseTimedOut(now)) {
                 connection.close(false);
@@ -272,24 +326,18 @@ final class ProxyLoop {
                 connecting += connection.isConnecting(now) ? 1 : 0;
             }
         }
-        // Do not fail immediately: the guard may have removed the virtual IP before this loop is notified of the
-        // suspension.
-        if (refusedAt.isPresent() && now - refusedAt.getAsLong() >= ProxyConnection.CONNECT_TIMEOUT) {
-            failUnlessMasterWasReached("are refused");
-        }
         limitUnregistered();
         connections.removeIf(ProxyConnection::isClosed);
         limitMemory();
         if (suspended) {
             suspendedAt = OptionalLong.of(suspendedAt.orElse(now));
-            refusedAt = OptionalLong.empty();
         } else {
             suspendedAt.ifPresent(since -> policy.resumed(Duration.ofNanos(now - since), now));
             suspendedAt = OptionalLong.empty();
             policy.tick(registration.get(), now);
             awaitsResends = policy.awaitsResends(now);
-            if (!handingOver && policy.isRecovered(now)) {
-                startHandover(selector);
+            if (!handingOver && (listenerClosedAt.isPresent() || policy.isRecovered(now))) {
+                prepareHandover(selector, now);
             }
             logPendingWork(now);
         }
@@ -316,13 +364,6 @@ final class ProxyLoop {
                         String.join("; ", pending.subList(0, Math.min(pending.size(), MAX_REPORTED))),
                         pending.size() > MAX_REPORTED ? "; and " + (pending.size() - MAX_REPORTED) + " more" : "");
             }
-        }
-    }
-
-    private void failUnlessMasterWasReached(String symptom) throws IOException {
-        if (!reachedMaster && !suspended) {
-            throw new IOException("connections to mfsmaster from the clients' addresses " + symptom
-                    + "; check that the firewall accepts all traffic on the loopback interface");
         }
     }
 
@@ -386,14 +427,27 @@ final class ProxyLoop {
         connection.close(true);
     }
 
-    private void startHandover(Selector selector) throws IOException {
-        acceptAll(selector, connecting + MAX_FINAL_ACCEPTS); // Closing the listener resets what is left in its backlog.
-        interceptor.listener().close();
-        // A channel that is registered with a selector is closed only at the next select. Until then, a client would
-        // reconnect to the proxy.
-        selector.selectNow();
-        handingOver = true;
-        policy.startHandover();
+    /** Takes the next step towards the handover, which starts when mfsmaster has the client port. */
+    private void prepareHandover(Selector selector, long now) throws IOException {
+        if (listenerClosedAt.isEmpty()) {
+            acceptAll(selector, now); // Closing the listener resets what is left in its backlog.
+            closeListener(selector);
+            listenerClosedAt = OptionalLong.of(now);
+            return;
+        }
+        // The move resets the connections in mfsmaster's backlog.
+        movingPort |= (connecting == 0 && !accepted.hasNext())
+                || now - listenerClosedAt.getAsLong() >= LAST_CONNECT_TIMEOUT.toNanos();
+        if (movingPort && movePort.get().getCount() == 0) {
+            accepted.discardAll();
+            handingOver = true;
+            policy.startHandover();
+        }
+    }
+
+    private void closeListener(Selector selector) throws IOException {
+        sockets.listener().close();
+        selector.selectNow(); // A channel that is registered with a selector is closed only at the next select.
     }
 
     private void publish() {

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -30,7 +31,6 @@ import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.TcpConnections;
-import org.mfsha.linux.net.TransparentProxy;
 import org.mfsha.moosefs.files.Printable;
 import org.mfsha.moosefs.recovery.AppendRisks;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
@@ -70,10 +70,10 @@ public final class Recovery implements AutoCloseable {
             Set<String> lostHost,
             Optional<Duration> outage) {}
 
-    /** Enables chunk replication in mfsmaster. The call is retried after a failure. */
-    public interface ReplicationSwitch {
-        /** Enables replication. */
-        void enable() throws IOException;
+    /** Changes a setting of mfsmaster. The call is retried after a failure. */
+    public interface Reconfiguration {
+        /** Writes the configuration, and signals mfsmaster to reload it. */
+        void apply() throws IOException;
     }
 
     /** The reasons why clients may temporarily be unable to reach mfsmaster. */
@@ -84,15 +84,16 @@ public final class Recovery implements AutoCloseable {
         DRAINING
     }
 
-    private record Running(long startedAt, RegistrationMonitor monitor, Optional<ProxyLoop> loop, Thread thread) {}
+    private record Running(
+            long startedAt, RegistrationMonitor monitor, Optional<ProxyLoop> loop, PortMove move, Thread thread) {}
 
-    private final InetSocketAddress master;
+    private final VirtualIp virtualIp;
     private final List<ClientConnection> awaitedChunkservers;
     private final List<ClientConnection> formerClients;
     private final Registration.Expectation expectation;
     private final long outageStartNanos;
     private final AbsentPeers absentPeers;
-    private final Optional<Interceptor> interceptor;
+    private final Optional<ProxySockets> sockets;
     private final Set<Pause> pauses = EnumSet.noneOf(Pause.class);
     private final CountDownLatch closed = new CountDownLatch(1);
     private volatile Optional<Running> running = Optional.empty();
@@ -103,7 +104,7 @@ public final class Recovery implements AutoCloseable {
     private volatile Duration outage = Duration.ZERO;
 
     private Recovery(VirtualIp virtualIp, Predecessor predecessor, MasterConfig config) {
-        this.master = virtualIp.clientEndpoint();
+        this.virtualIp = virtualIp;
         this.formerClients = predecessor.clients();
         this.awaitedChunkservers = predecessor.chunkservers().stream()
                 .filter(connection -> !predecessor
@@ -123,7 +124,7 @@ public final class Recovery implements AutoCloseable {
                                 names("client", formerClients, predecessor.lostHost()))
                         .toList(),
                 () -> connectedPeers(config.ports().chunkservers()));
-        this.interceptor = intercept(virtualIp);
+        this.sockets = openProxy();
     }
 
     private static Stream<String> names(String kind, List<ClientConnection> connections, Set<String> excluded) {
@@ -138,11 +139,13 @@ public final class Recovery implements AutoCloseable {
      * exports refuse keeps reconnecting.
      */
     private List<String> connectedPeers(int chunkserverPort) throws IOException {
-        try (MasterProbe probe = MasterProbe.connectLocally(master, STOP_TIMEOUT)) {
+        try (MasterProbe probe = virtualIp.probeMaster(STOP_TIMEOUT)) {
             return Stream.concat(
                             probe.clients().clients().stream().map(client -> "client " + client.address()),
                             TcpConnections.established(
-                                            List.of((Inet4Address) master.getAddress()), Set.of(chunkserverPort))
+                                            List.of((Inet4Address)
+                                                    virtualIp.clientEndpoint().getAddress()),
+                                            Set.of(chunkserverPort))
                                     .stream()
                                     .map(connection -> "chunkserver "
                                             + connection.remote().getAddress().getHostAddress()))
@@ -150,7 +153,7 @@ public final class Recovery implements AutoCloseable {
         }
     }
 
-    /** Starts intercepting connections to mfsmaster's client port. The connections are held until {@link #start}. */
+    /** Starts to listen on the client port. The connections are held until {@link #start}. */
     public static Recovery prepare(VirtualIp virtualIp, Predecessor predecessor, MasterConfig config) {
         return new Recovery(virtualIp, predecessor, config);
     }
@@ -159,24 +162,23 @@ public final class Recovery implements AutoCloseable {
     public static void warmUp() {
         try {
             Selector.open().close();
-            TransparentProxy.warmUp();
         } catch (IOException e) {
             LOG.log(Level.WARNING, "the recovery proxy will not work on this host: {0}", e.getMessage());
         }
     }
 
-    private Optional<Interceptor> intercept(VirtualIp virtualIp) {
+    private Optional<ProxySockets> openProxy() {
         try {
-            return Optional.of(new Interceptor.Transparent(virtualIp.interceptClients()));
+            return Optional.of(new ProxySockets.Transparent(virtualIp.openProxy()));
         } catch (IOException e) {
             proxyFailed(e);
             return Optional.empty();
         }
     }
 
-    /** Returns whether client connections are intercepted. */
+    /** Returns whether clients connect to the proxy. */
     public boolean isProxying() {
-        return interceptor.isPresent();
+        return sockets.isPresent();
     }
 
     /**
@@ -184,9 +186,15 @@ public final class Recovery implements AutoCloseable {
      *
      * @param carriedOver the sessions whose append reservations have been restored
      * @param complete whether the changelog has every entry that the previous master acknowledged to clients
+     * @param replication enables chunk replication
+     * @param clientPort moves mfsmaster to the client port
      */
     public void start(
-            InheritedState inherited, Set<Long> carriedOver, boolean complete, ReplicationSwitch replication) {
+            InheritedState inherited,
+            Set<Long> carriedOver,
+            boolean complete,
+            Reconfiguration replication,
+            Reconfiguration clientPort) {
         long now = BootClock.nanos();
         outage = Duration.ofNanos(now - outageStartNanos); // Includes the replay, which can be long.
         notCarriedOver = inherited.sessions().stream()
@@ -195,24 +203,27 @@ public final class Recovery implements AutoCloseable {
         appendsPreserved = complete && notCarriedOver.isEmpty();
         var policy = new RecoveryPolicy(inherited, complete, outage, now);
         policy.reservationsCarriedOver(carriedOver);
-        var monitor = new RegistrationMonitor(master, expectation, replication, closed);
-        Optional<ProxyLoop> loop = interceptor.map(sockets -> new ProxyLoop(
-                sockets,
+        var monitor = new RegistrationMonitor(virtualIp, expectation, replication, closed);
+        var move = new PortMove(virtualIp, clientPort, closed);
+        Optional<ProxyLoop> loop = sockets.map(opened -> new ProxyLoop(
+                opened,
+                move::start,
                 policy,
                 monitor::progress,
                 formerClients.stream()
                         .map(former -> former.client().getAddress())
                         .toList()));
         Thread polling = Workers.start("registration", monitor::run);
-        Thread thread = Workers.unstarted("recovery-proxy", () -> run(loop, polling, now));
-        running = Optional.of(new Running(now, monitor, loop, thread));
+        Thread thread = Workers.unstarted("recovery-proxy", () -> run(loop, move, polling, now));
+        running = Optional.of(new Running(now, monitor, loop, move, thread));
         thread.start();
         Workers.startVirtual("absent-peers", () -> absentPeers.run(closed));
     }
 
-    private void run(Optional<ProxyLoop> loop, Thread polling, long startedAt) {
+    private void run(Optional<ProxyLoop> loop, PortMove move, Thread polling, long startedAt) {
         try {
-            MasterProbe.initialize(master);
+            MasterProbe.initialize(new InetSocketAddress(
+                    virtualIp.clientEndpoint().getAddress(), virtualIp.ports().privateClients()));
             if (loop.isPresent()) {
                 loop.get().run();
             }
@@ -220,11 +231,13 @@ public final class Recovery implements AutoCloseable {
             Thread.currentThread().interrupt();
         } catch (IOException | RuntimeException e) {
             proxyFailed(e);
-        } finally {
-            removeRules();
         }
-        reportAppendRisks();
         try {
+            while (closed.getCount() > 0 && !move.start().await(100, TimeUnit.MILLISECONDS)) {
+                // The move reports its failures.
+            }
+            releasePorts();
+            reportAppendRisks();
             while (closed.getCount() > 0 && !polling.join(Duration.ofMillis(100))) {
                 // Without the proxy, the recovery still lasts until registration has finished.
             }
@@ -258,7 +271,7 @@ public final class Recovery implements AutoCloseable {
         List<Long> inodes = appendRisks().inodes();
         Map<Long, String> paths = new HashMap<>();
         if (!inodes.isEmpty() && closed.getCount() > 0) {
-            try (MasterProbe probe = MasterProbe.connectLocally(master, STOP_TIMEOUT)) {
+            try (MasterProbe probe = virtualIp.probeMaster(STOP_TIMEOUT)) {
                 for (long inode : inodes) {
                     paths.put(inode, Printable.of(probe.path(inode)));
                 }
@@ -292,17 +305,17 @@ public final class Recovery implements AutoCloseable {
         proxyFailure = Optional.of(Failures.message(e).lines().findFirst().orElse(e.toString()));
     }
 
-    private void removeRules() {
+    private void releasePorts() {
         try {
-            if (interceptor.isPresent()) {
-                interceptor.get().close();
-            }
+            virtualIp.releaseClientPorts();
         } catch (IOException e) {
-            LOG.log(
-                    Level.WARNING,
-                    "could not remove the rules of the recovery proxy: {0}; clients that use source ports 512 to 1023 may be unable to connect until the agent is restarted",
-                    e.getMessage());
+            LOG.log(Level.WARNING, "could not close the listener of the recovery proxy: {0}", e.getMessage());
         }
+    }
+
+    /** Returns why neither the proxy nor mfsmaster accepts new clients, if that has lasted for several seconds. */
+    public Optional<String> portProblem() {
+        return running.flatMap(current -> current.move().problem());
     }
 
     /** Returns the current progress, or the final result. Valid only after {@link #start}. */
@@ -335,6 +348,7 @@ public final class Recovery implements AutoCloseable {
                 current.monitor()
                         .waitingFor()
                         .or(() -> current.loop().flatMap(ProxyLoop::waitingFor))
+                        .or(() -> portProblem().map(_ -> "mfsmaster to move to the client port"))
                         .filter(_ -> total.isEmpty()));
     }
 
@@ -415,11 +429,11 @@ public final class Recovery implements AutoCloseable {
         }
     }
 
-    /** Closes all proxied connections without notifying the clients, and removes the interception rules. */
+    /** Closes all proxied connections without notifying the clients. */
     @Override
     public void close() {
         closed.countDown();
-        running.ifPresentOrElse(Recovery::stop, this::removeRules);
+        running.ifPresentOrElse(Recovery::stop, this::releasePorts);
     }
 
     private static void stop(Running current) {

@@ -3,11 +3,11 @@ package org.mfsha.agent.serving.proxy;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.recovery.Registration;
 import org.mfsha.moosefs.wire.ChunkserverList;
@@ -31,9 +31,9 @@ final class RegistrationMonitor {
 
     private static final long INTERVAL_MILLIS = 100;
 
-    private final InetSocketAddress master;
+    private final VirtualIp virtualIp;
     private final Registration.Expectation expectation;
-    private final Recovery.ReplicationSwitch replication;
+    private final Recovery.Reconfiguration replication;
     private final CountDownLatch closed;
     private volatile Registration.Progress progress = Registration.Progress.NONE;
     private volatile Optional<Duration> duration = Optional.empty();
@@ -48,11 +48,11 @@ final class RegistrationMonitor {
      * @param closed released when the node stops serving
      */
     RegistrationMonitor(
-            InetSocketAddress master,
+            VirtualIp virtualIp,
             Registration.Expectation expectation,
-            Recovery.ReplicationSwitch replication,
+            Recovery.Reconfiguration replication,
             CountDownLatch closed) {
-        this.master = master;
+        this.virtualIp = virtualIp;
         this.expectation = expectation;
         this.replication = replication;
         this.closed = closed;
@@ -107,7 +107,7 @@ final class RegistrationMonitor {
     private void sample(Registration registration) {
         try {
             if (probe.isEmpty()) {
-                probe = Optional.of(MasterProbe.connectLocally(master, REQUEST_TIMEOUT));
+                probe = Optional.of(virtualIp.probeMaster(REQUEST_TIMEOUT));
             }
             ChunkserverList chunkservers = probe.get().chunkservers();
             registration.observe(chunkservers, probe.get().chunkProgress(), BootClock.nanos());
@@ -138,7 +138,7 @@ final class RegistrationMonitor {
 
     private void enableReplication(Registration registration) {
         try {
-            replication.enable();
+            replication.apply();
             replicating = true;
             registration.replicationAllowed(BootClock.nanos());
             problem = Optional.empty();

@@ -7,6 +7,7 @@ import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.codec.ClientConnection;
@@ -39,6 +41,9 @@ final class HostVirtualIp implements VirtualIp {
     /** The discard port (RFC 863). Normally nothing listens on it, and a stray ACK would be harmless anyway. */
     private static final int DISCARD_PORT = 9;
 
+    /** Stands for a client while none is known (RFC 5737). Its packets never leave this host. */
+    private static final InetAddress EXAMPLE_CLIENT = Inet4Address.ofLiteral("198.51.100.1");
+
     private final List<VirtualIpConfig> configs;
     private final List<Inet4Address> addresses;
     /** The first virtual IP. */
@@ -46,6 +51,9 @@ final class HostVirtualIp implements VirtualIp {
 
     private final MasterPorts ports;
     private final Firewall firewall;
+    private final TransparentProxy proxy;
+    private final KnownConnections knownConnections;
+    private final AtomicInteger rehearsals = new AtomicInteger();
     private final Announcer announcer;
     private Set<Firewall.Rule> rules = EnumSet.noneOf(Firewall.Rule.class);
 
@@ -63,30 +71,18 @@ final class HostVirtualIp implements VirtualIp {
      */
     private record ConnectionCache(String changeToken, List<ClientConnection> connections) {}
 
-    private HostVirtualIp(List<VirtualIpConfig> configs, MasterPorts ports, KnownConnections knownConnections)
+    HostVirtualIp(List<VirtualIpConfig> configs, MasterPorts ports, KnownConnections knownConnections)
             throws IOException {
         this.configs = configs;
         this.addresses = configs.stream().map(VirtualIpConfig::address).toList();
         this.config = configs.getFirst();
         this.ports = ports;
-        this.firewall = Firewall.open(
-                addresses, new Firewall.Ports(ports.metaloggers(), ports.chunkservers(), ports.clients()));
+        var allPorts =
+                new Firewall.Ports(ports.metaloggers(), ports.chunkservers(), ports.clients(), ports.privateClients());
+        this.firewall = Firewall.open(addresses, allPorts);
+        this.proxy = new TransparentProxy(addresses, allPorts);
+        this.knownConnections = knownConnections;
         this.announcer = new Announcer(configs, ports.clients(), knownConnections);
-    }
-
-    static VirtualIp open(List<VirtualIpConfig> configs, MasterPorts ports, KnownConnections knownConnections)
-            throws IOException {
-        var virtualIp = new HostVirtualIp(configs, ports, knownConnections);
-        try {
-            TransparentProxy.removeRules(virtualIp.clientEndpoint());
-        } catch (IOException e) {
-            LOG.log(
-                    Level.WARNING,
-                    "could not remove the recovery proxy rules left by an earlier agent: {0}",
-                    e.getMessage());
-        }
-        virtualIp.removeAgentRouting();
-        return virtualIp;
     }
 
     @Override
@@ -128,10 +124,9 @@ final class HostVirtualIp implements VirtualIp {
 
     @Override
     public Optional<String> portsInUse() throws IOException {
-        // These ports may be bound to any address of this host.
-        Set<Integer> used = TcpConnections.listening(
-                hasSeveral() ? Set.of(ports.metaloggers(), ports.clients()) : Set.of(ports.metaloggers()));
-        used.addAll(TcpConnections.listening(ports.all(), config.address()));
+        Set<Integer> used = proxy.portsInUse();
+        used.addAll(TcpConnections.listening(Set.of(ports.metaloggers()))); // It may be bound to any address.
+        used.addAll(TcpConnections.listening(Set.of(ports.chunkservers()), config.address()));
         return used.isEmpty()
                 ? Optional.empty()
                 : Optional.of("another program, probably an unmanaged mfsmaster, is listening on ports " + used
@@ -140,9 +135,9 @@ final class HostVirtualIp implements VirtualIp {
 
     @Override
     public boolean isListening(long pid) throws IOException {
-        return !TcpConnections.listening(Set.of(ports.clients()), config.address())
+        return !TcpConnections.listening(Set.of(ports.privateClients()), config.address())
                         .isEmpty()
-                && Listeners.mayListen(pid, ports.clients());
+                && Listeners.mayListen(pid, ports.privateClients());
     }
 
     @Override
@@ -200,7 +195,7 @@ final class HostVirtualIp implements VirtualIp {
     private List<ClientConnection> scanConnections() throws IOException {
         return TcpConnections.established(addresses, ports.all()).stream()
                 .filter(pair -> !pair.remote().getAddress().isLoopbackAddress()) // The agent's own probes.
-                .filter(pair -> !TransparentProxy.isUpstreamPort(pair.remote().getPort()))
+                .filter(pair -> pair.remote().getPort() != TransparentProxy.AGENT_PORT)
                 .map(pair -> new ClientConnection(pair.remote(), pair.local().getPort()))
                 .filter(connection ->
                         addresses.stream().noneMatch(connection.client().getAddress()::equals))
@@ -229,7 +224,7 @@ final class HostVirtualIp implements VirtualIp {
 
     private Set<Firewall.Rule> servingRules() {
         Set<Firewall.Rule> serving = EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE, Firewall.Rule.RESTRICT_METALOGGERS);
-        if (hasSeveral()) {
+        if (hasSeveral() && proxy.isReserved()) {
             serving.add(Firewall.Rule.REFUSE_OTHER_ADDRESSES);
         }
         return serving;
@@ -289,8 +284,57 @@ final class HostVirtualIp implements VirtualIp {
     }
 
     @Override
-    public TransparentProxy interceptClients() throws IOException {
-        return TransparentProxy.open(clientEndpoint(), addresses);
+    public TransparentProxy openProxy() throws IOException {
+        proxy.reserve();
+        if (hasSeveral()) {
+            refuseOtherAddresses();
+        }
+        proxy.listen(nextClient());
+        return proxy;
+    }
+
+    /** Not before the takeover, because the leader tests a standby's client port at the standby's own address. */
+    private synchronized void refuseOtherAddresses() throws IOException {
+        rules.add(Firewall.Rule.REFUSE_OTHER_ADDRESSES);
+        firewall.apply(rules);
+    }
+
+    @Override
+    public void releaseClientPorts() throws IOException {
+        proxy.release();
+    }
+
+    @Override
+    public void rehearseProxy() throws IOException {
+        proxy.rehearse(nextClient());
+        rehearsals.incrementAndGet(); // An address that fails is tested again.
+    }
+
+    private InetAddress nextClient() {
+        List<InetAddress> clients = knownConnections.all().stream()
+                .filter(connection -> connection.port() == ports.clients())
+                .map(connection -> connection.client().getAddress())
+                .distinct()
+                .toList();
+        return clients.isEmpty() ? EXAMPLE_CLIENT : clients.get(Math.floorMod(rehearsals.get(), clients.size()));
+    }
+
+    @Override
+    public ServerSocket listenForTest(InetSocketAddress local) throws IOException {
+        return local.getPort() == ports.clients()
+                ? proxy.listenForTest(local.getAddress())
+                : new ServerSocket(local.getPort(), 0, local.getAddress());
+    }
+
+    @Override
+    public boolean isOverloaded() throws IOException {
+        return TcpConnections.isBacklogFull(clientEndpoint())
+                || TcpConnections.isBacklogFull(endpoint(ports.chunkservers()));
+    }
+
+    @Override
+    public InetSocketAddress masterEndpoint() throws IOException {
+        return proxy.masterEndpoint();
     }
 
     @Override
@@ -298,23 +342,14 @@ final class HostVirtualIp implements VirtualIp {
         if (NetworkInterface.getByInetAddress(config.address()) == null) {
             throw new IOException("the virtual IP has already been removed from this host");
         }
-        return TransparentProxy.connectAsAgent(clientEndpoint(), source, timeout);
-    }
-
-    @Override
-    public void removeAgentRouting() {
-        try {
-            TransparentProxy.removeAgentRouting(clientEndpoint());
-        } catch (IOException e) {
-            LOG.log(Level.WARNING, "could not clean up after a connection to mfsmaster: {0}", e.getMessage());
-        }
+        return proxy.connectAsAgent(source, timeout);
     }
 
     @Override
     public synchronized void muteClients() throws IOException {
         firewall.mute(TcpConnections.established(addresses, Set.of(ports.clients())).stream()
                 .map(pair -> pair.remote())
-                .filter(peer -> !TransparentProxy.isUpstreamPort(peer.getPort()))
+                .filter(peer -> peer.getPort() != TransparentProxy.AGENT_PORT)
                 .collect(Collectors.toSet()));
     }
 
@@ -430,6 +465,11 @@ final class HostVirtualIp implements VirtualIp {
         }
         if (replyQueue.isEmpty()) { // Otherwise this host may still have the virtual IP, and unconfirmed replies.
             firewall.close();
+        }
+        try {
+            proxy.close();
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not remove the rules of the recovery proxy: {0}", e.getMessage());
         }
     }
 }

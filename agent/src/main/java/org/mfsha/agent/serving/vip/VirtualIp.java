@@ -2,6 +2,7 @@ package org.mfsha.agent.serving.vip;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -16,6 +17,7 @@ import org.mfsha.linux.net.Listeners;
 import org.mfsha.linux.net.ReplyQueue;
 import org.mfsha.linux.net.TransparentProxy;
 import org.mfsha.moosefs.config.MasterPorts;
+import org.mfsha.moosefs.wire.MasterProbe;
 import org.mfsha.moosefs.wire.ReservationClient;
 
 /**
@@ -32,14 +34,14 @@ import org.mfsha.moosefs.wire.ReservationClient;
  */
 public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
     /**
-     * Creates an empty nftables table for the virtual IP and removes any proxy rules left by an earlier agent. No
+     * Creates an empty nftables table for the virtual IP. No
      * traffic is blocked yet.
      *
      * @param ports the ports of this host's mfsmaster, which are fixed while the agent runs
      */
     static VirtualIp open(List<VirtualIpConfig> configs, MasterPorts ports, KnownConnections knownConnections)
             throws IOException {
-        return HostVirtualIp.open(configs, ports, knownConnections);
+        return new HostVirtualIp(configs, ports, knownConnections);
     }
 
     /** Returns the message to report if the interface of the first virtual IP has no link. */
@@ -62,7 +64,7 @@ public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
      */
     Optional<String> portsInUse() throws IOException;
 
-    /** Returns whether the given process accepts clients at the virtual IP; see {@link Listeners#mayListen}. */
+    /** Returns whether the given process listens on the private port; see {@link Listeners#mayListen}. */
     boolean isListening(long pid) throws IOException;
 
     /**
@@ -118,11 +120,31 @@ public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
     /** Reinstalls the firewall rules if they are missing, for example after {@code nft flush ruleset}. */
     void restoreRules() throws IOException;
 
-    /** Starts diverting new client connections to the recovery proxy. The caller must close the result. */
-    TransparentProxy interceptClients() throws IOException;
+    /**
+     * Reserves the client ports for a takeover, and opens the listener of the recovery proxy. The caller must call
+     * {@link #releaseClientPorts} even if this method fails.
+     */
+    TransparentProxy openProxy() throws IOException;
 
-    /** Removes the routing rule that {@link #connectAs} has added. A failure is logged. */
-    void removeAgentRouting();
+    /** Ends the reservation of {@link #openProxy}. */
+    void releaseClientPorts() throws IOException;
+
+    /** Runs {@link TransparentProxy#rehearse} with the address of a client, another one each time. */
+    void rehearseProxy() throws IOException;
+
+    /** Listens on one of mfsmaster's ports at another address, without disturbing a takeover. */
+    ServerSocket listenForTest(InetSocketAddress local) throws IOException;
+
+    /** Returns whether mfsmaster is too busy to accept further clients or chunkservers. */
+    boolean isOverloaded() throws IOException;
+
+    /** Returns the address at which mfsmaster itself accepts clients. During a recovery, it has the private port. */
+    InetSocketAddress masterEndpoint() throws IOException;
+
+    /** Connects to this host's mfsmaster, bypassing the recovery proxy. */
+    default MasterProbe probeMaster(Duration timeout) throws IOException {
+        return MasterProbe.connectLocally(masterEndpoint(), timeout);
+    }
 
     /**
      * Opens a reply queue and directs mfsmaster's replies to it; see {@link ReplyQueue#open}. The caller must close it

@@ -43,7 +43,7 @@ final class HostChecksTest {
             Finding finding = onlyFinding(withFailingProbes(KernelFeature.TRANSPARENT_PROXY));
 
             assertThat(finding.severity()).isEqualTo(Severity.WARNING);
-            assertThat(finding.toMessage()).contains("CONFIG_NFT_TPROXY");
+            assertThat(finding.toMessage()).contains("CONFIG_NFT_CT");
         }
 
         @ParameterizedTest

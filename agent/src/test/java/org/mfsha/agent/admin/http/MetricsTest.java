@@ -105,7 +105,7 @@ final class MetricsTest {
 
     @Test
     void exportsTheResultOfARecovery() {
-        assertThat(Metrics.format(Snapshots.recovering(StatusExamples.recovered(Optional.of("no nft_tproxy")))))
+        assertThat(Metrics.format(Snapshots.recovering(StatusExamples.recovered(Optional.of("no nft_ct")))))
                 .contains(
                         "mfsha_recovery_active 0\n",
                         "mfsha_recovery_registration_duration_seconds 26\n",

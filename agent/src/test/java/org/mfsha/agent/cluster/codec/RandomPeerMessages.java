@@ -69,7 +69,7 @@ final class RandomPeerMessages {
         all.add(new PeerMessage.RecoveryReport(
                 anyLong(),
                 StatusExamples.recovered(
-                        maybe(() -> "no nft_tproxy"),
+                        maybe(() -> "no nft_ct"),
                         maybe(() -> new AppendOutcome(false, 2, List.of("inode 5 (/log)"), List.of(7L))))));
         return all;
     }

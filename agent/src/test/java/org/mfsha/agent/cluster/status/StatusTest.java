@@ -212,22 +212,22 @@ final class StatusTest {
     void showsACompletedRecoveryOnlyIfTheProxyFailed() {
         Status plain = status(Optional.of("m1"));
         Status succeeded = StatusExamples.recovering(plain, StatusExamples.recovered(Optional.empty()));
-        Status failed = StatusExamples.recovering(plain, StatusExamples.recovered(Optional.of("no nft_tproxy")));
+        Status failed = StatusExamples.recovering(plain, StatusExamples.recovered(Optional.of("no nft_ct")));
 
         assertThat(StatusText.render(succeeded)).isEqualTo(StatusText.render(plain));
         assertThat(StatusText.render(failed)).contains("""
                 Recovery:   completed in 31 s; registration took 26 s, 19,999,999 of 20,000,000 copies (99%)
-                            proxy failed: no nft_tproxy
+                            proxy failed: no nft_ct
                 """);
     }
 
     @Test
     void historyShowsTheOutcomeOfTheRecovery() {
-        assertThat(history(StatusExamples.recovered(Optional.of("no nft_tproxy"))))
+        assertThat(history(StatusExamples.recovered(Optional.of("no nft_ct"))))
                 .contains("""
                   recovery completed in 31 s; registration took 26 s, 19,999,999 of 20,000,000 copies (99%)
                   proxied clients: 14, delayed requests: 250, resolved creates: 2
-                  proxy failed: no nft_tproxy
+                  proxy failed: no nft_ct
                 """);
         assertThat(history(StatusExamples.registering(9_000)))
                 .contains("recovery interrupted by the next takeover after 9000 ms; registration did not finish");

@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.Registration.Progress;
@@ -38,7 +40,7 @@ import org.mfsha.moosefs.takeover.InheritedState;
  * including misbehaving ones.
  */
 @Timeout(60)
-final class ProxyLoopTest implements Interceptor {
+final class ProxyLoopTest implements ProxySockets {
     private static final int TIMEOUT_MILLIS = 20_000;
     private static final Progress RECOVERED = new Progress(1, 1, false, 0, 0, Optional.empty(), true, true, true, true);
 
@@ -46,6 +48,7 @@ final class ProxyLoopTest implements Interceptor {
     private final List<Socket> sockets = new ArrayList<>();
     private volatile Progress registration = Progress.NONE;
     private volatile boolean upstreamFails;
+    private volatile CountDownLatch moved = new CountDownLatch(0);
     private ServerSocketChannel listener;
     private ServerSocket master;
     private ProxyLoop loop;
@@ -55,13 +58,14 @@ final class ProxyLoopTest implements Interceptor {
 
     @BeforeEach
     void start() throws IOException {
-        listener = ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+        listener = ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 4_096);
         listener.configureBlocking(false);
         master = new ServerSocket(0, 100, InetAddress.getLoopbackAddress());
         master.setSoTimeout(TIMEOUT_MILLIS);
         var inherited = new InheritedState(List.of(), List.of(), Set.of(), (_, _) -> false, Map.of());
         loop = new ProxyLoop(
                 this,
+                () -> moved,
                 new RecoveryPolicy(inherited, true, Duration.ZERO, BootClock.nanos()),
                 () -> registration,
                 List.of());
@@ -69,8 +73,7 @@ final class ProxyLoopTest implements Interceptor {
     }
 
     @AfterEach
-    @Override
-    public void close() throws IOException {
+    void close() throws IOException {
         loop.stop();
         master.close();
         for (Socket socket : sockets) {
@@ -213,8 +216,7 @@ final class ProxyLoopTest implements Interceptor {
         assertThat(loop.counters().handingOver()).isFalse();
 
         loop.suspended(false);
-        loop.awaitRelayed(deadline());
-        assertThat(loop.counters().handingOver()).isTrue();
+        Await.until("the handover", () -> loop.counters().handingOver());
     }
 
     @Test
@@ -231,26 +233,69 @@ final class ProxyLoopTest implements Interceptor {
     }
 
     @Test
-    void fallsBackToDirectConnectionsWhenConnectingToMasterFails() throws Exception {
+    void fallsBackToDirectConnectionsWhenThePathBreaksDuringTheRecovery() throws Exception {
+        Pair pair = session();
+
         upstreamFails = true;
 
-        Socket client = connect();
-
         assertThatThrownBy(() -> running.get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS))
-                .hasMessageContaining("could not connect to mfsmaster");
+                .hasMessageContaining("blocked");
         assertThat(listener.isOpen()).isFalse();
-        assertThat(closedVisibly).containsExactly(client.getLocalSocketAddress());
+        assertThat(closedVisibly).containsExactly(pair.client.getLocalSocketAddress());
     }
 
     @Test
-    void fallsBackToDirectConnectionsWhenMasterRefusesConnection() throws Exception {
-        master.close();
+    void keepsServingClientsUntilTheMasterHasMovedToTheClientPort() throws Exception {
+        moved = new CountDownLatch(1);
+        Pair pair = session();
+        registration = RECOVERED;
+        Await.until("the listener to close", () -> !listener.isOpen());
+        loop.awaitRelayed(deadline());
+        assertRelays(pair.client, pair.master, message(418, 20));
+        assertRelays(pair.master, pair.client, message(419, 44));
 
+        moved.countDown();
+
+        assertThat(pair.client.getInputStream().read()).isEqualTo(-1);
+    }
+
+    @Test
+    void silentConnectionsDoNotReachTheMaster() throws Exception {
+        for (int i = 0; i < 300; i++) {
+            connect();
+        }
+
+        Pair pair = session();
+
+        assertRelays(pair.client, pair.master, message(408, 4));
+    }
+
+    @Test
+    void addressesTakeTurns() throws Exception {
+        var queue = new AcceptQueue(_ -> {});
+        List<SocketChannel> channels = new ArrayList<>();
+        try (var server = ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))) {
+            for (String source : List.of("127.0.0.1", "127.0.0.1", "127.0.0.2")) {
+                sockets.add(new Socket(InetAddress.getLoopbackAddress(), server.socket().getLocalPort(), InetAddress.ofLiteral(source), 0));
+                channels.add(server.accept());
+                sockets.add(channels.getLast().socket());
+                queue.add(channels.getLast(), 0);
+                queue.readable(channels.getLast());
+            }
+        }
+
+        assertThat(List.of(queue.next(), queue.next(), queue.next()))
+                .containsExactly(channels.get(0), channels.get(2), channels.get(1));
+    }
+
+    @Test
+    void fallsBackToDirectConnectionsWhenConnectingToMasterFails() throws Exception {
+        upstreamFails = true;
         Socket client = connect();
+        client.getOutputStream().write(0);
 
         assertThatThrownBy(() -> running.get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS))
-                .hasMessageContaining("refused");
-        assertThat(listener.isOpen()).isFalse();
+                .hasMessageContaining("blocked");
         assertThat(closedVisibly).containsExactly(client.getLocalSocketAddress());
     }
 
@@ -263,9 +308,12 @@ final class ProxyLoopTest implements Interceptor {
     }
 
     private Pair unregistered() throws IOException {
-        var pair = new Pair(connect(), master.accept());
+        Socket client = connect();
+        client.getOutputStream().write(new byte[8]); // NOP
+        var pair = new Pair(client, master.accept());
         sockets.add(pair.master);
         pair.master.setSoTimeout(TIMEOUT_MILLIS);
+        pair.master.getInputStream().skipNBytes(8);
         return pair;
     }
 
@@ -300,7 +348,7 @@ final class ProxyLoopTest implements Interceptor {
     }
 
     private interface IoTask {
-        void run() throws IOException;
+        void run() throws IOException, InterruptedException;
     }
 
     private static FutureTask<Boolean> inBackground(IoTask action) {
@@ -340,5 +388,15 @@ final class ProxyLoopTest implements Interceptor {
     @Override
     public void makeCloseVisible(SocketChannel channel) throws IOException {
         closedVisibly.add(channel.getRemoteAddress());
+    }
+
+    @Override
+    public void restoreRules() {}
+
+    @Override
+    public void probe(InetAddress client) throws IOException {
+        if (upstreamFails) {
+            throw new IOException("blocked");
+        }
     }
 }

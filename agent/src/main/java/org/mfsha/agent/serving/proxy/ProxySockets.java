@@ -11,7 +11,7 @@ import org.mfsha.linux.net.TransparentProxy;
  * Abstracts the privileged socket operations of the recovery proxy, as specified by {@link TransparentProxy}, so that
  * tests can use ordinary sockets.
  */
-interface Interceptor extends AutoCloseable {
+interface ProxySockets {
     ServerSocketChannel listener();
 
     Optional<SocketChannel> accept() throws IOException;
@@ -20,11 +20,12 @@ interface Interceptor extends AutoCloseable {
 
     void makeCloseVisible(SocketChannel channel) throws IOException;
 
-    @Override
-    void close() throws IOException;
+    void restoreRules() throws IOException;
+
+    void probe(InetAddress client) throws IOException;
 
     /** The production implementation, which delegates to {@link TransparentProxy}. */
-    record Transparent(TransparentProxy proxy) implements Interceptor {
+    record Transparent(TransparentProxy proxy) implements ProxySockets {
         @Override
         public ServerSocketChannel listener() {
             return proxy.listener();
@@ -46,8 +47,13 @@ interface Interceptor extends AutoCloseable {
         }
 
         @Override
-        public void close() throws IOException {
-            proxy.close();
+        public void restoreRules() throws IOException {
+            proxy.restoreRules();
+        }
+
+        @Override
+        public void probe(InetAddress client) throws IOException {
+            proxy.probe(client);
         }
     }
 }

@@ -1,0 +1,139 @@
+package org.mfsha.linux.net;
+
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.List;
+import java.util.stream.Stream;
+import org.mfsha.linux.Errno;
+import org.mfsha.linux.LinuxException;
+
+/**
+ * Keeps the agent's connections to mfsmaster on this host, and unchanged, although they have clients' addresses. Routing
+ * rules deliver their packets locally, and an nftables table exempts them from connection tracking, and thus from
+ * masquerading. No other traffic matches. Needs CONFIG_IP_MULTIPLE_TABLES and CONFIG_NFT_CT. Thread-safe.
+ */
+final class ProxyRouting {
+    private static final short RTM_NEWROUTE = 24;
+    private static final short RTM_DELROUTE = 25;
+    private static final short RTM_NEWRULE = 32;
+    private static final short RTM_DELRULE = 33;
+    private static final short REQUEST_ACK = 0x5;
+    private static final short CREATE_EXCLUSIVE_ACK = 0x605;
+
+    // Attributes of a rule (linux/fib_rules.h).
+    private static final int FRA_DST = 1;
+    private static final int FRA_SRC = 2;
+    private static final int FRA_SPORT_RANGE = 23;
+    private static final int FRA_DPORT_RANGE = 24;
+
+    /** systemd-networkd deletes the rules and routes of any other origin when it starts. */
+    private static final byte RTPROT_KERNEL = 2;
+
+    private final Inet4Address address;
+    private final Firewall.Ports ports;
+    private final String table;
+
+    ProxyRouting(Inet4Address address, Firewall.Ports ports) {
+        this.address = address;
+        this.ports = ports;
+        this.table = "mfsha-proxy-" + address.getHostAddress();
+    }
+
+    /** Adds whatever is missing. Takes a few system calls if nothing is. */
+    synchronized void install() throws IOException {
+        changeRouting("could not add the local route", route(RTM_NEWROUTE, CREATE_EXCLUSIVE_ACK));
+        for (byte[] rule : rules(RTM_NEWRULE, CREATE_EXCLUSIVE_ACK)) {
+            changeRouting("could not add the routing rule", rule);
+        }
+        if (!Nft.hasChain(table, "untrack")) {
+            Nft.apply(script());
+        }
+    }
+
+    /** Removes whatever exists. */
+    synchronized void remove() throws IOException {
+        Nft.apply(Firewall.deleteTableScript("inet " + table));
+        for (byte[] rule : rules(RTM_DELRULE, REQUEST_ACK)) {
+            changeRouting("could not delete the routing rule", rule);
+        }
+        changeRouting("could not delete the local route", route(RTM_DELROUTE, REQUEST_ACK));
+    }
+
+    String script() {
+        return """
+                add table inet %1$s
+                add chain inet %1$s untrack { type filter hook output priority -300; policy accept; }
+                add rule inet %1$s untrack oifname != lo accept
+                add rule inet %1$s untrack ip daddr %2$s tcp dport %3$s notrack
+                add rule inet %1$s untrack ip saddr %2$s tcp sport %3$s notrack
+                add rule inet %1$s untrack ip daddr %2$s tcp dport %4$s tcp sport %5$s notrack
+                add rule inet %1$s untrack ip saddr %2$s tcp sport %4$s tcp dport %5$s notrack
+                """.formatted(
+                table, address.getHostAddress(), ports.privateClients(), ports.clients(), TransparentProxy.AGENT_PORT);
+    }
+
+    /** Builds the request for {@code local default dev lo table T} (linux/rtnetlink.h: struct rtmsg, RTA_TABLE, RTA_OIF). */
+    private byte[] route(short type, short flags) {
+        // AF_INET, RT_SCOPE_HOST, RTN_LOCAL
+        byte[] header = {2, 0, 0, 0, 0, RTPROT_KERNEL, (byte) 254, 2, 0, 0, 0, 0};
+        return Netlink.message(type, flags, header, routingTable(), Netlink.attribute(4, nativeInt(1)));
+    }
+
+    /** The second rule matters while the address is on another host: in a rehearsal, and after the loss of the lease. */
+    private List<byte[]> rules(short type, short flags) {
+        return List.of(
+                rule(type, flags, FRA_SRC, port(FRA_SPORT_RANGE, ports.privateClients())),
+                rule(type, flags, FRA_DST, port(FRA_DPORT_RANGE, ports.privateClients())),
+                rule(
+                        type,
+                        flags,
+                        FRA_SRC,
+                        port(FRA_SPORT_RANGE, ports.clients()),
+                        port(FRA_DPORT_RANGE, TransparentProxy.AGENT_PORT)));
+    }
+
+    /** Builds the request for {@code from|to ADDRESS iif lo ipproto tcp PORTS lookup T priority 1}. */
+    private byte[] rule(short type, short flags, int direction, byte[]... portRanges) {
+        byte[] header = {2, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0}; // AF_INET, dst_len, src_len, ..., FR_ACT_TO_TBL
+        header[direction == FRA_DST ? 1 : 2] = 32;
+        Stream<byte[]> common = Stream.of(
+                header,
+                Netlink.attribute(direction, address.getAddress()),
+                Netlink.attribute(3, "lo"), // FRA_IIFNAME
+                Netlink.attribute(6, nativeInt(1)), // FRA_PRIORITY
+                routingTable(),
+                Netlink.attribute(21, new byte[] {RTPROT_KERNEL}), // FRA_PROTOCOL
+                Netlink.attribute(22, new byte[] {6})); // FRA_IP_PROTO
+        return Netlink.message(
+                type, flags, Stream.concat(common, Stream.of(portRanges)).toArray(byte[][]::new));
+    }
+
+    /** The table's number is the address, so the agents of several file systems on one host do not collide. */
+    private byte[] routingTable() {
+        return Netlink.attribute(
+                15, nativeInt(ByteBuffer.wrap(address.getAddress()).getInt()));
+    }
+
+    private static byte[] port(int attribute, int port) {
+        return Netlink.attribute(attribute, nativeInt(port << Short.SIZE | port)); // The first and the last port.
+    }
+
+    private static byte[] nativeInt(int value) {
+        return ByteBuffer.allocate(4)
+                .order(ByteOrder.nativeOrder())
+                .putInt(value)
+                .array();
+    }
+
+    /** Sends a routing request. Also succeeds if the change is already in effect. */
+    private static void changeRouting(String action, byte[] request) throws IOException {
+        try (Netlink kernel = Netlink.open(Netlink.ROUTE)) {
+            int errno = Netlink.errno(kernel.query(ByteBuffer.wrap(request)));
+            if (errno != 0 && errno != Errno.EEXIST && errno != Errno.ENOENT && errno != Errno.ESRCH) {
+                throw LinuxException.of(action, errno);
+            }
+        }
+    }
+}
