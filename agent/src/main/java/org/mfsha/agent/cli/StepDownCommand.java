@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.status.NodeStatus;
+import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
@@ -32,8 +33,8 @@ final class StepDownCommand implements Callable<Integer> {
      * The roles in which a node only follows the leader. In every other role its mfsmaster is serving, is about to
      * serve, or may resume serving.
      */
-    private static final List<String> PASSIVE_ROLES =
-            List.of("standby", "rebuilding", "maintenance", "witness", "remote", "superseded");
+    private static final List<Role> PASSIVE_ROLES =
+            List.of(Role.STANDBY, Role.REBUILDING, Role.MAINTENANCE, Role.WITNESS, Role.REMOTE, Role.SUPERSEDED);
 
     @Mixin
     private AgentOptions agent;
@@ -122,7 +123,8 @@ final class StepDownCommand implements Callable<Integer> {
                     "failover is paused, so no agent should be restarted; run `mfsha resume` to end the pause");
         }
         if (!PASSIVE_ROLES.contains(self.role())) {
-            return Optional.of(self.name() + " cannot be restarted safely while its role is " + self.role());
+            return Optional.of(self.name() + " cannot be restarted safely while its role is "
+                    + self.role().label());
         }
         return status.leader().isEmpty() && self.hot()
                 ? Optional.of("the cluster has no leader, and " + self.name()

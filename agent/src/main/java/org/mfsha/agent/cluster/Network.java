@@ -20,6 +20,7 @@ import org.mfsha.agent.cluster.crypto.DatagramSecurity;
 import org.mfsha.agent.cluster.crypto.KeyRing;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.transport.DatagramTransport;
 import org.mfsha.agent.cluster.transport.Link;
 import org.mfsha.agent.cluster.transport.Links;

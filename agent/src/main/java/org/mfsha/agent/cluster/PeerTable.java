@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Position;
 import org.mfsha.linux.BootClock;
@@ -42,19 +43,19 @@ public final class PeerTable {
     public synchronized void accept(NodeId node, long session, PeerStatus status, boolean settingsMatch) {
         boolean newer =
                 latestLeader.filter(known -> known.epoch() > status.epoch()).isEmpty();
-        if (newer && status.role().equals(Role.LEADER.label())) {
+        if (newer && status.role() == Role.LEADER) {
             latestLeader = Optional.of(status);
         }
         // Sample the clock only while the peer is the leader. After a reboot its clock may be wrong, but no metadata
         // timestamp comes from that clock.
-        if (status.role().equals(Role.LEADER.label())) {
+        if (status.role() == Role.LEADER) {
             long bootMillis = BootClock.nanos() / 1_000_000;
             clocks.computeIfAbsent(node, _ -> new PeerClock(status.wallMillis(), bootMillis))
                     .sample(status.wallMillis(), bootMillis);
         }
         long skewMillis = status.wallMillis() - System.currentTimeMillis();
         lastSeen.put(node, new LastSeen(session, status, BootClock.nanos(), skewMillis, settingsMatch));
-        if (newer && status.role().equals(Role.LEADER.label())) {
+        if (newer && status.role() == Role.LEADER) {
             leaderHeartbeat = of(node);
         }
     }
@@ -89,7 +90,7 @@ public final class PeerTable {
     synchronized List<NodeId> reachableWithRole(Role role) {
         return lastSeen.entrySet().stream()
                 .filter(entry -> entry.getValue().isReachable()
-                        && entry.getValue().status().role().equals(role.label()))
+                        && entry.getValue().status().role() == role)
                 .map(Map.Entry::getKey)
                 .toList();
     }
@@ -107,7 +108,7 @@ public final class PeerTable {
     /** Returns the log position that a reachable leader has reported. */
     public synchronized Optional<Position> leaderPosition() {
         return reachable().stream()
-                .filter(status -> status.role().equals(Role.LEADER.label()))
+                .filter(status -> status.role() == Role.LEADER)
                 .map(PeerStatus::position)
                 .max(Position::compareTo);
     }
@@ -115,7 +116,7 @@ public final class PeerTable {
     /** Returns whether a reachable leader has the virtual IP on an interface whose link is up. */
     public boolean hasLeaderWithVirtualIp() {
         return reachable().stream()
-                .anyMatch(status -> status.role().equals(Role.LEADER.label()) && status.holdsVirtualIp());
+                .anyMatch(status -> status.role() == Role.LEADER && status.holdsVirtualIp());
     }
 
     /** Returns whether a reachable peer is ready to take over. */

@@ -6,9 +6,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.admin.operations.Maintenance;
 import org.mfsha.agent.cluster.CurrentView;
-import org.mfsha.agent.cluster.Role;
 import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.replication.ReplicaController;
 import org.mfsha.core.NodeId;
@@ -75,7 +75,7 @@ final class HeartbeatBuilder {
             notReadyReason = BECOMING_READY;
         }
         return new PeerStatus(
-                (inMaintenance ? Role.MAINTENANCE : role).label(),
+                inMaintenance ? Role.MAINTENANCE : role,
                 current.leader().isPresent() ? current.leaderEpoch() : 0,
                 current.localStatus().position(),
                 current.localStatus().metadataId(),

@@ -12,7 +12,6 @@ import org.mfsha.agent.admin.doctor.Check;
 import org.mfsha.agent.admin.doctor.EmergencySavesCheck;
 import org.mfsha.agent.admin.doctor.MasterConfigCheck;
 import org.mfsha.agent.admin.doctor.VersionsCheck;
-import org.mfsha.agent.cluster.Role;
 import org.mfsha.agent.cluster.crypto.DropReason;
 import org.mfsha.agent.cluster.status.AppendOutcome;
 import org.mfsha.agent.cluster.status.Degradation;
@@ -20,6 +19,7 @@ import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.PauseStatus;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.cluster.transport.RejectedPeer;
 import org.mfsha.agent.cluster.transport.TransportHealth;
@@ -107,7 +107,7 @@ final class ProblemCollector {
                 .map(finding -> new Problem(ProblemId.MOOSEFS_UPGRADE, finding.toMessage()))
                 .ifPresent(problems::add);
         if (nodes.stream().noneMatch(NodeStatus::hot)
-                && nodes.stream().anyMatch(node -> node.role().equals(Role.LEADER.label()))) {
+                && nodes.stream().anyMatch(node -> node.role() == Role.LEADER)) {
             problems.add(
                     new Problem(
                             ProblemId.NO_HOT_STANDBY,
@@ -175,7 +175,7 @@ final class ProblemCollector {
                             node.name()
                                     + " is not reachable: check that its agent is running (`systemctl status mfsha` on that node), that its network is up, and that AGENT_PORT is open in all firewalls"));
         }
-        if (node.role().equals(Role.SUPERSEDED.label())) {
+        if (node.role() == Role.SUPERSEDED) {
             problems.add(
                     new Problem(
                             ProblemId.NODE_SUPERSEDED,
@@ -199,7 +199,7 @@ final class ProblemCollector {
 
     private static String maintenanceHints(List<NodeStatus> nodes) {
         return nodes.stream()
-                .filter(node -> node.role().equals(Role.MAINTENANCE.label()))
+                .filter(node -> node.role() == Role.MAINTENANCE)
                 .map(node -> "; " + node.name() + " is in maintenance mode (end it with `mfsha maintenance "
                         + node.name() + " off`)")
                 .collect(Collectors.joining());
@@ -207,7 +207,7 @@ final class ProblemCollector {
 
     /** Returns the reason why the cluster has no leader. */
     static String noLeaderReason(ClusterConfig cluster, List<NodeStatus> nodes, Optional<PauseStatus> pause) {
-        if (nodes.stream().anyMatch(node -> node.role().equals(Role.SUPERSEDED.label()))) {
+        if (nodes.stream().anyMatch(node -> node.role() == Role.SUPERSEDED)) {
             return "this cluster was superseded by `mfsha force-new-cluster` on another node";
         }
         if (pause.isPresent()) {

@@ -14,7 +14,6 @@ import org.mfsha.agent.cluster.PauseTracker;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
 import org.mfsha.agent.cluster.RecoveryTracker;
-import org.mfsha.agent.cluster.Role;
 import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
 import org.mfsha.agent.cluster.codec.PeerStatus;
@@ -23,6 +22,7 @@ import org.mfsha.agent.cluster.status.PauseStatus;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
+import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.SynchronousStatus;
 import org.mfsha.agent.config.Node;
@@ -35,7 +35,6 @@ import org.mfsha.moosefs.wire.MooseVersion;
 
 /** Builds the cluster status as seen from this node, for the CLI and the HTTP server. Thread-safe. */
 final class StatusCollector {
-    private static final String UNREACHABLE = "unreachable";
     private static final Problem NOT_SYNCHRONOUS = new Problem(
             ProblemId.NOT_SYNCHRONOUS,
             "synchronous replication is inactive because no standby is in sync: if the leader's host fails now, the most recent acknowledged changes will be lost");
@@ -143,7 +142,7 @@ final class StatusCollector {
      */
     static Optional<String> leader(List<NodeStatus> nodes) {
         return nodes.stream()
-                .filter(node -> node.role().equals(Role.LEADER.label()))
+                .filter(node -> node.role() == Role.LEADER)
                 .max(Comparator.comparingLong(NodeStatus::epoch))
                 .map(NodeStatus::name);
     }
@@ -178,7 +177,7 @@ final class StatusCollector {
             return new NodeStatus(
                     node.name(),
                     node.kind().label(),
-                    UNREACHABLE,
+                    Role.UNREACHABLE,
                     false,
                     false,
                     Optional.of("no heartbeat received since this agent started"),
@@ -208,7 +207,7 @@ final class StatusCollector {
             Optional<Long> skewMillis,
             Optional<Position> leaderPosition) {
         boolean hasReplica = node.kind().hasReplica();
-        boolean isLeader = status.role().equals(Role.LEADER.label());
+        boolean isLeader = status.role() == Role.LEADER;
         boolean hot = reachable && status.hot();
         String reason = reachable
                 ? status.notReadyReason()
@@ -216,7 +215,7 @@ final class StatusCollector {
         return new NodeStatus(
                 node.name(),
                 node.kind().label(),
-                reachable ? status.role() : UNREACHABLE,
+                reachable ? status.role() : Role.UNREACHABLE,
                 reachable,
                 hot,
                 hasReplica && !hot && !isLeader && !reason.isEmpty() ? Optional.of(reason) : Optional.empty(),
@@ -233,7 +232,7 @@ final class StatusCollector {
     }
 
     private Optional<Position> leaderPosition(PeerStatus local) {
-        return local.role().equals(Role.LEADER.label()) ? Optional.of(local.position()) : peers.leaderPosition();
+        return local.role() == Role.LEADER ? Optional.of(local.position()) : peers.leaderPosition();
     }
 
     private Optional<String> virtualIpHolder(PeerStatus local) {

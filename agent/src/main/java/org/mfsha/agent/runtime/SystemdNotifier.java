@@ -6,7 +6,7 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
-import org.mfsha.agent.cluster.Role;
+import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.core.NodeKind;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.linux.ServiceManager;

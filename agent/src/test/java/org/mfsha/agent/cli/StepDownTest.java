@@ -26,6 +26,7 @@ import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.rpc.OperationTable;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.PauseStatus;
+import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.core.election.PauseView;
@@ -86,20 +87,7 @@ final class StepDownTest {
 
     private static NodeStatus node(String name, String role, boolean hot, boolean reachable) {
         Optional<Long> none = Optional.empty();
-        return new NodeStatus(
-                name,
-                "candidate",
-                role,
-                reachable,
-                hot,
-                Optional.empty(),
-                2,
-                Optional.empty(),
-                none,
-                Optional.empty(),
-                none,
-                none,
-                List.of());
+        return new NodeStatus(name, "candidate", Role.parse(role), reachable, hot, Optional.empty(), 2, Optional.empty(), none, Optional.empty(), none, none, List.of());
     }
 
     @ParameterizedTest

@@ -13,6 +13,7 @@ import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.cluster.codec.PauseNotice;
 import org.mfsha.agent.cluster.codec.PeerCodec;
 import org.mfsha.agent.cluster.codec.PeerMessage;
+import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.transport.Received;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.PauseView;

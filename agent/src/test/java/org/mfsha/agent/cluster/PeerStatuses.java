@@ -2,6 +2,7 @@ package org.mfsha.agent.cluster;
 
 import java.util.Optional;
 import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.core.history.Position;
 import org.mfsha.moosefs.config.MasterPorts;
 
@@ -15,21 +16,6 @@ public final class PeerStatuses {
 
     public static PeerStatus full(
             Role role, Position position, long wallMillis, String hardwareAddress, Optional<String> takeover) {
-        return new PeerStatus(
-                role.label(),
-                position.epoch(),
-                position,
-                1,
-                true,
-                role == Role.STANDBY,
-                "",
-                false,
-                hardwareAddress,
-                "version: 3.0.117",
-                MasterPorts.DEFAULT,
-                wallMillis,
-                0,
-                takeover,
-                0);
+        return new PeerStatus(role, position.epoch(), position, 1, true, role == Role.STANDBY, "", false, hardwareAddress, "version: 3.0.117", MasterPorts.DEFAULT, wallMillis, 0, takeover, 0);
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
+import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Position;
 import org.mfsha.linux.BootClock;
@@ -26,7 +27,7 @@ final class PeerTableTest {
         table.accept(A, 1, PeerStatuses.of(Role.REBUILDING, POSITION), true);
         table.accept(A, 1, PeerStatuses.of(Role.STANDBY, POSITION), true);
 
-        assertThat(table.of(A).orElseThrow().status().role()).isEqualTo("standby");
+        assertThat(table.of(A).orElseThrow().status().role()).isEqualTo(Role.STANDBY);
         assertThat(table.reachable()).hasSize(1);
     }
 

@@ -12,6 +12,7 @@ import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.Views;
 import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.NodeKind;
 import org.mfsha.core.history.Position;
@@ -42,7 +43,7 @@ class HeartbeatBuilderTest {
         kind = NodeKind.REMOTE;
 
         assertThat(buildHeartbeat(InSyncSet.UNKNOWN))
-                .returns("remote", PeerStatus::role)
+                .returns(Role.REMOTE, PeerStatus::role)
                 .returns(false, PeerStatus::hot);
         assertThat(buildHeartbeat(inSync("other")).notReadyReason()).isEmpty();
     }

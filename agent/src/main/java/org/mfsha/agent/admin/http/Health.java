@@ -3,6 +3,7 @@ package org.mfsha.agent.admin.http;
 import java.util.List;
 import java.util.Optional;
 import org.mfsha.agent.cluster.status.NodeStatus;
+import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.Status;
 
 /** Evaluates the health checks used by load balancers and monitoring systems. Has no side effects. */
@@ -64,7 +65,7 @@ final class Health {
         }
         if (!snapshot.isHotStandby()) {
             return Result.fail(self.name() + " is not ready to take over: "
-                    + self.notReadyReason().orElse("its role is " + self.role()));
+                    + self.notReadyReason().orElse("its role is " + self.role().label()));
         }
         if (maxLag.isEmpty()) {
             return Result.pass(self.name() + " is a hot standby");
@@ -86,7 +87,7 @@ final class Health {
         if (self.kind().equals(CANDIDATE) || self.isRemote()) {
             return Result.fail(self.name() + (self.isRemote() ? " is a remote standby" : " is a candidate"));
         }
-        if (self.role().equals("superseded")) {
+        if (self.role() == Role.SUPERSEDED) {
             return Result.fail(self.name() + " belongs to a cluster that was superseded");
         }
         List<NodeStatus> voters = snapshot.status().nodes().stream()

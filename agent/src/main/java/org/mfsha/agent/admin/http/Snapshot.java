@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.status.ArchiveStatus;
 import org.mfsha.agent.cluster.status.NodeStatus;
+import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.cluster.status.Verification;
@@ -62,7 +63,7 @@ public record Snapshot(
 
     /** Returns whether this node considers itself the leader. */
     boolean isLeader() {
-        return self().role().equals("leader");
+        return self().role() == Role.LEADER;
     }
 
     /** Returns whether this node is a standby that can take over immediately. */

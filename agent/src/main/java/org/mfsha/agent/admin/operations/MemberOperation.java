@@ -12,13 +12,13 @@ import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.PeerFilter;
 import org.mfsha.agent.cluster.PeerTable;
-import org.mfsha.agent.cluster.Role;
 import org.mfsha.agent.cluster.VoterTable;
 import org.mfsha.agent.cluster.codec.MemberSetCodec;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.Node;
@@ -203,15 +203,14 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
                             + "  ssh root@" + host + " systemctl enable --now mfsha\n"
                             + "Then run this command again");
         }
-        String role = status.get().role();
-        if (role.equals(Role.SUPERSEDED.label())) {
+        Role role = status.get().role();
+        if (role == Role.SUPERSEDED) {
             throw new OperationException(
                     node.name()
                             + " belongs to a cluster that was superseded: move its DATA_PATH out of the way, and set it up again under a new name");
         }
-        NodeKind kind = role.equals(Role.WITNESS.label())
-                ? NodeKind.WITNESS
-                : role.equals(Role.REMOTE.label()) ? NodeKind.REMOTE : NodeKind.CANDIDATE;
+        NodeKind kind =
+                role == Role.WITNESS ? NodeKind.WITNESS : role == Role.REMOTE ? NodeKind.REMOTE : NodeKind.CANDIDATE;
         if (!peerFilter.hasMatchingSettings(node) || kind != node.kind()) {
             throw new OperationException(
                     node.name() + " is running, but its configuration does not match: its mfsha.cfg must list "

@@ -13,13 +13,13 @@ import org.mfsha.agent.admin.readiness.ConfigSync;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
-import org.mfsha.agent.cluster.Role;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.Operation;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.status.NewClusterPreview;
+import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.VirtualIpConfig;
@@ -133,7 +133,7 @@ public final class NewClusterOperation implements Operation<Api.NewCluster, Stri
             Optional<PeerStatus> peer =
                     cluster.peers().of(id).filter(LastSeen::isReachable).map(LastSeen::status);
             // The core receives nothing from a leader whose election settings differ.
-            if (peer.filter(status -> status.role().equals(Role.LEADER.label())).isPresent()) {
+            if (peer.filter(status -> status.role() == Role.LEADER).isPresent()) {
                 throw new OperationException(ERROR_PREFIX + id + " is the leader");
             }
             peer.ifPresent(status ->

@@ -5,8 +5,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
-import org.mfsha.agent.cluster.Role;
 import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Node;
 import org.mfsha.core.NodeId;
@@ -89,11 +89,8 @@ public final class RestartPermits {
     }
 
     private static boolean isReady(LastSeen peer) {
-        String role = peer.status().role();
-        return peer.status().hot()
-                || role.equals(Role.WITNESS.label())
-                || role.equals(Role.REMOTE.label())
-                || role.equals(Role.MAINTENANCE.label());
+        Role role = peer.status().role();
+        return peer.status().hot() || role == Role.WITNESS || role == Role.REMOTE || role == Role.MAINTENANCE;
     }
 
     private void requireQuorumWithout(String node) throws OperationException {

@@ -25,6 +25,7 @@ import org.mfsha.agent.cluster.status.AppendOutcome;
 import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
+import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.PauseView;
 import org.mfsha.core.history.Position;
@@ -171,7 +172,7 @@ public final class PeerCodec {
     }
 
     private static void writeStatus(DataOutputStream out, PeerStatus status) throws IOException {
-        out.writeUTF(status.role());
+        out.writeUTF(status.role().label());
         out.writeLong(status.epoch());
         out.writeLong(status.position().epoch());
         out.writeLong(status.position().version());
@@ -367,22 +368,7 @@ public final class PeerCodec {
     }
 
     private static PeerStatus readStatus(DataInputStream in) throws IOException {
-        return new PeerStatus(
-                in.readUTF(),
-                in.readLong(),
-                new Position(in.readLong(), in.readLong()),
-                in.readLong(),
-                in.readBoolean(),
-                in.readBoolean(),
-                in.readUTF(),
-                in.readBoolean(),
-                in.readUTF(),
-                in.readUTF(),
-                readPorts(in),
-                in.readLong(),
-                in.readLong(),
-                Optional.of(in.readUTF()).filter(json -> !json.isEmpty()),
-                in.readLong());
+        return new PeerStatus(Role.parse(in.readUTF()), in.readLong(), new Position(in.readLong(), in.readLong()), in.readLong(), in.readBoolean(), in.readBoolean(), in.readUTF(), in.readBoolean(), in.readUTF(), in.readUTF(), readPorts(in), in.readLong(), in.readLong(), Optional.of(in.readUTF()).filter(json -> !json.isEmpty()), in.readLong());
     }
 
     private static void writeConnections(DataOutputStream out, Connections connections) throws IOException {

@@ -1,6 +1,7 @@
 package org.mfsha.agent.cluster.codec;
 
 import java.util.Optional;
+import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.core.history.Position;
 import org.mfsha.moosefs.config.MasterPorts;
 
@@ -25,7 +26,7 @@ import org.mfsha.moosefs.config.MasterPorts;
  * @param unreplayed how many entries of the node's log its standby mfsmaster has yet to replay
  */
 public record PeerStatus(
-        String role,
+        Role role,
         long epoch,
         Position position,
         long metadataId,

@@ -9,7 +9,6 @@ import org.mfsha.core.history.Position;
  * The status of one cluster member, as seen by the reporting node.
  *
  * @param kind {@code candidate}, {@code witness} or {@code remote}
- * @param role leader, suspended, down, preparing, standby, rebuilding, maintenance, witness, remote, superseded or unreachable
  * @param reachable whether a message from the node arrived within the detection time
  * @param hot whether the node is ready to take over within milliseconds; always false for a remote standby
  * @param notReadyReason the reason why the node is not ready to take over; empty for a hot standby, the leader, a witness, and a remote standby on which a new cluster could be forced
@@ -26,7 +25,7 @@ import org.mfsha.core.history.Position;
 public record NodeStatus(
         String name,
         String kind,
-        String role,
+        Role role,
         boolean reachable,
         boolean hot,
         Optional<String> notReadyReason,

@@ -160,12 +160,12 @@ public final class StatusText {
         return table.lines();
     }
 
-    private String role(String role) {
+    private String role(Role role) {
         return switch (role) {
-            case "leader" -> style.ok(role);
-            case "standby", "witness", "remote" -> role;
-            case "unreachable", "suspended", "down", "superseded" -> style.error(role);
-            default -> style.warning(role);
+            case LEADER -> style.ok(role.label());
+            case STANDBY, WITNESS, REMOTE -> role.label();
+            case UNREACHABLE, SUSPENDED, DOWN, SUPERSEDED -> style.error(role.label());
+            default -> style.warning(role.label());
         };
     }
 
@@ -174,7 +174,7 @@ public final class StatusText {
             return style.warning("degraded");
         }
         boolean ready = node.hot()
-                || (node.role().equals("remote") && node.notReadyReason().isEmpty());
+                || (node.role() == Role.REMOTE && node.notReadyReason().isEmpty());
         return ready ? style.ok("yes") : node.notReadyReason().isPresent() ? style.error("NO") : "-";
     }
 

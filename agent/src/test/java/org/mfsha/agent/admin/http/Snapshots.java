@@ -10,6 +10,7 @@ import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
+import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.cluster.status.Verification;
@@ -39,20 +40,7 @@ final class Snapshots {
     static NodeStatus node(String name, String role, boolean hot, long lag) {
         boolean candidate = name.startsWith("m");
         boolean reachable = !role.equals("unreachable");
-        return new NodeStatus(
-                name,
-                candidate ? "candidate" : "witness",
-                role,
-                reachable,
-                hot,
-                candidate && !hot && !role.equals("leader") ? Optional.of("loading metadata") : Optional.empty(),
-                4,
-                candidate ? Optional.of(new Position(4, 1_000 - lag)) : Optional.empty(),
-                candidate ? Optional.of(lag) : Optional.empty(),
-                candidate ? Optional.of("4.57.5") : Optional.empty(),
-                Optional.of(40L),
-                Optional.of(-3L),
-                List.of());
+        return new NodeStatus(name, candidate ? "candidate" : "witness", Role.parse(role), reachable, hot, candidate && !hot && !role.equals("leader") ? Optional.of("loading metadata") : Optional.empty(), 4, candidate ? Optional.of(new Position(4, 1_000 - lag)) : Optional.empty(), candidate ? Optional.of(lag) : Optional.empty(), candidate ? Optional.of("4.57.5") : Optional.empty(), Optional.of(40L), Optional.of(-3L), List.of());
     }
 
     /** Returns the snapshot of a healthy cluster as seen by the given node. */
@@ -99,7 +87,7 @@ final class Snapshots {
 
     static Snapshot of(String node, long leaseMillis, NodeStatus... nodes) {
         Optional<String> leader = List.of(nodes).stream()
-                .filter(each -> each.role().equals("leader"))
+                .filter(each -> each.role() == Role.LEADER)
                 .map(NodeStatus::name)
                 .findFirst();
         return new Snapshot(

@@ -21,6 +21,7 @@ import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.status.AppendOutcome;
 import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.agent.cluster.transport.DatagramTransport;
 import org.mfsha.core.MemberSet;
@@ -314,21 +315,6 @@ final class PeerCodecTest {
     }
 
     private static PeerStatus status(String notReadyReason, Optional<String> takeover) {
-        return new PeerStatus(
-                "rebuilding",
-                -1,
-                MAX_POSITION,
-                -1,
-                true,
-                false,
-                notReadyReason,
-                true,
-                "00:11:22:33:44:55",
-                "version: 3.0.117",
-                new MasterPorts(65_535, 65_534, 65_533),
-                -1,
-                -1,
-                takeover,
-                -1);
+        return new PeerStatus(Role.REBUILDING, -1, MAX_POSITION, -1, true, false, notReadyReason, true, "00:11:22:33:44:55", "version: 3.0.117", new MasterPorts(65_535, 65_534, 65_533), -1, -1, takeover, -1);
     }
 }

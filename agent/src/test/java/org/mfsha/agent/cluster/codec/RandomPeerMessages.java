@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 import org.mfsha.agent.cluster.status.AppendOutcome;
 import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.MemberSet.Member;
@@ -130,22 +131,7 @@ final class RandomPeerMessages {
     private PeerMessage heartbeat() {
         return new PeerMessage.Heartbeat(
                 anyLong(),
-                new PeerStatus(
-                        text(10),
-                        anyLong(),
-                        position(),
-                        anyLong(),
-                        random.nextBoolean(),
-                        random.nextBoolean(),
-                        text(70),
-                        random.nextBoolean(),
-                        text(17),
-                        text(20),
-                        random.nextBoolean() ? MasterPorts.DEFAULT : new MasterPorts(1, 2, 1 + random.nextInt(65_535)),
-                        anyLong(),
-                        anyLong(),
-                        maybe(() -> "{" + text(200)),
-                        anyLong()));
+                new PeerStatus(Role.parse(text(10)), anyLong(), position(), anyLong(), random.nextBoolean(), random.nextBoolean(), text(70), random.nextBoolean(), text(17), text(20), random.nextBoolean() ? MasterPorts.DEFAULT : new MasterPorts(1, 2, 1 + random.nextInt(65_535)), anyLong(), anyLong(), maybe(() -> "{" + text(200)), anyLong()));
     }
 
     private PeerMessage pauseUpdate() {

@@ -1,5 +1,6 @@
-package org.mfsha.agent.cluster;
+package org.mfsha.agent.cluster.status;
 
+import java.util.stream.Stream;
 import org.mfsha.core.NodeKind;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.election.Coordinator.LeaderStage;
@@ -7,34 +8,41 @@ import org.mfsha.core.election.Coordinator.LeaderStage;
 /** A node's current role, as shown in the cluster status. */
 public enum Role {
     /** The node is the leader, and its mfsmaster is serving. */
-    LEADER("leader"),
+    LEADER,
     /** The node is the leader, but its lease has expired, so its mfsmaster is not serving. */
-    SUSPENDED("suspended"),
+    SUSPENDED,
     /** The node is the leader, but its mfsmaster has exited, and a pause prevents a takeover. */
-    DOWN("down"),
+    DOWN,
     /** The node is about to start or stop serving. */
-    PREPARING("preparing"),
+    PREPARING,
     /** The node is a hot standby and can take over immediately. */
-    STANDBY("standby"),
+    STANDBY,
     /** The node is a candidate that is not yet ready to take over. */
-    REBUILDING("rebuilding"),
+    REBUILDING,
     /** The node is in maintenance mode and must not become the leader. */
-    MAINTENANCE("maintenance"),
+    MAINTENANCE,
     /** The node only votes. */
-    WITNESS("witness"),
+    WITNESS,
     /** The node is a remote standby, which only replicates. */
-    REMOTE("remote"),
+    REMOTE,
     /** A new cluster was forced without the node, so it no longer takes part in anything. */
-    SUPERSEDED("superseded");
+    SUPERSEDED,
+    /** The reporting node receives no heartbeats from the node. */
+    UNREACHABLE,
+    /** Only a newer version of mfsha knows the node's role. */
+    UNKNOWN;
 
-    private final String label;
-
-    Role(String label) {
-        this.label = label;
+    /** Returns the external form of this role, for example {@code leader}. */
+    public String label() {
+        return RecordJson.label(this);
     }
 
-    public String label() {
-        return label;
+    /** Returns the role with this label, or {@link #UNKNOWN}. */
+    public static Role parse(String label) {
+        return Stream.of(values())
+                .filter(role -> role.label().equals(label))
+                .findFirst()
+                .orElse(UNKNOWN);
     }
 
     /** Returns the role of the local node, which is of the given kind. */
