@@ -7,7 +7,7 @@
     mfsha_condition: >-
       {{ 'leader' in mfsha_status
          or (mfsha_status.nodes | rejectattr('reachable') | list == []
-             and mfsha_status.nodes | map(attribute='notReadyReason', default='') | select('search', 'mfsha adopt') | list != []) }}
+             and 'awaiting-adoption' in mfsha_status.nodes | map(attribute='notReadyId', default='') | list) }}
 
 - name: Adopt the running mfsmaster
   when: "'leader' not in mfsha_status"

@@ -1,5 +1,7 @@
 package org.mfsha.agent.cluster;
 
+import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 
 /**
@@ -32,5 +34,17 @@ public record Cluster(
     /** Returns whether an operator has paused automatic failover. */
     public boolean isPaused() {
         return view.get().pause().isPresent();
+    }
+
+    /** Returns why this node's wall clock prevents a takeover; empty if it does not. */
+    public Optional<String> unsafeClockReason() {
+        return ClockRules.danger(
+                peers.clockOffsets(members.cluster()),
+                Duration.ofSeconds(members.config().master().maxClockOffsetSeconds()));
+    }
+
+    /** Returns why this node's configuration prevents a takeover; empty if it does not. */
+    public Optional<String> outdatedConfigReason() {
+        return health.outdatedConfigReason(members.config().master().synchronous());
     }
 }

@@ -10,6 +10,7 @@ import java.util.function.BooleanSupplier;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.config.SharedConfig;
+import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.BootClock;
 
 /**
@@ -24,6 +25,7 @@ public final class HealthTable {
     private final Map<String, Map<String, String>> settings = new TreeMap<>();
     private final VoterTable voters = new VoterTable();
     private volatile long installedConfigVersion;
+    private volatile long installedDigest;
     private volatile boolean adoptingConfig;
     private volatile long reloadedAtNanos;
 
@@ -102,7 +104,8 @@ public final class HealthTable {
     }
 
     /** Records the configuration version with which this node's mfsmaster would start serving. */
-    public void configInstalled(long version) {
+    public void configInstalled(long version, long digest) {
+        installedDigest = digest;
         installedConfigVersion = version;
         configVersionExists(version);
         setAdoptingConfig(false);
@@ -138,9 +141,9 @@ public final class HealthTable {
     }
 
     /** Returns the reason why this candidate must not take over; empty if it has the latest configuration. */
-    public Optional<String> outdatedConfigReason() {
+    Optional<String> outdatedConfigReason(SynchronousStandbys.Mode mode) {
         long known = knownConfigVersion.get();
-        return known <= installedConfigVersion
+        return known <= installedConfigVersion || SharedConfig.isEquivalent(known, installedDigest, mode)
                 ? Optional.empty()
                 : Optional.of(
                         "the node has not yet fetched MooseFS configuration " + SharedConfig.generation(known)

@@ -5,10 +5,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.status.Role;
+import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Position;
+import org.mfsha.core.replica.ClockOffsets;
 import org.mfsha.linux.BootClock;
 
 /** Holds the latest heartbeat of each peer and the time it was received. Thread-safe. */
@@ -18,6 +21,9 @@ public final class PeerTable {
 
     private final Map<NodeId, LastSeen> lastSeen = new HashMap<>();
     private final Map<NodeId, PeerClock> clocks = new HashMap<>();
+    private final Map<NodeId, Long> reachableSinceNanos = new HashMap<>();
+    private long leaderClockEpoch;
+    private Optional<PeerClock> leaderClock = Optional.empty();
     private Optional<PeerStatus> latestLeader = Optional.empty();
     private Optional<LastSeen> leaderHeartbeat = Optional.empty();
 
@@ -46,13 +52,16 @@ public final class PeerTable {
         if (newer && status.role() == Role.LEADER) {
             latestLeader = Optional.of(status);
         }
-        // Sample the clock only while the peer is the leader. After a reboot its clock may be wrong, but no metadata
-        // timestamp comes from that clock.
+        long bootMillis = BootClock.nanos() / 1_000_000;
+        PeerClock clock = clocks.computeIfAbsent(node, _ -> new PeerClock(status.wallMillis(), bootMillis));
+        clock.sample(status.wallMillis(), bootMillis);
         if (status.role() == Role.LEADER) {
-            long bootMillis = BootClock.nanos() / 1_000_000;
-            clocks.computeIfAbsent(node, _ -> new PeerClock(status.wallMillis(), bootMillis))
-                    .sample(status.wallMillis(), bootMillis);
+            recordLeaderClock(status.epoch(), clock.wallAt(bootMillis));
         }
+        if (of(node).filter(LastSeen::isReachable).isEmpty()) {
+            reachableSinceNanos.put(node, BootClock.nanos());
+        }
+        notifyAll();
         long skewMillis = status.wallMillis() - System.currentTimeMillis();
         lastSeen.put(node, new LastSeen(session, status, BootClock.nanos(), skewMillis, settingsMatch));
         if (newer && status.role() == Role.LEADER) {
@@ -66,12 +75,46 @@ public final class PeerTable {
     }
 
     /**
-     * Returns how far this host's wall clock is ahead of the clock that a node had as the leader, in milliseconds;
-     * empty if unknown.
+     * Records the current time of a leader, which may be this node. After a reboot its clock may differ, but no
+     * timestamp in the metadata comes from that clock.
      */
-    public synchronized Optional<Long> clockOffsetFrom(NodeId node) {
-        return Optional.ofNullable(clocks.get(node))
-                .map(clock -> System.currentTimeMillis() - clock.wallAt(BootClock.nanos() / 1_000_000));
+    public synchronized void recordLeaderClock(long epoch, long wallMillis) {
+        if (epoch >= leaderClockEpoch) {
+            leaderClockEpoch = epoch;
+            leaderClock = Optional.of(new PeerClock(wallMillis, BootClock.nanos() / 1_000_000));
+        }
+    }
+
+    /** Compares this host's wall clock with the last known clocks of the voters and of the latest leader. */
+    public synchronized ClockOffsets clockOffsets(ClusterConfig cluster) {
+        long bootMillis = BootClock.nanos() / 1_000_000;
+        long wallMillis = System.currentTimeMillis();
+        Map<NodeId, Long> voters = new HashMap<>();
+        clocks.forEach((node, clock) -> {
+            if (cluster.isVoter(node.name())) {
+                voters.put(node, wallMillis - clock.wallAt(bootMillis));
+            }
+        });
+        return new ClockOffsets(voters, leaderClock.map(clock -> wallMillis - clock.wallAt(bootMillis)));
+    }
+
+    /** Waits up to a second until the clocks of a quorum are known. A vote can arrive before the voter's first heartbeat. */
+    public synchronized void awaitClocks(ClusterConfig cluster) throws InterruptedException {
+        long deadline = BootClock.nanos() + HEARTBEAT_TIMEOUT_NANOS / 2;
+        while (!cluster.isExternal()
+                && leaderClock.isEmpty()
+                && clocks.size() + 1 < cluster.quorumSize()
+                && BootClock.nanos() < deadline) {
+            TimeUnit.NANOSECONDS.timedWait(this, deadline - BootClock.nanos());
+        }
+    }
+
+    /** Returns whether a peer has been reachable for so long that all nodes should have noticed, and still is. */
+    public synchronized boolean isSteadilyReachable(NodeId node) {
+        long now = BootClock.nanos();
+        return of(node).filter(last -> now - last.atNanos() < HEARTBEAT_TIMEOUT_NANOS / 2)
+                        .isPresent()
+                && now - reachableSinceNanos.getOrDefault(node, now) >= 2 * HEARTBEAT_TIMEOUT_NANOS;
     }
 
     public synchronized Optional<LastSeen> of(NodeId node) {
@@ -115,8 +158,7 @@ public final class PeerTable {
 
     /** Returns whether a reachable leader has the virtual IP on an interface whose link is up. */
     public boolean hasLeaderWithVirtualIp() {
-        return reachable().stream()
-                .anyMatch(status -> status.role() == Role.LEADER && status.holdsVirtualIp());
+        return reachable().stream().anyMatch(status -> status.role() == Role.LEADER && status.holdsVirtualIp());
     }
 
     /** Returns whether a reachable peer is ready to take over. */

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.stream.Stream;
+import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.moosefs.config.MasterConfigFile;
 
 /**
@@ -23,13 +24,14 @@ import org.mfsha.moosefs.config.MasterConfigFile;
  * Immutable.
  *
  * @param version orders the configurations that were applied to the cluster; 0 for a host's local files that have never
- *     been applied. The upper bits are the {@link #generation}, and the lower bits break ties between concurrent
+ *     been applied. The upper bits are the {@link #generation}, the next 32 identify the content, and the lower bits break ties between concurrent
  *     changes
  * @param texts the content of each file, decoded as ISO 8859-1; an empty string for a missing file. May contain
  *     passwords
  */
 public record SharedConfig(long version, Map<SettingsFile, String> texts) {
-    private static final int TIE_BREAKER_BITS = 24;
+    private static final int TIE_BREAKER_BITS = 12;
+    private static final int GENERATION_SHIFT = TIE_BREAKER_BITS + Integer.SIZE;
 
     /** Copies the map, which must have an entry for every file. */
     public SharedConfig {
@@ -66,16 +68,32 @@ public record SharedConfig(long version, Map<SettingsFile, String> texts) {
      * generation 1.
      */
     public static long generation(long version) {
-        return version >>> TIE_BREAKER_BITS;
+        return version >>> GENERATION_SHIFT;
     }
 
     /**
      * Returns a copy of this configuration whose version succeeds the given version. The tie-breaker is random, because
      * concurrent changes may differ only in the {@link SharedSettings} that accompany them.
      */
-    public SharedConfig asSuccessorOf(long previous) {
+    public SharedConfig asSuccessorOf(long previous, SynchronousStandbys.Mode mode) {
         int tieBreaker = new SecureRandom().nextInt(1 << TIE_BREAKER_BITS);
-        return new SharedConfig((generation(previous) + 1) << TIE_BREAKER_BITS | tieBreaker, texts);
+        return new SharedConfig(
+                (generation(previous) + 1) << GENERATION_SHIFT
+                        | Integer.toUnsignedLong(fingerprint(digest(), mode)) << TIE_BREAKER_BITS
+                        | tieBreaker,
+                texts);
+    }
+
+    /**
+     * Returns whether a version stands for files with this {@link #digest()} and for this replication mode. A node that
+     * has both endangers no data by serving before it has fetched that version.
+     */
+    public static boolean isEquivalent(long version, long digest, SynchronousStandbys.Mode mode) {
+        return (int) (version >>> TIE_BREAKER_BITS) == fingerprint(digest, mode);
+    }
+
+    private static int fingerprint(long digest, SynchronousStandbys.Mode mode) {
+        return (int) digest ^ mode.name().hashCode();
     }
 
     /** Describes the lines that were removed and added since the other configuration, without secrets. */

@@ -7,6 +7,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -45,6 +46,8 @@ import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.ReplicaStatus;
+import org.mfsha.core.replica.Eligibility.Condition;
+import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.wire.DownloadLimit;
 
@@ -78,8 +81,7 @@ public final class ReplicaController
     private final Rollback metadataRollback;
 
     /**
-     * @param blocker supplies the reason why this node must not become leader even though its data is ready, or empty
-     *     if there is none
+     * @param hostConditions supplies the conditions, other than those of the replica, that may prevent a takeover
      */
     public ReplicaController(
             Config config,
@@ -89,7 +91,7 @@ public final class ReplicaController
             KnownConnections knownConnections,
             UnmanagedMaster unmanagedMaster,
             Cluster cluster,
-            Supplier<Optional<String>> blocker) {
+            Supplier<List<Condition>> hostConditions) {
         var logFetchClient = new LogFetchClient(cluster.network()::request);
         this.rollback = new EpochRollback(store);
         this.config = config;
@@ -101,12 +103,13 @@ public final class ReplicaController
         this.cluster = cluster;
         this.shared = new SharedState(cluster.peers());
         this.thread = new ReplicaThread(cluster.failed()::countDown);
-        this.readiness = new StandbyReadiness(
-                cluster.peers()::leaderPosition,
-                () -> leader().blocker()
-                        .or(blocker)
-                        .or(this::outdatedMasterReason)
-                        .or(unmanagedMaster::blocker));
+        this.readiness = new StandbyReadiness(cluster.peers(), () -> {
+            List<Condition> found = new ArrayList<>(hostConditions.get());
+            Reason.TAKEOVER_FAILED.addTo(found, leader().blocker());
+            Reason.MOOSEFS_OUTDATED.addTo(found, outdatedMasterReason());
+            Reason.AWAITING_ADOPTION.addTo(found, unmanagedMaster.blocker());
+            return found;
+        });
         this.standbyController = new StandbyController(
                 () -> this.config,
                 shared,
@@ -160,7 +163,7 @@ public final class ReplicaController
                         () -> new IOException("no leader is serving, so this node's replica may be the only copy"));
         Standby standby = shared.state
                 .ifHot()
-                .orElseThrow(() -> new IOException("the replica is already being rebuilt: " + notReadyReason()));
+                .orElseThrow(() -> new IOException("the replica is already being rebuilt: " + describeBuild()));
         if (dryRun) {
             return "This node's replica will be moved to " + store.archiveDirectory() + " and downloaded again from "
                     + leader + ".\nUntil the new replica is loaded, this node cannot take over.";
@@ -264,21 +267,22 @@ public final class ReplicaController
         return standbyController.status();
     }
 
-    /** Returns why this node cannot take over immediately, or an empty string if it can or is already serving. */
-    public String notReadyReason() {
+    /** Returns why this node cannot take over immediately, most important first; empty if it can or is already serving. */
+    public List<Condition> blockers() {
         return switch (shared.state) {
-            case ReplicaState.Hot _ -> readiness.notReadyReason().orElse("");
-            case ReplicaState.Serving _ -> "";
-            default ->
-                store.rejectedEntries()
-                                .blocking()
-                                .map(entry -> entry.describe() + ", see `mfsha skip-entry --help`; ")
-                                .orElse("")
-                        + shared.notReadyReason
-                        + builder.progress()
-                                .map(progress -> " (" + progress + ")")
-                                .orElse("");
+            case ReplicaState.Hot _ -> readiness.blockers();
+            case ReplicaState.Serving _ -> List.of();
+            default -> List.of(new Condition(Reason.NO_REPLICA, describeBuild()));
         };
+    }
+
+    private String describeBuild() {
+        return store.rejectedEntries()
+                        .blocking()
+                        .map(entry -> entry.describe() + ", see `mfsha skip-entry --help`; ")
+                        .orElse("")
+                + shared.notReadyReason
+                + builder.progress().map(progress -> " (" + progress + ")").orElse("");
     }
 
     /** Returns how many entries before a version the standby's mfsmaster has yet to replay; 0 without a standby. */

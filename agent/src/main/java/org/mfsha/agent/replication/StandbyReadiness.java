@@ -1,10 +1,17 @@
 package org.mfsha.agent.replication;
 
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.core.history.Position;
+import org.mfsha.core.replica.Eligibility;
+import org.mfsha.core.replica.Eligibility.Condition;
+import org.mfsha.core.replica.Eligibility.Observations;
+import org.mfsha.core.replica.Eligibility.Reason;
 
 /**
  * Determines whether a loaded standby is ready to take over, independently of the election. Checked every second.
@@ -17,8 +24,8 @@ final class StandbyReadiness {
      */
     private static final int MAX_LAG_CHECKS = 3;
 
-    private final Supplier<Optional<Position>> leaderPosition;
-    private final Supplier<Optional<String>> blocker;
+    private final PeerTable peers;
+    private final Supplier<List<Condition>> conditions;
     private volatile boolean caughtUp;
     private volatile boolean stopped;
     private volatile boolean leaderReachable;
@@ -27,12 +34,11 @@ final class StandbyReadiness {
     private boolean wasReady;
 
     /**
-     * @param leaderPosition supplies the log position that the leader reports, if a leader is reachable
-     * @param blocker supplies any other reason why this node must not serve
+     * @param conditions supplies the conditions that other components observe
      */
-    StandbyReadiness(Supplier<Optional<Position>> leaderPosition, Supplier<Optional<String>> blocker) {
-        this.leaderPosition = leaderPosition;
-        this.blocker = blocker;
+    StandbyReadiness(PeerTable peers, Supplier<List<Condition>> conditions) {
+        this.peers = peers;
+        this.conditions = conditions;
     }
 
     /** Resets the state for a new leader, with which the standby must first catch up. */
@@ -60,7 +66,7 @@ final class StandbyReadiness {
         boolean readyBefore = wasReady;
         boolean wasCaughtUp = caughtUp;
         stopped = standby.isStopped();
-        Optional<Position> leader = leaderPosition.get();
+        Optional<Position> leader = peers.leaderPosition();
         if (leader.isPresent()) {
             boolean caughtUpNow = hasCaughtUp(standby.position(), leader.get());
             if (caughtUpNow && !caughtUp) {
@@ -95,18 +101,22 @@ final class StandbyReadiness {
 
     /** Returns whether the standby is ready to take over. */
     boolean isReady() {
-        return notReadyReason().isEmpty();
+        return blockers().isEmpty();
     }
 
-    /** Returns why the standby is not ready to take over, or empty if it is ready. */
-    Optional<String> notReadyReason() {
+    /** Returns why the standby is not ready to take over; see {@link Eligibility#blockers}. */
+    List<Condition> blockers() {
+        List<Condition> found = new ArrayList<>(conditions.get());
         if (stopped) {
-            return Optional.of("its mfsmaster was stopped with SIGSTOP: resume it with SIGCONT");
+            found.add(new Condition(
+                    Reason.MASTER_STOPPED, "its mfsmaster was stopped with SIGSTOP: resume it with SIGCONT"));
         }
-        if (!caughtUp && leaderReachable && leaderPosition.get().isPresent()) {
-            // A standby that has not caught up must not replace a leader that is still alive.
-            return Optional.of("catching up with the leader");
+        if (!caughtUp) {
+            found.add(new Condition(Reason.CATCHING_UP, "catching up with the leader"));
         }
-        return blocker.get();
+        return found.isEmpty() // The usual case; this is called many times per second.
+                ? found
+                : Eligibility.blockers(new Observations(
+                        found, peers.leaderPosition().isPresent(), leaderReachable, peers.hasLeaderWithVirtualIp()));
     }
 }

@@ -69,7 +69,12 @@ final class AgentOperations {
         this.node = node;
         this.router = new OperationRouter(self, cluster.network()::request, table);
         this.switchover = new SwitchoverOperation(
-self, cluster.core(), node.hooks(), cluster.history(), (standby, version, timeout) -> ReplayBarrier.await(cluster.network(), standby, version, timeout), cluster.health());
+                self,
+                cluster.core(),
+                node.hooks(),
+                cluster.history(),
+                (standby, version, timeout) -> ReplayBarrier.await(cluster.network(), standby, version, timeout),
+                cluster.health());
         long promotionMillis = config.cluster().settleMillis() + config.master().startTimeoutMillis();
         this.failoverManager = new FailoverManagerOperations(
                 cluster.core(), node::pollVirtualIp, node::hasUnmanagedMaster, Duration.ofMillis(promotionMillis));
@@ -77,7 +82,8 @@ self, cluster.core(), node.hooks(), cluster.history(), (standby, version, timeou
                 new ReloadOperation(cluster.members()::config, cluster.network().keys(), reconfigure);
         this.settings = new SettingsOperation(cluster.members()::config);
         this.permits = new RestartPermits(cluster.members()::cluster, cluster.peers());
-        var failover = new FailoverOperation(self, cluster.core(), node::lastEntryTimeSeconds, node::mounts);
+        var failover = new FailoverOperation(
+                self, cluster.core(), node::lastEntryTimeSeconds, node::mounts, node::notReadyReason);
 
         table.add(Api.STATUS, (_, _) -> status.collect());
         table.add(Api.HISTORY, (_, _) -> cluster.history().all());

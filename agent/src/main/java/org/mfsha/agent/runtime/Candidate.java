@@ -5,10 +5,12 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.admin.hooks.HookService;
 import org.mfsha.agent.admin.hooks.HookVariable;
@@ -51,6 +53,8 @@ import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.protocol.Event;
+import org.mfsha.core.replica.Eligibility.Condition;
+import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.core.replica.SynchronousStandbys;
 
 /** A candidate or a remote standby: a node that can become the leader. Groups its metadata, mfsmaster, the virtual IP and the operator's hooks. */
@@ -117,11 +121,7 @@ final class Candidate implements LocalNode {
                 connections,
                 unmanagedMaster,
                 cluster,
-                () -> maintenance
-                        .blocker()
-                        .or(virtualIpMonitor::blocker)
-                        .or(() -> isolationReason(cluster))
-                        .or(readiness::blocker));
+                this::conditions);
         this.configSync = new ConfigSync(cluster, readiness.settings(), launcher, replica::reloadMaster);
         this.verifications = VerificationLog.open(dataPath.resolve("verifications.jsonl"));
         var progress = new Progress();
@@ -156,13 +156,12 @@ final class Candidate implements LocalNode {
                 cluster.history());
     }
 
-    /**
-     * Returns a reason not to take over if this node appears to be cut off from the client network. Applies only until
-     * two seconds after the last heartbeat of a leader whose link is up: a node that clients may not reach is better
-     * than no leader, or than a leader that they certainly cannot reach.
-     */
-    private static Optional<String> isolationReason(Cluster cluster) {
-        return cluster.network().isolationReason().filter(_ -> cluster.peers().hasLeaderWithVirtualIp());
+    private List<Condition> conditions() {
+        List<Condition> found = new ArrayList<>(virtualIpMonitor.conditions());
+        Reason.MAINTENANCE.addTo(found, maintenance.blocker());
+        Reason.ISOLATED.addTo(found, cluster.network().isolationReason());
+        found.addAll(readiness.conditions());
+        return found;
     }
 
     /**
@@ -232,7 +231,7 @@ final class Candidate implements LocalNode {
         operations.add(
                 Api.ADOPT,
                 new AdoptOperation(
-                        config, cluster, unmanagedMaster, this::notReadyReason, configSync, failoverManager));
+                        config, cluster, unmanagedMaster, replica::blockers, configSync, failoverManager));
         operations.add(Api.APPLY, (request, _) -> applyConfig(request.dryRun()));
         var newCluster = new NewClusterOperation(cluster, configSync, this::lastEntryTimeSeconds, this::mounts);
         operations.add(Api.NEW_CLUSTER_PREVIEW, (_, _) -> newCluster.preview());
@@ -319,7 +318,7 @@ final class Candidate implements LocalNode {
 
     @Override
     public String notReadyReason() {
-        return replica.notReadyReason();
+        return replica.blockers().stream().map(Condition::message).collect(Collectors.joining("; "));
     }
 
     @Override

@@ -1,13 +1,15 @@
 package org.mfsha.agent.runtime;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.mfsha.agent.admin.operations.Maintenance;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.replication.ReplicaController;
@@ -15,6 +17,8 @@ import org.mfsha.core.NodeId;
 import org.mfsha.core.NodeKind;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.election.LogComparison.Verdict.Ineligible;
+import org.mfsha.core.replica.Eligibility.Condition;
+import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.config.MasterPorts;
 
@@ -70,9 +74,9 @@ final class HeartbeatBuilder {
         boolean mayTakeOver = kind.get() == NodeKind.CANDIDATE && role != Role.SUPERSEDED;
         Optional<String> ineligible = ineligibleReason(current).filter(_ -> mayTakeOver);
         boolean hot = mayTakeOver && current.localStatus().hot() && ineligible.isEmpty();
-        String notReadyReason = notReadyReason(maintenanceReason, ineligible);
-        if (mayTakeOver && !hot && notReadyReason.isEmpty() && current.leading().isEmpty()) {
-            notReadyReason = BECOMING_READY;
+        List<Condition> blockers = blockers(maintenanceReason, ineligible);
+        if (mayTakeOver && !hot && blockers.isEmpty() && current.leading().isEmpty()) {
+            blockers.add(new Condition(Reason.CATCHING_UP, BECOMING_READY));
         }
         return new PeerStatus(
                 inMaintenance ? Role.MAINTENANCE : role,
@@ -82,7 +86,7 @@ final class HeartbeatBuilder {
                 current.voterState().accepted().records().isEmpty()
                         && replica.map(ReplicaController::isBlank).orElse(true),
                 hot,
-                notReadyReason,
+                blockers.stream().map(Condition::message).collect(Collectors.joining("; ")),
                 virtualIpMonitor.map(VirtualIpMonitor::isAssignedWithLink).orElse(false),
                 virtualIpMonitor.map(VirtualIpMonitor::hardwareAddress).orElse(""),
                 replica.map(ReplicaController::masterVersion).orElse(""),
@@ -94,19 +98,20 @@ final class HeartbeatBuilder {
                 localTakeover(),
                 replica.map(local -> local.unreplayedBefore(
                                 current.localStatus().position().version()))
-                        .orElse(0L));
+                        .orElse(0L),
+                blockers.isEmpty() ? "" : RecordJson.label(blockers.getFirst().reason()));
     }
 
-    /**
-     * Returns all reasons why this node cannot take over. For example, a node in maintenance mode may also be lagging.
-     */
-    private String notReadyReason(Optional<String> maintenanceReason, Optional<String> ineligible) {
-        Optional<String> dataReason = replica.map(ReplicaController::notReadyReason)
-                .filter(reason -> !reason.isEmpty() && !maintenanceReason.equals(Optional.of(reason)))
-                .or(() -> ineligible);
-        return Stream.of(maintenanceReason, dataReason)
-                .flatMap(Optional::stream)
-                .collect(Collectors.joining("; "));
+    /** Returns the maintenance mode, if it is on, and the most important other reason not to take over. */
+    private List<Condition> blockers(Optional<String> maintenanceReason, Optional<String> ineligible) {
+        List<Condition> found = new ArrayList<>();
+        Reason.MAINTENANCE.addTo(found, maintenanceReason);
+        replica.stream()
+                .flatMap(local -> local.blockers().stream())
+                .filter(blocker -> blocker.reason() != Reason.MAINTENANCE)
+                .findFirst()
+                .ifPresentOrElse(found::add, () -> Reason.ENTRIES_MISSING.addTo(found, ineligible));
+        return found;
     }
 
     /** Returns the reason why this node would not be elected even though its mfsmaster is ready. */

@@ -10,6 +10,7 @@ import org.mfsha.agent.cluster.VoterTable;
 import org.mfsha.agent.cluster.codec.PauseNotice;
 import org.mfsha.agent.cluster.codec.PeerMessage;
 import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.SharedSettings;
 
@@ -42,6 +43,9 @@ final class HeartbeatSender {
                 return; // Commands such as step-down would count a node that sends heartbeats towards the quorum.
             }
             PeerStatus now = node.heartbeat();
+            if (now.role() == Role.LEADER) {
+                cluster.peers().recordLeaderClock(now.epoch(), now.wallMillis());
+            }
             PeerMessage health = node.healthReport();
             Config config = cluster.members().config();
             var settings = new PeerMessage.SettingsReport(

@@ -106,8 +106,7 @@ final class ProblemCollector {
                 .nextStep()
                 .map(finding -> new Problem(ProblemId.MOOSEFS_UPGRADE, finding.toMessage()))
                 .ifPresent(problems::add);
-        if (nodes.stream().noneMatch(NodeStatus::hot)
-                && nodes.stream().anyMatch(node -> node.role() == Role.LEADER)) {
+        if (nodes.stream().noneMatch(NodeStatus::hot) && nodes.stream().anyMatch(node -> node.role() == Role.LEADER)) {
             problems.add(
                     new Problem(
                             ProblemId.NO_HOT_STANDBY,
@@ -235,7 +234,7 @@ final class ProblemCollector {
         if (firstStart && !missing.isEmpty()) {
             return "the first election requires all nodes; unreachable: " + String.join(", ", missing);
         }
-        if (nodes.stream().noneMatch(NodeStatus::hot)) {
+        if (nodes.stream().noneMatch(node -> node.hot() || node.role() == Role.PREPARING)) {
             return "no node is ready to become the leader" + maintenanceHints(nodes);
         }
         return "an election is in progress";

@@ -174,20 +174,7 @@ final class StatusCollector {
     private NodeStatus describePeer(Node node, Optional<Position> leaderPosition) {
         Optional<LastSeen> lastSeen = peers.of(new NodeId(node.name()));
         if (lastSeen.isEmpty()) {
-            return new NodeStatus(
-                    node.name(),
-                    node.kind().label(),
-                    Role.UNREACHABLE,
-                    false,
-                    false,
-                    Optional.of("no heartbeat received since this agent started"),
-                    0,
-                    Optional.empty(),
-                    Optional.empty(),
-                    Optional.empty(),
-                    Optional.empty(),
-                    Optional.empty(),
-                    List.of());
+            return new NodeStatus(node.name(), node.kind().label(), Role.UNREACHABLE, false, false, Optional.of("no heartbeat received since this agent started"), 0, Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), List.of(), Optional.empty());
         }
         LastSeen entry = lastSeen.get();
         return describe(
@@ -212,23 +199,10 @@ final class StatusCollector {
         String reason = reachable
                 ? status.notReadyReason()
                 : "no heartbeat received for " + ageMillis.orElse(0L) / 1_000 + " s";
-        return new NodeStatus(
-                node.name(),
-                node.kind().label(),
-                reachable ? status.role() : Role.UNREACHABLE,
-                reachable,
-                hot,
-                hasReplica && !hot && !isLeader && !reason.isEmpty() ? Optional.of(reason) : Optional.empty(),
-                status.epoch(),
-                hasReplica && status.metadataId() != 0 ? Optional.of(status.position()) : Optional.empty(),
-                hasReplica && status.metadataId() != 0
+        return new NodeStatus(node.name(), node.kind().label(), reachable ? status.role() : Role.UNREACHABLE, reachable, hot, hasReplica && !hot && !isLeader && !reason.isEmpty() ? Optional.of(reason) : Optional.empty(), status.epoch(), hasReplica && status.metadataId() != 0 ? Optional.of(status.position()) : Optional.empty(), hasReplica && status.metadataId() != 0
                         ? leaderPosition.map(at ->
                                 Math.max(0, at.version() - status.position().version()) + status.unreplayed())
-                        : Optional.empty(),
-                MooseVersion.parse(status.masterVersion()).map(MooseVersion::toString),
-                ageMillis,
-                skewMillis,
-                reachable ? health.degradationsOf(node.name()) : List.of());
+                        : Optional.empty(), MooseVersion.parse(status.masterVersion()).map(MooseVersion::toString), ageMillis, skewMillis, reachable ? health.degradationsOf(node.name()) : List.of(), Optional.of(status.notReadyId()).filter(id -> reachable && !hot && !isLeader && !id.isEmpty()));
     }
 
     private Optional<Position> leaderPosition(PeerStatus local) {

@@ -5,6 +5,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.Inet4Address;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -21,6 +22,8 @@ import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.replication.UnmanagedMaster;
 import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.core.replica.Eligibility.Condition;
+import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.InterfaceAddresses;
 import org.mfsha.moosefs.config.MasterPorts;
@@ -253,18 +256,22 @@ final class VirtualIpMonitor {
                 .map(ProblemId.VIRTUAL_IP_CONFLICT::problem);
     }
 
-    /** Returns the reason why this node cannot serve at the virtual IP; empty if it can. */
-    Optional<String> blocker() {
-        return conflictingHost
-                .filter(host -> nodeWith(host).isEmpty())
-                .map(host -> "the virtual IP " + claimed.cidr() + " is in use by " + host
-                        + ", which is not a node of this cluster: remove the address from that host")
-                .or(() -> linkProblem)
-                // A leader that reaches only some of the networks is better than none.
-                .or(() -> secondaryLinkProblem.filter(_ -> peers.hasLeaderWithVirtualIp()))
-                .or(() -> portsInUse)
-                .or(() -> peers.latestLeader().flatMap(leader -> portMismatch(leader, virtualIp.ports())))
-                .or(this::pendingCheckBlocker);
+    /** Returns the conditions that may keep this node from serving at the virtual IP. */
+    List<Condition> conditions() {
+        List<Condition> found = new ArrayList<>();
+        Reason.ADDRESS_CONFLICT.addTo(
+                found,
+                conflictingHost
+                        .filter(host -> nodeWith(host).isEmpty())
+                        .map(host -> "the virtual IP " + claimed.cidr() + " is in use by " + host
+                                + ", which is not a node of this cluster: remove the address from that host"));
+        Reason.NO_LINK.addTo(found, linkProblem);
+        Reason.NO_SECONDARY_LINK.addTo(found, secondaryLinkProblem);
+        Reason.PORTS_IN_USE.addTo(found, portsInUse);
+        Reason.PORTS_DIFFER.addTo(
+                found, peers.latestLeader().flatMap(leader -> portMismatch(leader, virtualIp.ports())));
+        Reason.ADDRESS_UNCHECKED.addTo(found, pendingCheckBlocker());
+        return found;
     }
 
     /**

@@ -155,10 +155,11 @@ public final class LeaderController {
             return Optional.of("the leadership ended before the takeover could start"); // The replica remains usable.
         }
         cluster.health().awaitAdoptedConfig();
-        // The votes may have revealed a newer configuration.
-        Optional<String> outdated = cluster.health().outdatedConfigReason();
-        if (outdated.isPresent()) {
-            return outdated;
+        cluster.peers().awaitClocks(cluster.members().cluster());
+        // The voters may have revealed a newer configuration or a wrong clock.
+        Optional<String> danger = cluster.outdatedConfigReason().or(cluster::unsafeClockReason);
+        if (danger.isPresent()) {
+            return danger;
         }
         LocalReplica.Detached detached;
         try {
@@ -232,13 +233,18 @@ public final class LeaderController {
             Instant listeningAt = Instant.ofEpochMilli(System.currentTimeMillis());
             Set<Long> carriedOver = recovery.isProxying() ? reservations.restore(fetched) : Set.of();
             boolean complete = adoption.map(Adoption.Result::drained).orElse(request.hasAllAcked());
-            recovery.start(result.inherited(), carriedOver, complete, () -> {
-                launcher.allowReplication(standby.replica().directory());
-                master.reload();
-            }, () -> {
-                launcher.allowClients(standby.replica().directory());
-                master.reload();
-            });
+            recovery.start(
+                    result.inherited(),
+                    carriedOver,
+                    complete,
+                    () -> {
+                        launcher.allowReplication(standby.replica().directory());
+                        master.reload();
+                    },
+                    () -> {
+                        launcher.allowClients(standby.replica().directory());
+                        master.reload();
+                    });
             var activeMaster = new ActiveMaster(
                     standby,
                     result.leaderLog(),

@@ -87,7 +87,21 @@ final class StepDownTest {
 
     private static NodeStatus node(String name, String role, boolean hot, boolean reachable) {
         Optional<Long> none = Optional.empty();
-        return new NodeStatus(name, "candidate", Role.parse(role), reachable, hot, Optional.empty(), 2, Optional.empty(), none, Optional.empty(), none, none, List.of());
+        return new NodeStatus(
+                name,
+                "candidate",
+                Role.parse(role),
+                reachable,
+                hot,
+                Optional.empty(),
+                2,
+                Optional.empty(),
+                none,
+                Optional.empty(),
+                none,
+                none,
+                List.of(),
+                Optional.empty());
     }
 
     @ParameterizedTest

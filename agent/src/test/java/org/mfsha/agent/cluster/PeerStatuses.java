@@ -16,6 +16,22 @@ public final class PeerStatuses {
 
     public static PeerStatus full(
             Role role, Position position, long wallMillis, String hardwareAddress, Optional<String> takeover) {
-        return new PeerStatus(role, position.epoch(), position, 1, true, role == Role.STANDBY, "", false, hardwareAddress, "version: 3.0.117", MasterPorts.DEFAULT, wallMillis, 0, takeover, 0);
+        return new PeerStatus(
+                role,
+                position.epoch(),
+                position,
+                1,
+                true,
+                role == Role.STANDBY,
+                "",
+                false,
+                hardwareAddress,
+                "version: 3.0.117",
+                MasterPorts.DEFAULT,
+                wallMillis,
+                0,
+                takeover,
+                0,
+                "");
     }
 }

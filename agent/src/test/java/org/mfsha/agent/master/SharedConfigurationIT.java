@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.SharedConfig;
+import org.mfsha.core.replica.SynchronousStandbys;
 
 /** Tests storing and validating the MooseFS configuration, and resolving the accounts that it names. */
 final class SharedConfigurationIT {
@@ -54,7 +55,7 @@ final class SharedConfigurationIT {
     void installKeepsHostSpecificSettingsAndThePreviousFiles() throws IOException {
         SharedConfig applied = host("m2", "10.0.0.1 / ro\n", "NICE_LEVEL = 3\nBACK_LOGS = 7\n")
                 .readOperatorFiles()
-                .asSuccessorOf(0);
+                .asSuccessorOf(0, SynchronousStandbys.Mode.ON);
 
         assertThat(store.install(applied)).isTrue();
         store.updateOperatorFiles();
@@ -103,8 +104,8 @@ final class SharedConfigurationIT {
 
     @Test
     void appliedConfigurationSurvivesARestartAndIgnoresEditsAndOlderVersions() throws IOException {
-        SharedConfig first = store.readOperatorFiles().asSuccessorOf(0);
-        SharedConfig second = first.asSuccessorOf(first.version());
+        SharedConfig first = store.readOperatorFiles().asSuccessorOf(0, SynchronousStandbys.Mode.ON);
+        SharedConfig second = first.asSuccessorOf(first.version(), SynchronousStandbys.Mode.ON);
         store.install(second);
 
         ConfigStore restarted = host("m1", "edited", "");
@@ -123,7 +124,7 @@ final class SharedConfigurationIT {
         assertThat(store.rereadUnlessApplied()).isTrue();
         assertThat(store.current().text(SettingsFile.EXPORTS)).contains("10.0.0.1");
 
-        store.install(atStart.asSuccessorOf(0));
+        store.install(atStart.asSuccessorOf(0, SynchronousStandbys.Mode.ON));
         assertThat(store.rereadUnlessApplied()).isFalse();
     }
 
@@ -147,7 +148,8 @@ final class SharedConfigurationIT {
         Files.createSymbolicLink(root.resolve("m1/exports.new"), victim);
         Files.createSymbolicLink(root.resolve("m1/exports.old"), victim);
 
-        store.install(host("m2", "10.0.0.1 / ro\n", "").readOperatorFiles().asSuccessorOf(0));
+        store.install(
+                host("m2", "10.0.0.1 / ro\n", "").readOperatorFiles().asSuccessorOf(0, SynchronousStandbys.Mode.ON));
         store.updateOperatorFiles();
 
         assertThat(victim).hasContent("unchanged");

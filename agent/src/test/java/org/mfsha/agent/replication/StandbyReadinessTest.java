@@ -2,12 +2,16 @@ package org.mfsha.agent.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Optional;
+import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.mfsha.agent.cluster.PeerStatuses;
+import org.mfsha.agent.cluster.PeerTable;
+import org.mfsha.agent.cluster.status.Role;
+import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Position;
 
 final class StandbyReadinessTest {
-    private final StandbyReadiness readiness = new StandbyReadiness(Optional::empty, Optional::empty);
+    private final StandbyReadiness readiness = new StandbyReadiness(new PeerTable(), List::of);
 
     private boolean hasCaughtUp(long local, long leader) {
         return readiness.hasCaughtUp(new Position(1, local), new Position(1, leader));
@@ -28,7 +32,9 @@ final class StandbyReadinessTest {
     /** A hung mfsmaster may have passed an entry to its local agent but to no other node. */
     @Test
     void laggingStandbyIsReadyImmediatelyWhenLeaderIsLost() {
-        var lagging = new StandbyReadiness(() -> Optional.of(new Position(1, 100)), Optional::empty);
+        var peers = new PeerTable();
+        peers.accept(new NodeId("m1"), 1, PeerStatuses.of(Role.LEADER, new Position(1, 100)), true);
+        var lagging = new StandbyReadiness(peers, List::of);
         lagging.onNewLeader();
         assertThat(lagging.isReady()).isFalse();
 

@@ -161,7 +161,7 @@ final class CandidateFixture implements AutoCloseable {
         this.cluster = cluster(config);
         var unmanaged = new UnmanagedMaster(config);
         this.replica = new ReplicaController(
-                config, store, launcher, virtualIp, knownConnections, unmanaged, cluster, Optional::empty);
+                config, store, launcher, virtualIp, knownConnections, unmanaged, cluster, List::of);
         this.runner = new ActionRunner(
                 _ -> {}, (_, message) -> sent.add(message), Optional.of(replica), new TakeoverTimer(), _ -> {});
         Thread.ofPlatform().daemon().name("fake-metalogger-port").start(this::replyToBarriers);
@@ -378,6 +378,7 @@ final class CandidateFixture implements AutoCloseable {
         var members = new Members(config, MemberSet.CONFIGURED);
         var filter = new PeerFilter(config, new ElectionSettings(List.of("m1", "m2"), 500), members);
         var peers = new PeerTable();
+        peers.recordLeaderClock(1, System.currentTimeMillis());
         var dispatcher = new MessageDispatcher(
                 peers, new PauseTracker(Optional::empty), knownConnections, new RecoveryTracker(), filter);
         return new Cluster(

@@ -143,7 +143,21 @@ final class ProblemCollectorTest {
     @Test
     void listsEachDegradationOfANode() {
         var slow = new Degradation("w", ProblemId.SLOW_DISK, "its disk is slow");
-        var witness = new NodeStatus("w", "witness", Role.WITNESS, true, false, Optional.empty(), 1, Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), List.of(slow));
+        var witness = new NodeStatus(
+                "w",
+                "witness",
+                Role.WITNESS,
+                true,
+                false,
+                Optional.empty(),
+                1,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                List.of(slow),
+                Optional.empty());
 
         assertThat(problems.list(List.of(witness), List.of(), Optional.empty()))
                 .containsExactly(ProblemId.SLOW_DISK.problem("w is degraded: its disk is slow"));
@@ -232,7 +246,21 @@ final class ProblemCollectorTest {
     /** A node reports epoch 0 whenever it follows no leader. */
     @Test
     void noLeaderReasonDoesNotMistakeLaterElectionForFirst() throws UnknownHostException {
-        var withMetadata = new NodeStatus("a", "candidate", Role.STANDBY, true, true, Optional.empty(), 0, Optional.of(new Position(1, 11)), Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), List.of());
+        var withMetadata = new NodeStatus(
+                "a",
+                "candidate",
+                Role.STANDBY,
+                true,
+                true,
+                Optional.empty(),
+                0,
+                Optional.of(new Position(1, 11)),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                List.of(),
+                Optional.empty());
         NodeStatus witness = node("b", "witness", true, false, Optional.empty(), 0, 0, 0);
         NodeStatus resigned = node("c", "unreachable", false, false, Optional.empty(), 0, 0, 0);
         List<NodeStatus> nodes = List.of(withMetadata, witness, resigned);
@@ -294,7 +322,21 @@ final class ProblemCollectorTest {
             long epoch,
             long lag,
             long clockOffsetMillis) {
-        return new NodeStatus(name, "candidate", Role.parse(role), reachable, hot, reason, epoch, Optional.empty(), Optional.of(lag), Optional.empty(), Optional.of(1L), Optional.of(clockOffsetMillis), List.of());
+        return new NodeStatus(
+                name,
+                "candidate",
+                Role.parse(role),
+                reachable,
+                hot,
+                reason,
+                epoch,
+                Optional.empty(),
+                Optional.of(lag),
+                Optional.empty(),
+                Optional.of(1L),
+                Optional.of(clockOffsetMillis),
+                List.of(),
+                Optional.empty());
     }
 
     private static ClusterConfig cluster() throws UnknownHostException {

@@ -1,5 +1,7 @@
 package org.mfsha.core.simulation;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
@@ -7,6 +9,10 @@ import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.ReplicaStatus;
+import org.mfsha.core.replica.Eligibility;
+import org.mfsha.core.replica.Eligibility.Condition;
+import org.mfsha.core.replica.Eligibility.Observations;
+import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.core.simulation.SimSettings.Fault;
 
 /**
@@ -24,6 +30,7 @@ final class SimRuntime {
     private final SimStandbyController replication;
     private final SimLeaderController leaderController;
     private int fetchGeneration;
+    private boolean following;
 
     SimRuntime(Simulation world, SimNode node) {
         this.world = world;
@@ -80,7 +87,28 @@ final class SimRuntime {
     }
 
     private boolean mayServe() {
-        return isHot() && (!node.isExcluded() || world.mutation().ignoresExclusion());
+        List<Condition> conditions = new ArrayList<>();
+        Reason.MAINTENANCE.addTo(conditions, Optional.of("").filter(_ -> node.isInMaintenance()));
+        Reason.CLOCK_WRONG.addTo(
+                conditions, Optional.of("").filter(_ -> world.wallClocks().excludes(node)));
+        Reason.DEGRADED.addTo(
+                conditions, Optional.of("").filter(_ -> world.wallClocks().degrades(node)));
+        if (conditions.isEmpty() || world.mutation().ignoresExclusion()) {
+            return isHot();
+        }
+        boolean eligible = Eligibility.blockers(new Observations(conditions, following, following, true))
+                .isEmpty();
+        if (!eligible && !following && !node.isExcluded()) {
+            throw new Violation("a preference keeps " + node.id() + " from replacing a lost leader");
+        }
+        return isHot() && eligible;
+    }
+
+    private void setFollowing(boolean value) {
+        following = value;
+        if (world.wallClocks().degrades(node)) {
+            schedule(0, this::reportStatus);
+        }
     }
 
     void reportStatus() {
@@ -90,6 +118,7 @@ final class SimRuntime {
     // ---------------------------------------------------------------- start and crash
 
     void onAgentStarted() {
+        following = false;
         replication.onAgentStarted();
         reportStatus();
     }
@@ -165,9 +194,10 @@ final class SimRuntime {
         switch (action) {
             case Action.Follow(NodeId leader, Lineage lineage) -> {
                 replication.follow(leader, lineage);
+                setFollowing(true);
                 fetchGeneration++;
             }
-            case Action.LoseLeader _ -> {} // The standby keeps replicating from its previous leader.
+            case Action.LoseLeader _ -> setFollowing(false); // The standby keeps replicating from its previous leader.
             case Action.FetchTail(NodeId from, Position upTo) -> fetch(from, upTo);
             default -> leaderController.execute(action);
         }

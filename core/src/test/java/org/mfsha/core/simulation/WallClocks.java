@@ -4,14 +4,16 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.replica.ClockOffsets;
 
 /**
- * Models the hosts' wall clocks, and the agent's rule that a node is not hot while its clock is far from the last
- * leader's.
+ * Models the hosts' wall clocks, which {@link ClockOffsets} judges.
  *
  * <p>The core never reads a wall clock. It only sees nodes that keep replicating and voting but stop being hot at
- * arbitrary times. This happens to all standbys together when the leader's clock is stepped.
+ * arbitrary times.
  */
 final class WallClocks {
     /** The default of MAX_CLOCK_OFFSET_SECONDS. */
@@ -29,9 +31,10 @@ final class WallClocks {
         this.world = world;
     }
 
-    /** Steps the clock of a host to a random offset. Returns false for a witness, whose clock does not matter. */
+    /** Steps the clock of a host to a random offset. Returns whether it is a candidate. */
     boolean step(SimNode node) {
         change(() -> {
+            world.nodes().forEach(each -> offsets.putIfAbsent(each.id(), 0L));
             offsets.put(node.id(), world.random().oneOf(OFFSETS_SECONDS));
             if (lastLeader.equals(Optional.of(node.id())) && node.isUp()) {
                 reference = offset(node);
@@ -48,7 +51,7 @@ final class WallClocks {
     }
 
     /**
-     * Models an operator who corrects all clocks, and raises the maximum offset if the last leader's clock was wrong.
+     * Models an operator who corrects all clocks.
      */
     void heal() {
         change(() -> {
@@ -59,8 +62,22 @@ final class WallClocks {
 
     /** Returns whether the node's clock offset prevents it from taking over. */
     boolean excludes(SimNode node) {
-        return lastLeader.filter(leader -> !leader.equals(node.id())).isPresent()
-                && Math.abs(offset(node) - reference) > MAX_OFFSET_SECONDS;
+        return !offsets.isEmpty() && offsetsOf(node).isUnsafe(TimeUnit.SECONDS.toMillis(MAX_OFFSET_SECONDS));
+    }
+
+    /** Returns whether the node's clock is wrong enough to prefer other nodes. */
+    boolean degrades(SimNode node) {
+        return !offsets.isEmpty() && offsetsOf(node).isWrong(TimeUnit.SECONDS.toMillis(2));
+    }
+
+    private ClockOffsets offsetsOf(SimNode node) {
+        return new ClockOffsets(
+                offsets.entrySet().stream()
+                        .filter(other -> !other.getKey().equals(node.id()))
+                        .collect(Collectors.toMap(
+                                Map.Entry::getKey,
+                                other -> TimeUnit.SECONDS.toMillis(offset(node) - other.getValue()))),
+                lastLeader.map(_ -> TimeUnit.SECONDS.toMillis(offset(node) - reference)));
     }
 
     private long offset(SimNode node) {
@@ -68,10 +85,10 @@ final class WallClocks {
     }
 
     private void change(Runnable change) {
-        List<SimNode> before = world.nodes().stream().filter(this::excludes).toList();
+        List<SimNode> before = world.nodes().stream().filter(this::degrades).toList();
         change.run();
         world.nodes().stream()
-                .filter(node -> excludes(node) != before.contains(node))
+                .filter(node -> degrades(node) || before.contains(node))
                 .toList()
                 .forEach(node -> node.runtime().reportStatus());
     }

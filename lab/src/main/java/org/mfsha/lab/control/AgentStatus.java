@@ -63,7 +63,8 @@ public record AgentStatus(
             long positionEpoch,
             long positionVersion,
             long lagEntries,
-            List<String> degradations) {}
+            List<String> degradations,
+            String notReadyId) {}
 
     /** Returns whether the node that replied is the leader. */
     public boolean isLeader() {
@@ -123,6 +124,7 @@ public record AgentStatus(
                 fields.number("lagEntries"),
                 fields.objects("degradations").stream()
                         .flatMap(degradation -> degradation.text("cause").stream())
-                        .toList());
+                        .toList(),
+                fields.text("notReadyId").orElse(""));
     }
 }

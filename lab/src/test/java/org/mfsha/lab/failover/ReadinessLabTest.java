@@ -247,6 +247,56 @@ final class ReadinessLabTest extends SharedClusterTests {
 
     @Tag("long")
     @Test
+    void standbyReplacesALeaderWhoseClockIsWrong() throws Exception {
+        try {
+            HostFaults.shiftClock(host(leader), Duration.ofSeconds(60));
+            cluster.awaitProblem("w1", leader + " is degraded: its clock is 60 s ahead");
+            cluster.lab().powerOff(leader);
+
+            assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
+        } finally {
+            HostFaults.shiftClock(host(leader), Duration.ZERO);
+        }
+    }
+
+    @Tag("long")
+    @Test
+    void restartedStandbyWithAWrongClockDoesNotLead() throws Exception {
+        try {
+            HostFaults.shiftClock(host(standby), Duration.ofDays(2));
+            awaitNotReady("clock-wrong");
+            cluster.lab().powerOff(leader);
+            cluster.stopAgent(standby);
+            cluster.lab().start(standby);
+
+            awaitNotReady("clock-wrong");
+            assertThat(cluster.mfsha(standby, "failover").output()).contains("ahead of that of w1", "Correct the");
+        } finally {
+            HostFaults.shiftClock(host(standby), Duration.ZERO);
+        }
+        assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
+    }
+
+    private void awaitNotReady(String id) throws Exception {
+        cluster.awaitStatus(standby, id, status -> status.node(standby).orElseThrow().notReadyId().equals(id));
+    }
+
+    @Tag("long")
+    @Test
+    void standbyThatMissedAnApplyWithoutChangesCanLead() throws Exception {
+        cluster.stopAgent(standby);
+        assertThat(cluster.mfsha(leader, "apply").output()).contains(standby + ": unreachable");
+        cluster.lab().powerOff(leader);
+
+        cluster.lab().start(standby);
+
+        // Whether the leader wrote entries meanwhile is a separate question, which only the election asks.
+        cluster.awaitStatus(standby, "the result of an election", status -> status.isLeader()
+                || status.node(standby).orElseThrow().notReadyId().equals("entries-missing"));
+    }
+
+    @Tag("long")
+    @Test
     void recentFileIsReadableAfterTakeoverByNodeWhoseClockIsBehind() throws Exception {
         try {
             HostFaults.shiftClock(host(standby), Duration.ofSeconds(-28));

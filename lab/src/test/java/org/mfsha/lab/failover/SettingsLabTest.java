@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AutoClose;
@@ -97,6 +98,8 @@ class SettingsLabTest {
         assertThat(file(standby)).content().contains("MASTER_HANG_MILLIS = 7002");
 
         cluster.stopAgent(standby);
+        Files.writeString(
+                cluster.lab().host(leader).etc("mfsexports.cfg"), "10.8.8.8 / ro\n", StandardOpenOption.APPEND);
         mfsha(leader, 0, "apply");
         cluster.lab().powerOff(leader);
         cluster.lab().start(standby);

@@ -21,6 +21,8 @@ import org.mfsha.agent.config.Node;
 import org.mfsha.agent.replication.UnmanagedMaster;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator.View;
+import org.mfsha.core.replica.Eligibility.Condition;
+import org.mfsha.core.replica.Eligibility.Reason;
 
 /**
  * Implements {@code mfsha adopt}, which permits this node to take over from the unmanaged mfsmaster on its host. The
@@ -39,21 +41,21 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
     private final CoreClient core;
     private final PeerTable peers;
     private final UnmanagedMaster master;
-    private final Supplier<String> notReadyReason;
+    private final Supplier<List<Condition>> blockers;
     private final ConfigSync configSync;
     private final FailoverManagerOperations failoverManager;
 
     /**
      * Creates the operation for a candidate.
      *
-     * @param notReadyReason supplies the reason why this node cannot serve immediately; an empty string if it can
+     * @param blockers supplies the reasons why this node cannot serve immediately
      * @param failoverManager performs the adoption with external election
      */
     public AdoptOperation(
             Config config,
             Cluster shared,
             UnmanagedMaster master,
-            Supplier<String> notReadyReason,
+            Supplier<List<Condition>> blockers,
             ConfigSync configSync,
             FailoverManagerOperations failoverManager) {
         this.currentConfig = shared.members()::config;
@@ -61,7 +63,7 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
         this.core = shared.core();
         this.peers = shared.peers();
         this.master = master;
-        this.notReadyReason = notReadyReason;
+        this.blockers = blockers;
         this.configSync = configSync;
         this.failoverManager = failoverManager;
     }
@@ -159,9 +161,10 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
     }
 
     private void requireReady() throws OperationException {
-        String reason = notReadyReason.get();
-        if (!reason.isEmpty() && !master.blocker().equals(Optional.of(reason))) {
-            throw new OperationException("this node is not ready to take over yet: " + reason);
+        for (Condition blocker : blockers.get()) {
+            if (blocker.reason() != Reason.AWAITING_ADOPTION) {
+                throw new OperationException("this node is not ready to take over yet: " + blocker.message());
+            }
         }
     }
 }

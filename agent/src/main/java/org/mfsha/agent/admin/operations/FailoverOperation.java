@@ -29,18 +29,28 @@ public final class FailoverOperation implements Operation<Api.Failover, String> 
     private final CoreClient core;
     private final Supplier<OptionalLong> lastChangeSeconds;
     private final Supplier<List<String>> mounts;
+    private final Supplier<String> notReadyReason;
 
     /** @param lastChangeSeconds supplies the timestamp of this node's last changelog entry, in seconds since 1970 */
     public FailoverOperation(
-            NodeId self, CoreClient core, Supplier<OptionalLong> lastChangeSeconds, Supplier<List<String>> mounts) {
+            NodeId self,
+            CoreClient core,
+            Supplier<OptionalLong> lastChangeSeconds,
+            Supplier<List<String>> mounts,
+            Supplier<String> notReadyReason) {
         this.self = self;
         this.core = core;
         this.lastChangeSeconds = lastChangeSeconds;
         this.mounts = mounts;
+        this.notReadyReason = notReadyReason;
     }
 
     /** Returns a description of the changes that a failover would lose. */
     public FailoverPreview preview() throws OperationException {
+        String blockers = notReadyReason.get();
+        if (!blockers.isEmpty() && core.view().leader().isEmpty()) {
+            throw new OperationException(ERROR_PREFIX + self + " is not a hot standby: " + blockers);
+        }
         Optional<Ineligible> ineligible = core.view().ineligible().filter(Ineligible::onlyDataLoss);
         if (ineligible.isEmpty()) { // There is no loss to accept, so the core only returns the reason for refusing.
             throw new OperationException(

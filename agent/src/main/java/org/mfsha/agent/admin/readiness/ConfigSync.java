@@ -31,14 +31,17 @@ import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.SharedConfig;
+import org.mfsha.agent.config.SharedSettings;
 import org.mfsha.agent.master.ConfigStore;
 import org.mfsha.agent.master.ExportAccounts;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.BootClock;
 
 /**
@@ -100,7 +103,7 @@ public final class ConfigSync {
         this.reloadMaster = reloadMaster;
         SharedConfig current = store.current();
         this.state = new State(current.version(), current.digest(), 0, List.of());
-        health.configInstalled(current.version());
+        health.configInstalled(current.version(), current.digest());
     }
 
     State state() {
@@ -152,9 +155,11 @@ public final class ConfigSync {
 
     private Update readOperatorFiles() throws IOException {
         try {
-            return new Update(
-                    settings.readOperatorFile(), store.readOperatorFiles().asSuccessorOf(health.knownConfigVersion()));
-        } catch (IOException e) {
+            SharedSettings shared = settings.readOperatorFile();
+            SynchronousStandbys.Mode mode =
+                    shared.appliedTo(cluster.members().config()).master().synchronous();
+            return new Update(shared, store.readOperatorFiles().asSuccessorOf(health.knownConfigVersion(), mode));
+        } catch (IOException | ConfigException e) {
             throw new IOException("nothing was changed:\n" + Failures.message(e), e);
         }
     }
@@ -231,12 +236,21 @@ public final class ConfigSync {
             return validateLocally(update);
         }
         return node.kind().hasReplica()
-                ? ConfigRequests.send(cluster, node.name(), VALIDATE, update.encode())
+                ? ConfigRequests.send(
+                        cluster,
+                        node.name(),
+                        VALIDATE,
+                        Stream.concat(Stream.of(accountIds(update)), update.encode().stream())
+                                .toList())
                 : ConfigRequests.send(
                         cluster,
                         node.name(),
                         SettingsSync.VALIDATE,
                         List.of(update.settings().encode()));
+    }
+
+    private static String accountIds(Update update) throws IOException, InterruptedException {
+        return ExportAccounts.resolve(update.config()).toString();
     }
 
     private List<String> validateLocally(Update update) throws IOException, InterruptedException {
@@ -324,7 +338,16 @@ public final class ConfigSync {
     public void handle(String request, InputStream body, OutputStream response) throws IOException {
         List<String> lines = ConfigRequests.lines(body);
         Callable<List<String>> work = () -> switch (request) {
-            case VALIDATE -> validateLocally(Update.decode(lines));
+            case VALIDATE -> {
+                Update update = Update.decode(lines.stream().skip(1).toList());
+                List<String> changes = validateLocally(update);
+                String local = accountIds(update);
+                if (!local.equals(lines.getFirst())) {
+                    throw new IOException("the accounts in mfsexports.cfg have other IDs on this node: " + local
+                            + " instead of " + lines.getFirst() + ". Make the IDs equal, or use numeric UID:GID pairs");
+                }
+                yield changes;
+            }
             case INSTALL -> {
                 install(Update.decode(lines));
                 yield List.of();
@@ -342,7 +365,7 @@ public final class ConfigSync {
         SharedConfig config = update.config();
         if (store.install(config)) {
             launcher.configChanged();
-            health.configInstalled(config.version());
+            health.configInstalled(config.version(), config.digest());
             cluster.events().selfChanged();
             LOG.log(Level.INFO, "installed {0}", config);
             try {

@@ -19,6 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.mfsha.agent.cluster.ClockRules;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
@@ -30,11 +31,13 @@ import org.mfsha.agent.config.Node;
 import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.replica.Eligibility.Condition;
+import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.config.MasterPorts;
 
 /**
- * Runs this node's readiness checks, builds its health report, and decides whether the results prevent a takeover.
+ * Runs this node's readiness checks and builds its health report.
  * Thread-safe.
  */
 public final class ReadinessMonitor implements AutoCloseable {
@@ -214,8 +217,7 @@ public final class ReadinessMonitor implements AutoCloseable {
         }
         ReadinessRules.configWarning(self(), state.warnings()).ifPresent(found::add);
         Optional<String> leader = otherLeader().filter(_ -> sync.isPresent());
-        leader.flatMap(name -> clockOffset(name).flatMap(offset -> ReadinessRules.clockOffset(self(), name, offset)))
-                .ifPresent(found::add);
+        ClockRules.degradation(self(), cluster.peers().clockOffsets(config().cluster())).ifPresent(found::add);
         leader.flatMap(name -> Optional.ofNullable(cluster.health().current().get(name))
                         .flatMap(leaderReport -> ReadinessRules.drift(self(), state, name, leaderReport)))
                 .ifPresent(found::add);
@@ -231,35 +233,25 @@ public final class ReadinessMonitor implements AutoCloseable {
         return report;
     }
 
-    /** Returns the latest leader, whose clock set the timestamps in the metadata; empty if that is this node. */
+    /** Returns the latest leader; empty if that is this node. */
     private Optional<String> otherLeader() {
         return cluster.history().last().map(TakeoverRecord::leader).filter(name -> !name.equals(self()));
     }
 
-    private Optional<Duration> clockOffset(String node) {
-        return cluster.peers().clockOffsetFrom(new NodeId(node)).map(Duration::ofMillis);
+
+    /** Returns the results that may keep this candidate from taking over. Does not block. */
+    public List<Condition> conditions() {
+        List<Condition> found = new ArrayList<>();
+        Reason.CONFIG_OUTDATED.addTo(found, cluster.outdatedConfigReason().filter(_ -> !cluster.health().isAdoptingConfig()));
+        Reason.CLOCK_WRONG.addTo(found, cluster.unsafeClockReason());
+        Reason.DEGRADED.addTo(found, deferToHealthyStandby());
+        return found;
     }
 
-    /** Returns the reason why this candidate must not take over now; empty if it may. Does not block. */
-    public Optional<String> blocker() {
-        Duration maxOffset = Duration.ofSeconds(config().master().maxClockOffsetSeconds());
-        return cluster.health()
-                .outdatedConfigReason()
-                .filter(_ -> !cluster.health().isAdoptingConfig())
-                .or(() -> otherLeader()
-                        .flatMap(leader -> clockOffset(leader)
-                                .flatMap(offset -> ReadinessRules.unsafeClock(leader, offset, maxOffset))))
-                .or(this::deferToHealthyStandby);
-    }
-
-    /**
-     * Blocks a degraded node while a healthy hot standby exists. The block ends two seconds after the leader's last
-     * heartbeat, in case the healthy standby fails to take over.
-     */
+    /** Names a healthy hot standby if this node is degraded. */
     private Optional<String> deferToHealthyStandby() {
         if (config().cluster().isExternal() // The external failover manager ranks the nodes.
-                || cluster.health().degradationsOf(self()).isEmpty()
-                || cluster.peers().leaderPosition().isEmpty()) {
+                || cluster.health().degradationsOf(self()).isEmpty()) {
             return Optional.empty();
         }
         return config().cluster().candidates().stream()

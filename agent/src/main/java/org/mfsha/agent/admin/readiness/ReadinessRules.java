@@ -11,11 +11,8 @@ import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 
-/** Pure functions that turn measurements into degradations, and into reasons why a node must not take over. */
+/** Pure functions that turn measurements into degradations. */
 final class ReadinessRules {
-    /** NTP keeps clocks much closer than this, and a heartbeat is rarely delayed this long. */
-    private static final Duration TOLERATED_CLOCK_OFFSET = Duration.ofSeconds(2);
-
     private ReadinessRules() {}
 
     /**
@@ -31,33 +28,6 @@ final class ReadinessRules {
                         "writing a vote takes " + voteWrite.toMillis() + " ms, more than half the election timeout of "
                                 + electionTimeout.toMillis() + " ms, so an election needs several attempts. Put"
                                 + " DATA_PATH on a faster or less busy disk"));
-    }
-
-    /** @param offset how far the node's clock is ahead of the leader's */
-    static Optional<Degradation> clockOffset(String node, String leader, Duration offset) {
-        return offset.abs().compareTo(TOLERATED_CLOCK_OFFSET) <= 0
-                ? Optional.empty()
-                : Optional.of(new Degradation(
-                        node,
-                        ProblemId.CLOCK_OFFSET,
-                        describe(leader, offset) + ", and MooseFS's locks and trash expire by the master's clock."
-                                + " Synchronize both hosts with NTP"));
-    }
-
-    /**
-     * Returns the reason why a node with this clock offset must not take over; empty if the offset is within the limit.
-     */
-    static Optional<String> unsafeClock(String leader, Duration offset, Duration maxOffset) {
-        return offset.abs().compareTo(maxOffset) <= 0
-                ? Optional.empty()
-                : Optional.of(describe(leader, offset) + ", so its mfsmaster would "
-                        + (offset.isNegative() ? "treat recently written files as locked" : "purge the trash early")
-                        + ". Correct the wrong clock, or raise MAX_CLOCK_OFFSET_SECONDS on that node");
-    }
-
-    private static String describe(String leader, Duration offset) {
-        return "its clock is " + offset.abs().plusMillis(500).toSeconds() + " s "
-                + (offset.isNegative() ? "behind" : "ahead of") + " that of " + leader;
     }
 
     static Optional<Degradation> configWarning(String node, List<String> warnings) {

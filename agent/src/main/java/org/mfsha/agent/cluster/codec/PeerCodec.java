@@ -191,6 +191,7 @@ public final class PeerCodec {
                 .filter(json -> prefixLength(json, MAX_TAKEOVER_BYTES) == json.length())
                 .orElse(""));
         out.writeLong(status.unreplayed());
+        out.writeUTF(status.notReadyId());
     }
 
     private static void writeHealth(DataOutputStream out, HealthReport report) throws IOException {
@@ -368,7 +369,23 @@ public final class PeerCodec {
     }
 
     private static PeerStatus readStatus(DataInputStream in) throws IOException {
-        return new PeerStatus(Role.parse(in.readUTF()), in.readLong(), new Position(in.readLong(), in.readLong()), in.readLong(), in.readBoolean(), in.readBoolean(), in.readUTF(), in.readBoolean(), in.readUTF(), in.readUTF(), readPorts(in), in.readLong(), in.readLong(), Optional.of(in.readUTF()).filter(json -> !json.isEmpty()), in.readLong());
+        return new PeerStatus(
+                Role.parse(in.readUTF()),
+                in.readLong(),
+                new Position(in.readLong(), in.readLong()),
+                in.readLong(),
+                in.readBoolean(),
+                in.readBoolean(),
+                in.readUTF(),
+                in.readBoolean(),
+                in.readUTF(),
+                in.readUTF(),
+                readPorts(in),
+                in.readLong(),
+                in.readLong(),
+                Optional.of(in.readUTF()).filter(json -> !json.isEmpty()),
+                in.readLong(),
+                in.readUTF());
     }
 
     private static void writeConnections(DataOutputStream out, Connections connections) throws IOException {

@@ -24,6 +24,7 @@ import org.mfsha.moosefs.config.MasterPorts;
  * @param leaseMillis the remaining lease time, if the node is the leader
  * @param takeover the node's last takeover as one line of JSON; empty if it has not taken over since its agent started
  * @param unreplayed how many entries of the node's log its standby mfsmaster has yet to replay
+ * @param notReadyId the ID of the first reason in {@code notReadyReason}, which an older agent may not know
  */
 public record PeerStatus(
         Role role,
@@ -40,4 +41,5 @@ public record PeerStatus(
         long wallMillis,
         long leaseMillis,
         Optional<String> takeover,
-        long unreplayed) {}
+        long unreplayed,
+        String notReadyId) {}

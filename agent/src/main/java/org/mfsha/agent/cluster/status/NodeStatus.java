@@ -21,6 +21,7 @@ import org.mfsha.core.history.Position;
  * @param clockOffsetMillis how far the node's wall clock is ahead of the reporting node's, if known
  * @param degradations the conditions that would make a takeover by this node, or one that needs its vote, slow or
  *     harmful to clients
+ * @param notReadyId the ID of a reachable node's {@code notReadyReason}, such as {@code clock-wrong}
  */
 public record NodeStatus(
         String name,
@@ -35,7 +36,8 @@ public record NodeStatus(
         Optional<String> moosefsVersion,
         Optional<Long> lastSeenMillis,
         Optional<Long> clockOffsetMillis,
-        List<Degradation> degradations) {
+        List<Degradation> degradations,
+        Optional<String> notReadyId) {
     /** Makes an immutable copy of the list. */
     public NodeStatus {
         degradations = List.copyOf(degradations);

@@ -40,7 +40,21 @@ final class Snapshots {
     static NodeStatus node(String name, String role, boolean hot, long lag) {
         boolean candidate = name.startsWith("m");
         boolean reachable = !role.equals("unreachable");
-        return new NodeStatus(name, candidate ? "candidate" : "witness", Role.parse(role), reachable, hot, candidate && !hot && !role.equals("leader") ? Optional.of("loading metadata") : Optional.empty(), 4, candidate ? Optional.of(new Position(4, 1_000 - lag)) : Optional.empty(), candidate ? Optional.of(lag) : Optional.empty(), candidate ? Optional.of("4.57.5") : Optional.empty(), Optional.of(40L), Optional.of(-3L), List.of());
+        return new NodeStatus(
+                name,
+                candidate ? "candidate" : "witness",
+                Role.parse(role),
+                reachable,
+                hot,
+                candidate && !hot && !role.equals("leader") ? Optional.of("loading metadata") : Optional.empty(),
+                4,
+                candidate ? Optional.of(new Position(4, 1_000 - lag)) : Optional.empty(),
+                candidate ? Optional.of(lag) : Optional.empty(),
+                candidate ? Optional.of("4.57.5") : Optional.empty(),
+                Optional.of(40L),
+                Optional.of(-3L),
+                List.of(),
+                Optional.empty());
     }
 
     /** Returns the snapshot of a healthy cluster as seen by the given node. */

@@ -4,10 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.mfsha.agent.cluster.ClockRules;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.replica.ClockOffsets;
 
 final class ReadinessRulesTest {
     private static final Duration ELECTION_TIMEOUT = Duration.ofMillis(500);
@@ -23,18 +27,15 @@ final class ReadinessRulesTest {
 
     @Test
     void smallClockOffsetDegradesAndLargeOneBlocks() {
-        assertThat(ReadinessRules.clockOffset("m2", "m1", Duration.ofSeconds(-2)))
-                .isEmpty();
-        assertThat(ReadinessRules.clockOffset("m2", "m1", Duration.ofSeconds(-3)))
-                .isPresent();
-        assertThat(ReadinessRules.unsafeClock("m1", MAX_CLOCK_OFFSET, MAX_CLOCK_OFFSET))
-                .isEmpty();
-        assertThat(ReadinessRules.unsafeClock("m1", Duration.ofDays(1), MAX_CLOCK_OFFSET)
-                        .orElseThrow())
-                .contains("86400 s ahead of that of m1", "trash");
-        assertThat(ReadinessRules.unsafeClock("m1", Duration.ofSeconds(-40), MAX_CLOCK_OFFSET)
-                        .orElseThrow())
-                .contains("40 s behind", "locked");
+        assertThat(ClockRules.degradation("m2", offset(-2))).isEmpty();
+        assertThat(ClockRules.degradation("m2", offset(-3))).isPresent();
+        assertThat(ClockRules.danger(offset(30), MAX_CLOCK_OFFSET)).isEmpty();
+        assertThat(ClockRules.danger(offset(86_400), MAX_CLOCK_OFFSET).orElseThrow()).contains("86400 s ahead of that of m1", "trash");
+        assertThat(ClockRules.danger(offset(-40), MAX_CLOCK_OFFSET).orElseThrow()).contains("40 s behind", "locked");
+    }
+
+    private static ClockOffsets offset(long seconds) {
+        return new ClockOffsets(Map.of(new NodeId("m1"), Duration.ofSeconds(seconds)), Optional.empty());
     }
 
     @Test

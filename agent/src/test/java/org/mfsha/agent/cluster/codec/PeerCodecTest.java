@@ -315,6 +315,22 @@ final class PeerCodecTest {
     }
 
     private static PeerStatus status(String notReadyReason, Optional<String> takeover) {
-        return new PeerStatus(Role.REBUILDING, -1, MAX_POSITION, -1, true, false, notReadyReason, true, "00:11:22:33:44:55", "version: 3.0.117", new MasterPorts(65_535, 65_534, 65_533), -1, -1, takeover, -1);
+        return new PeerStatus(
+                Role.REBUILDING,
+                -1,
+                MAX_POSITION,
+                -1,
+                true,
+                false,
+                notReadyReason,
+                true,
+                "00:11:22:33:44:55",
+                "version: 3.0.117",
+                new MasterPorts(65_535, 65_534, 65_533),
+                -1,
+                -1,
+                takeover,
+                -1,
+                "awaiting-adoption");
     }
 }

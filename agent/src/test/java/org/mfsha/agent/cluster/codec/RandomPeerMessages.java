@@ -131,7 +131,23 @@ final class RandomPeerMessages {
     private PeerMessage heartbeat() {
         return new PeerMessage.Heartbeat(
                 anyLong(),
-                new PeerStatus(Role.parse(text(10)), anyLong(), position(), anyLong(), random.nextBoolean(), random.nextBoolean(), text(70), random.nextBoolean(), text(17), text(20), random.nextBoolean() ? MasterPorts.DEFAULT : new MasterPorts(1, 2, 1 + random.nextInt(65_535)), anyLong(), anyLong(), maybe(() -> "{" + text(200)), anyLong()));
+                new PeerStatus(
+                        Role.parse(text(10)),
+                        anyLong(),
+                        position(),
+                        anyLong(),
+                        random.nextBoolean(),
+                        random.nextBoolean(),
+                        text(70),
+                        random.nextBoolean(),
+                        text(17),
+                        text(20),
+                        random.nextBoolean() ? MasterPorts.DEFAULT : new MasterPorts(1, 2, 1 + random.nextInt(65_535)),
+                        anyLong(),
+                        anyLong(),
+                        maybe(() -> "{" + text(200)),
+                        anyLong(),
+                        "awaiting-adoption"));
     }
 
     private PeerMessage pauseUpdate() {

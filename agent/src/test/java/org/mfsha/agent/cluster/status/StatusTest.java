@@ -13,8 +13,36 @@ import org.mfsha.core.history.Position;
 import tools.jackson.jr.ob.JSON;
 
 final class StatusTest {
-    private static final NodeStatus LEADER = new NodeStatus("m1", "candidate", Role.LEADER, true, true, Optional.empty(), 4, Optional.of(new Position(4, 1_234_567)), Optional.of(0L), Optional.of("4.57.5"), Optional.empty(), Optional.empty(), List.of());
-    private static final NodeStatus STANDBY = new NodeStatus("m2", "candidate", Role.REBUILDING, true, false, Optional.of("downloading a checkpoint, 40 %"), 4, Optional.of(new Position(4, 1_230_000)), Optional.of(4567L), Optional.empty(), Optional.of(85L), Optional.of(-3L), List.of());
+    private static final NodeStatus LEADER = new NodeStatus(
+            "m1",
+            "candidate",
+            Role.LEADER,
+            true,
+            true,
+            Optional.empty(),
+            4,
+            Optional.of(new Position(4, 1_234_567)),
+            Optional.of(0L),
+            Optional.of("4.57.5"),
+            Optional.empty(),
+            Optional.empty(),
+            List.of(),
+            Optional.empty());
+    private static final NodeStatus STANDBY = new NodeStatus(
+            "m2",
+            "candidate",
+            Role.REBUILDING,
+            true,
+            false,
+            Optional.of("downloading a checkpoint, 40 %"),
+            4,
+            Optional.of(new Position(4, 1_230_000)),
+            Optional.of(4567L),
+            Optional.empty(),
+            Optional.of(85L),
+            Optional.of(-3L),
+            List.of(),
+            Optional.empty());
     private static final TakeoverRecord TAKEOVER = new TakeoverRecord(
             4,
             "m1",
@@ -197,8 +225,7 @@ final class StatusTest {
 
     @Test
     void historyShowsTheOutcomeOfTheRecovery() {
-        assertThat(history(StatusExamples.recovered(Optional.of("no nft_ct"))))
-                .contains("""
+        assertThat(history(StatusExamples.recovered(Optional.of("no nft_ct")))).contains("""
                   recovery completed in 31 s; registration took 26 s, 19,999,999 of 20,000,000 copies (99%)
                   proxied clients: 14, delayed requests: 250, resolved creates: 2
                   proxy failed: no nft_ct
