@@ -255,6 +255,7 @@ public final class Agent implements AutoCloseable {
             cluster.events().post(event);
         });
         node.startBackgroundTasks();
+        readiness.share(this::localProblems);
         Workers.repeat(timer, HEARTBEAT_MILLIS, heartbeats::send);
         Workers.repeat(timer, TRIM_MILLIS, HeapTrimmer.ofThisProcess()::collectIfNeeded);
         if (cluster.network().listenAddresses().size() > 1) {

@@ -19,6 +19,7 @@ import org.mfsha.agent.admin.operations.FailoverManagerOperations;
 import org.mfsha.agent.admin.operations.Maintenance;
 import org.mfsha.agent.admin.operations.NewClusterOperation;
 import org.mfsha.agent.admin.operations.SkipEntryOperation;
+import org.mfsha.agent.admin.readiness.ClientPathMonitor;
 import org.mfsha.agent.admin.readiness.ClientPathProbe;
 import org.mfsha.agent.admin.readiness.ConfigSync;
 import org.mfsha.agent.admin.readiness.ReadinessMonitor;
@@ -66,6 +67,7 @@ final class Candidate implements LocalNode {
     private final Cluster cluster;
     private final ReadinessMonitor readiness;
     private final VirtualIp virtualIp;
+    private final ClientPathMonitor clientPaths;
     private final UnmanagedMaster unmanagedMaster;
     private final VirtualIpMonitor virtualIpMonitor;
     private final Maintenance maintenance;
@@ -104,6 +106,7 @@ final class Candidate implements LocalNode {
         this.virtualIp = VirtualIp.open(config.virtualIps(), config.master().ports(), connections);
         virtualIp.allowMetaloggers(config.metadataReaders());
         virtualIp.restrictLocalUsers(store.masterUid());
+        this.clientPaths = new ClientPathMonitor(cluster, virtualIp);
         this.virtualIpMonitor = new VirtualIpMonitor(
                 config.virtualIps(),
                 virtualIp,
@@ -114,14 +117,7 @@ final class Candidate implements LocalNode {
                 Duration.ofMillis(config.timing().leaseMillis()),
                 unmanagedMaster);
         this.replica = new ReplicaController(
-                config,
-                store,
-                launcher,
-                virtualIp,
-                connections,
-                unmanagedMaster,
-                cluster,
-                this::conditions);
+                config, store, launcher, virtualIp, connections, unmanagedMaster, cluster, this::conditions);
         this.configSync = new ConfigSync(cluster, readiness.settings(), launcher, replica::reloadMaster);
         this.verifications = VerificationLog.open(dataPath.resolve("verifications.jsonl"));
         var progress = new Progress();
@@ -199,7 +195,7 @@ final class Candidate implements LocalNode {
     /** Returns the handler of the named request from another agent. */
     private StreamHandler handlerOf(String request, StreamHandler operations) {
         if (request.equals(ClientPathProbe.REQUEST)) {
-            return (_, _, response) -> readiness.respondToProbe(response);
+            return (_, _, response) -> clientPaths.respondToProbe(response);
         }
         if (replica.canHandle(request)) {
             return replica::handle;
@@ -211,6 +207,7 @@ final class Candidate implements LocalNode {
     public void startBackgroundTasks() {
         hooks.start();
         readiness.start(Optional.of(configSync));
+        readiness.watch(clientPaths);
         Workers.start("virtual-ip-monitor", this::monitorVirtualIp);
     }
 
@@ -230,8 +227,7 @@ final class Candidate implements LocalNode {
     public void addOperations(OperationTable operations, FailoverManagerOperations failoverManager) {
         operations.add(
                 Api.ADOPT,
-                new AdoptOperation(
-                        config, cluster, unmanagedMaster, replica::blockers, configSync, failoverManager));
+                new AdoptOperation(config, cluster, unmanagedMaster, replica::blockers, configSync, failoverManager));
         operations.add(Api.APPLY, (request, _) -> applyConfig(request.dryRun()));
         var newCluster = new NewClusterOperation(cluster, configSync, this::lastEntryTimeSeconds, this::mounts);
         operations.add(Api.NEW_CLUSTER_PREVIEW, (_, _) -> newCluster.preview());

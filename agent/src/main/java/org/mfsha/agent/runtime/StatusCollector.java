@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.HealthTable;
@@ -17,6 +18,7 @@ import org.mfsha.agent.cluster.RecoveryTracker;
 import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
 import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.PauseStatus;
 import org.mfsha.agent.cluster.status.Problem;
@@ -166,15 +168,44 @@ final class StatusCollector {
             if (!report.termination().isEmpty()) {
                 all.add(new Problem(ProblemId.MASTER_TERMINATED, node + ": " + report.termination()));
             }
+            report.degradations().stream()
+                    .filter(found -> !isSelf(node) && isNews(node, found))
+                    .forEach(found -> all.add(found.cause().problem(found.message())));
         });
         all.addAll(localProblems.get());
         return all;
     }
 
+    private boolean isSelf(String node) {
+        return node.equals(members.cluster().self().name());
+    }
+
+    /** Returns whether a peer's finding is one that this node does not list otherwise. */
+    private boolean isNews(String reporter, Degradation found) {
+        return found.cause() == ProblemId.NODE_UNREACHABLE
+                ? Stream.of(reporter, found.node())
+                        .allMatch(node -> isSelf(node) || peers.isSteadilyReachable(new NodeId(node)))
+                : found.cause().concernsAllNodes();
+    }
+
     private NodeStatus describePeer(Node node, Optional<Position> leaderPosition) {
         Optional<LastSeen> lastSeen = peers.of(new NodeId(node.name()));
         if (lastSeen.isEmpty()) {
-            return new NodeStatus(node.name(), node.kind().label(), Role.UNREACHABLE, false, false, Optional.of("no heartbeat received since this agent started"), 0, Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), List.of(), Optional.empty());
+            return new NodeStatus(
+                    node.name(),
+                    node.kind().label(),
+                    Role.UNREACHABLE,
+                    false,
+                    false,
+                    Optional.of("no heartbeat received since this agent started"),
+                    0,
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty(),
+                    List.of(),
+                    Optional.empty());
         }
         LastSeen entry = lastSeen.get();
         return describe(
@@ -199,10 +230,24 @@ final class StatusCollector {
         String reason = reachable
                 ? status.notReadyReason()
                 : "no heartbeat received for " + ageMillis.orElse(0L) / 1_000 + " s";
-        return new NodeStatus(node.name(), node.kind().label(), reachable ? status.role() : Role.UNREACHABLE, reachable, hot, hasReplica && !hot && !isLeader && !reason.isEmpty() ? Optional.of(reason) : Optional.empty(), status.epoch(), hasReplica && status.metadataId() != 0 ? Optional.of(status.position()) : Optional.empty(), hasReplica && status.metadataId() != 0
+        return new NodeStatus(
+                node.name(),
+                node.kind().label(),
+                reachable ? status.role() : Role.UNREACHABLE,
+                reachable,
+                hot,
+                hasReplica && !hot && !isLeader && !reason.isEmpty() ? Optional.of(reason) : Optional.empty(),
+                status.epoch(),
+                hasReplica && status.metadataId() != 0 ? Optional.of(status.position()) : Optional.empty(),
+                hasReplica && status.metadataId() != 0
                         ? leaderPosition.map(at ->
                                 Math.max(0, at.version() - status.position().version()) + status.unreplayed())
-                        : Optional.empty(), MooseVersion.parse(status.masterVersion()).map(MooseVersion::toString), ageMillis, skewMillis, reachable ? health.degradationsOf(node.name()) : List.of(), Optional.of(status.notReadyId()).filter(id -> reachable && !hot && !isLeader && !id.isEmpty()));
+                        : Optional.empty(),
+                MooseVersion.parse(status.masterVersion()).map(MooseVersion::toString),
+                ageMillis,
+                skewMillis,
+                reachable ? health.degradationsOf(node.name()) : List.of(),
+                Optional.of(status.notReadyId()).filter(id -> reachable && !hot && !isLeader && !id.isEmpty()));
     }
 
     private Optional<Position> leaderPosition(PeerStatus local) {

@@ -2,7 +2,11 @@ package org.mfsha.agent.admin.http;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.mfsha.agent.cluster.status.NodeStatus;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.Status;
 
@@ -15,6 +19,12 @@ final class Health {
     static final long STALL_TIMEOUT_MILLIS = 5_000;
 
     private static final String CANDIDATE = "candidate";
+    private static final Set<ProblemId> STALLS_CLIENTS = Set.of(
+            ProblemId.CLIENT_PATH,
+            ProblemId.VIRTUAL_IP_UNREACHABLE,
+            ProblemId.CLIENTS_BLOCKED,
+            ProblemId.ADDRESS_MISSING,
+            ProblemId.LEADER_ISOLATED);
 
     /**
      * The result of a health check.
@@ -110,6 +120,18 @@ final class Health {
         }
         if (!snapshot.self().kind().equals(CANDIDATE)) {
             return witness(snapshot);
+        }
+        Optional<String> stall = Stream.concat(
+                        snapshot.self().degradations().stream()
+                                .map(found -> found.cause().problem(found.message())),
+                        snapshot.status().problems().stream()
+                                .filter(problem -> snapshot.isLeader()
+                                        && !ProblemId.degradations().contains(problem.id())))
+                .filter(problem -> STALLS_CLIENTS.contains(problem.id()))
+                .map(Problem::message)
+                .findFirst();
+        if (stall.isPresent()) {
+            return Result.fail(snapshot.self().name() + " cannot serve clients: " + stall.get());
         }
         return snapshot.isLeader() ? leader(snapshot) : standby(snapshot, maxLag);
     }

@@ -6,6 +6,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -15,6 +16,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.workers.Failures;
 
 /**
  * Tests whether a standby's client and chunkserver ports are reachable, and whether full-sized packets pass in both
@@ -45,13 +48,17 @@ public final class ClientPathProbe {
      *
      * @throws IOException if a port is in use, or the leader does not connect
      */
-    public static void respond(
-            InetAddress address, List<Integer> ports, Predicate<InetAddress> isNode, OutputStream ready)
+    static void respond(
+            VirtualIp virtualIp,
+            InetAddress address,
+            List<Integer> ports,
+            Predicate<InetAddress> isNode,
+            OutputStream ready)
             throws IOException {
         List<ServerSocket> listeners = new ArrayList<>();
         try {
             for (int port : ports) {
-                listeners.add(new ServerSocket(port, 0, address));
+                listeners.add(virtualIp.listenForTest(new InetSocketAddress(address, port)));
             }
             ready.write(0);
             ready.flush();
@@ -86,16 +93,20 @@ public final class ClientPathProbe {
     /**
      * Runs the leader's side of the probe, after the standby's signal. Returns the symptom and the remedy; empty if all ports work.
      */
-    static Optional<String> probe(InetAddress address, List<Integer> ports) {
+    static Optional<String> probe(Optional<Inet4Address> source, InetAddress address, List<Integer> ports) {
         return ports.stream()
-                .flatMap(port -> probe(new InetSocketAddress(address, port)).stream())
+                .flatMap(port -> probe(source, new InetSocketAddress(address, port)).stream())
                 .findFirst();
     }
 
-    private static Optional<String> probe(InetSocketAddress target) {
+    private static Optional<String> probe(Optional<Inet4Address> source, InetSocketAddress target) {
         String name = target.getAddress().getHostAddress() + ":" + target.getPort();
         boolean smallPacketsPass = false;
         try (var socket = new Socket()) {
+            if (source
+                    .isPresent()) { // The default may be the virtual IP, which the standby's firewall does not expect.
+                socket.bind(new InetSocketAddress(source.get(), 0));
+            }
             socket.connect(target, (int) TIMEOUT.toMillis());
             socket.setSoTimeout((int) TIMEOUT.toMillis());
             exchange(socket, 1);
@@ -108,7 +119,7 @@ public final class ClientPathProbe {
                     smallPacketsPass
                             ? "only small packets pass between the leader and " + name
                                     + ", so clients would hang. Set the same MTU on both hosts and their switch ports"
-                            : "the leader cannot connect to " + name + " (" + e.getMessage()
+                            : "the leader cannot connect to " + name + " (" + Failures.message(e)
                                     + "), and clients probably could not either. Open the port in the firewall, also"
                                     + " for the other candidates");
         }

@@ -1,29 +1,22 @@
 package org.mfsha.agent.admin.readiness;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.net.BindException;
-import java.net.Inet4Address;
-import java.net.SocketTimeoutException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.ClockRules;
 import org.mfsha.agent.cluster.Cluster;
-import org.mfsha.agent.cluster.CoreClient;
+import org.mfsha.agent.cluster.PeerTable.LastSeen;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.config.Config;
@@ -31,10 +24,9 @@ import org.mfsha.agent.config.Node;
 import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.replica.Eligibility.Condition;
 import org.mfsha.core.replica.Eligibility.Reason;
-import org.mfsha.linux.BootClock;
-import org.mfsha.moosefs.config.MasterPorts;
 
 /**
  * Runs this node's readiness checks and builds its health report.
@@ -43,19 +35,14 @@ import org.mfsha.moosefs.config.MasterPorts;
 public final class ReadinessMonitor implements AutoCloseable {
     private static final Logger LOG = System.getLogger(ReadinessMonitor.class.getName());
     private static final Duration INTERVAL = Duration.ofMillis(500);
-    private static final Duration PROBE_INTERVAL = Duration.ofSeconds(10);
-
-    /** A single failed probe may be caused by a lost packet or a busy host. */
-    private static final int FAILED_PROBE_THRESHOLD = 2;
 
     private final Cluster cluster;
     private final SettingsSync settings;
     private final Path versionFile;
     private final Supplier<Duration> voteWriteTime;
     private final CountDownLatch closed = new CountDownLatch(1);
-    private final Map<String, Degradation> unreachablePorts = new ConcurrentHashMap<>();
-    private final Map<String, Integer> failedProbes = new HashMap<>();
-    private final Map<String, Long> nextProbes = new HashMap<>();
+    private volatile Optional<ClientPathMonitor> paths = Optional.empty();
+    private volatile List<Problem> sharedProblems = List.of();
     private volatile long persistedVersion;
 
     /**
@@ -94,8 +81,23 @@ public final class ReadinessMonitor implements AutoCloseable {
         sync.ifPresent(configSync -> {
             repeat("config-fetch", configSync::catchUp);
             repeat("config-check", configSync::checkHost);
-            repeat("path-probe", this::probeStandbys);
         });
+    }
+
+    /** Starts the tests of the clients' paths. Not called on a witness. */
+    public void watch(ClientPathMonitor monitor) {
+        paths = Optional.of(monitor);
+        repeat("path-probe", monitor::check);
+    }
+
+    /** Starts to pass those of this node's problems that {@linkplain ProblemId#concernsAllNodes concern all nodes} to them. */
+    public void share(Supplier<List<Problem>> problems) {
+        repeat(
+                "share-problems",
+                INTERVAL.multipliedBy(4),
+                () -> sharedProblems = problems.get().stream()
+                        .filter(problem -> problem.id().concernsAllNodes())
+                        .toList());
     }
 
     private interface Check {
@@ -103,6 +105,10 @@ public final class ReadinessMonitor implements AutoCloseable {
     }
 
     private void repeat(String name, Check check) {
+        repeat(name, INTERVAL, check);
+    }
+
+    private void repeat(String name, Duration interval, Check check) {
         Workers.start(name, () -> {
             String lastFailure = "";
             try {
@@ -118,7 +124,7 @@ public final class ReadinessMonitor implements AutoCloseable {
                                 e);
                         lastFailure = e.toString();
                     }
-                } while (!closed.await(INTERVAL.toMillis(), TimeUnit.MILLISECONDS));
+                } while (!closed.await(interval.toMillis(), TimeUnit.MILLISECONDS));
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
@@ -133,73 +139,6 @@ public final class ReadinessMonitor implements AutoCloseable {
         }
     }
 
-    private void probeStandbys() {
-        for (Node standby : config().cluster().candidates()) {
-            String name = standby.name();
-            Optional<Inet4Address> address =
-                    config().virtualIp().flatMap(virtualIp -> virtualIp.addressInSubnet(standby));
-            if (name.equals(self()) || !CoreClient.isServing(cluster.view().get()) || address.isEmpty()) {
-                unreachablePorts.remove(name);
-                nextProbes.remove(name);
-            } else if (cluster.health().current().containsKey(name)
-                    // Delay the first probe after a takeover, when the host has more urgent work.
-                    && BootClock.nanos() - nextProbes.computeIfAbsent(name, _ -> after(INTERVAL.multipliedBy(4)))
-                            >= 0) {
-                probe(name, address.get());
-            }
-        }
-    }
-
-    private static long after(Duration time) {
-        return BootClock.nanos() + time.toNanos();
-    }
-
-    private void probe(String standby, Inet4Address address) {
-        nextProbes.put(standby, after(PROBE_INTERVAL));
-
-        try (InputStream ready = cluster.network().request(new NodeId(standby), ClientPathProbe.REQUEST, new byte[0])) {
-            if (ready.read() < 0) {
-                return;
-            }
-            Optional<String> failure = ClientPathProbe.probe(address, probedPorts());
-            if (failure.isEmpty()) {
-                failedProbes.remove(standby);
-                unreachablePorts.remove(standby);
-            } else if (failedProbes.merge(standby, 1, Integer::sum) >= FAILED_PROBE_THRESHOLD) {
-                unreachablePorts.put(standby, new Degradation(standby, ProblemId.CLIENT_PATH, failure.get()));
-            } else {
-                nextProbes.put(standby, after(INTERVAL));
-            }
-        } catch (IOException e) {
-            // An unreachable agent and a port that is in use are reported by other checks.
-            LOG.log(Level.DEBUG, "could not probe the client ports of {0}: {1}", standby, e.getMessage());
-        }
-    }
-
-    /** With several virtual IPs, the client port is reserved on all addresses, and a listener could fail a takeover. */
-    private List<Integer> probedPorts() {
-        MasterPorts ports = config().master().ports();
-        return config().virtualIps().size() > 1
-                ? List.of(ports.chunkservers())
-                : List.of(ports.clients(), ports.chunkservers());
-    }
-
-    /** Handles the leader's {@link ClientPathProbe#REQUEST}. */
-    public void respondToProbe(OutputStream response) throws IOException {
-        Config config = config();
-        Inet4Address address = config.virtualIp()
-                .flatMap(virtualIp -> virtualIp.addressInSubnet(config.cluster().self()))
-                .orElseThrow(() -> new IOException(self() + " has no address in the client network"));
-
-        try {
-            ClientPathProbe.respond(address, probedPorts(), config.cluster()::hasNodeAt, response);
-        } catch (BindException | SocketTimeoutException e) {
-            // The leader reports a lasting failure. A short one is normal after a switchover, while the firewall of the
-            // former leader still holds back its replies.
-            LOG.log(Level.DEBUG, "the probe of the client ports did not complete: {0}", e.getMessage());
-        }
-    }
-
     /**
      * Builds this node's health report and stores it with those of the other nodes. Does not block.
      *
@@ -208,7 +147,8 @@ public final class ReadinessMonitor implements AutoCloseable {
     public HealthReport report(Optional<ConfigSync> sync, List<String> hardwareAddresses, String termination) {
         ConfigSync.State state =
                 sync.map(ConfigSync::state).orElse(new ConfigSync.State(settings.version(), 0, 0, List.of()));
-        List<Degradation> found = new ArrayList<>(unreachablePorts.values());
+        List<Degradation> found =
+                new ArrayList<>(paths.map(ClientPathMonitor::degradations).orElse(List.of()));
         Duration electionTimeout = Duration.ofMillis(
                 Math.max(config().timing().leaseMillis(), config().timing().detectionMillis()));
         if (!config().cluster().isExternal()) {
@@ -217,10 +157,28 @@ public final class ReadinessMonitor implements AutoCloseable {
         }
         ReadinessRules.configWarning(self(), state.warnings()).ifPresent(found::add);
         Optional<String> leader = otherLeader().filter(_ -> sync.isPresent());
-        ClockRules.degradation(self(), cluster.peers().clockOffsets(config().cluster())).ifPresent(found::add);
+        ClockRules.degradation(self(), cluster.peers().clockOffsets(config().cluster()))
+                .ifPresent(found::add);
         leader.flatMap(name -> Optional.ofNullable(cluster.health().current().get(name))
                         .flatMap(leaderReport -> ReadinessRules.drift(self(), state, name, leaderReport)))
                 .ifPresent(found::add);
+        sharedProblems.forEach(
+                problem -> found.add(new Degradation(self(), problem.id(), self() + ": " + problem.message())));
+        if (config().cluster().self().kind() == NodeKind.CANDIDATE) {
+            for (Node peer : config().cluster().peers()) {
+                if (peer.kind().votes()
+                        && cluster.peers()
+                                .of(new NodeId(peer.name()))
+                                .filter(LastSeen::isReachable)
+                                .isEmpty()) {
+                    found.add(new Degradation(
+                            peer.name(),
+                            ProblemId.NODE_UNREACHABLE,
+                            self() + " receives no messages from " + peer.name()
+                                    + ", whose vote it may need: open AGENT_PORT between them"));
+                }
+            }
+        }
         var report = new HealthReport(
                 persistedVersion,
                 state.version(),
@@ -238,11 +196,12 @@ public final class ReadinessMonitor implements AutoCloseable {
         return cluster.history().last().map(TakeoverRecord::leader).filter(name -> !name.equals(self()));
     }
 
-
     /** Returns the results that may keep this candidate from taking over. Does not block. */
     public List<Condition> conditions() {
         List<Condition> found = new ArrayList<>();
-        Reason.CONFIG_OUTDATED.addTo(found, cluster.outdatedConfigReason().filter(_ -> !cluster.health().isAdoptingConfig()));
+        Reason.CONFIG_OUTDATED.addTo(
+                found,
+                cluster.outdatedConfigReason().filter(_ -> !cluster.health().isAdoptingConfig()));
         Reason.CLOCK_WRONG.addTo(found, cluster.unsafeClockReason());
         Reason.DEGRADED.addTo(found, deferToHealthyStandby());
         return found;

@@ -38,6 +38,8 @@ public enum ProblemId {
     SLOW_DISK,
     CLOCK_OFFSET,
     CLIENT_PATH,
+    PROXY_PATH,
+    VIRTUAL_IP_UNREACHABLE,
     CONFIG_WARNING,
     CONFIG_DRIFT,
 
@@ -78,7 +80,29 @@ public enum ProblemId {
 
     /** Returns the possible causes of a {@link Degradation}. */
     public static List<ProblemId> degradations() {
-        return List.of(SLOW_DISK, CLOCK_OFFSET, CLIENT_PATH, CONFIG_WARNING, CONFIG_DRIFT);
+        return List.of(
+                SLOW_DISK, CLOCK_OFFSET, CLIENT_PATH, PROXY_PATH, VIRTUAL_IP_UNREACHABLE, CONFIG_WARNING, CONFIG_DRIFT);
+    }
+
+    /** Returns whether only one node can detect this problem, although it endangers the service or the next takeover. */
+    public boolean concernsAllNodes() {
+        return switch (this) {
+            case DISK_FAILED,
+                    DISK_SPACE_LOW,
+                    MEMBERSHIP_NOT_SAVED,
+                    ADDRESSES_CHANGED,
+                    VIRTUAL_IP_CONFLICT,
+                    STANDBY_TRACKING_INCOMPLETE,
+                    SYNCHRONOUS_FAILED,
+                    ADDRESS_MISSING,
+                    LEADER_ISOLATED,
+                    LEADER_DISK_FULL,
+                    LEADER_LOG_INCOMPLETE,
+                    LEADER_TASK_FAILED,
+                    RECOVERY_PROXY_FAILED,
+                    INTERNAL_ERROR -> true;
+            default -> false;
+        };
     }
 
     /** Returns the external form of this ID, for example {@code node-unreachable}. */

@@ -2,11 +2,14 @@ package org.mfsha.agent.admin.readiness;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.agent.cluster.ClockRules;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.status.Degradation;
@@ -30,12 +33,14 @@ final class ReadinessRulesTest {
         assertThat(ClockRules.degradation("m2", offset(-2))).isEmpty();
         assertThat(ClockRules.degradation("m2", offset(-3))).isPresent();
         assertThat(ClockRules.danger(offset(30), MAX_CLOCK_OFFSET)).isEmpty();
-        assertThat(ClockRules.danger(offset(86_400), MAX_CLOCK_OFFSET).orElseThrow()).contains("86400 s ahead of that of m1", "trash");
-        assertThat(ClockRules.danger(offset(-40), MAX_CLOCK_OFFSET).orElseThrow()).contains("40 s behind", "locked");
+        assertThat(ClockRules.danger(offset(86_400), MAX_CLOCK_OFFSET).orElseThrow())
+                .contains("86400 s ahead of that of m1", "trash");
+        assertThat(ClockRules.danger(offset(-40), MAX_CLOCK_OFFSET).orElseThrow())
+                .contains("40 s behind", "locked");
     }
 
     private static ClockOffsets offset(long seconds) {
-        return new ClockOffsets(Map.of(new NodeId("m1"), Duration.ofSeconds(seconds)), Optional.empty());
+        return new ClockOffsets(Map.of(new NodeId("m1"), seconds * 1_000), Optional.empty());
     }
 
     @Test
@@ -53,5 +58,22 @@ final class ReadinessRulesTest {
                 new ConfigSync.State(version, digest, accounts, List.of()),
                 "m1",
                 new HealthReport(1, 1, 10, 20, List.of(), List.of(), ""));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, true, 3", "false, true, 3", "true, false, 45", "false, false, 100"})
+    void leaderIsUnreachableAfterRepeatedFailures(boolean onLink, boolean reachedBefore, int expectedSeconds) {
+        var reachability = new LeaderReachability();
+        var endpoint = new InetSocketAddress("10.0.0.100", 9421);
+        assertThat(reachability.record(endpoint, onLink, reachedBefore, 0)).isFalse();
+        int seconds = 0;
+
+        while (seconds < 100 && !reachability.record(endpoint, onLink, false, seconds * 1_000_000_000L)) {
+            seconds++;
+        }
+
+        assertThat(seconds).isEqualTo(expectedSeconds);
+        assertThat(reachability.record(endpoint, onLink, true, seconds * 1_000_000_000L))
+                .isFalse();
     }
 }

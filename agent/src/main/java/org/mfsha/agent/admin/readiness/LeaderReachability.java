@@ -1,0 +1,46 @@
+package org.mfsha.agent.admin.readiness;
+
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Turns a follower's handshakes with the leader's ports into a verdict. One instance covers one leadership. Uses no
+ * clock. Not thread-safe.
+ */
+final class LeaderReachability {
+    /** Longer than a switchover blocks the clients. */
+    static final long TIMEOUT = Duration.ofSeconds(3).toNanos();
+
+    /** In a cloud, a hook has to move the address before it is reachable for the first time. */
+    static final long FIRST_TIMEOUT = Duration.ofSeconds(45).toNanos();
+
+    private static final int MIN_FAILURES = 3;
+
+    private record Failing(long since, int count) {}
+
+    private final Set<InetSocketAddress> reached = new HashSet<>();
+    private final Map<InetSocketAddress, Failing> failing = new HashMap<>();
+
+    /**
+     * Records the result of a handshake, and returns whether the endpoint now counts as unreachable.
+     *
+     * @param onLink whether this node is in the endpoint's network; otherwise it may never be able to reach it
+     */
+    boolean record(InetSocketAddress endpoint, boolean onLink, boolean success, long now) {
+        if (success) {
+            reached.add(endpoint);
+            failing.remove(endpoint);
+            return false;
+        }
+        Failing state = failing.merge(endpoint, new Failing(now, 1), (old, _) -> new Failing(old.since, old.count + 1));
+        boolean addressHasMoved =
+                reached.stream().anyMatch(other -> other.getAddress().equals(endpoint.getAddress()));
+        return (onLink || reached.contains(endpoint))
+                && state.count >= MIN_FAILURES
+                && now - state.since >= (addressHasMoved ? TIMEOUT : FIRST_TIMEOUT);
+    }
+}
