@@ -118,6 +118,7 @@ search: build ## Explore all states of a three-node cluster, much deeper than th
 	    grep -E 'FAIL|ERROR|Tests run:.*[0-9]$$' build/search.log | head -20 || true; exit $$r
 
 chaos: host build ## Inject random faults and check the invariants (MINUTES=5, SEED=, root)
+	@bin/setup --profiles
 	@$(JAVA_ENV) $(LAB) org.mfsha.lab.experiment.Chaos --minutes $(or $(MINUTES),5) \
 	    $(if $(SEED),--seed $(SEED)) $(CHAOS_ARGS)
 

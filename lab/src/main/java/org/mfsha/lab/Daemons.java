@@ -29,6 +29,7 @@ final class Daemons {
 
     /** Starts the daemons that the kind of the host requires. */
     void start(Host host) throws IOException, InterruptedException {
+        HostProfile.boot(spec, host);
         switch (host.kind()) {
             case CANDIDATE, WITNESS -> {
                 if (!spec.bare()) {
@@ -64,7 +65,7 @@ final class Daemons {
                 configuration);
     }
 
-    private void startBareMaster(Host host) throws IOException, InterruptedException {
+    void startBareMaster(Host host) throws IOException, InterruptedException {
         new LabNetwork(spec.name()).addVirtualIp(host);
         boolean clean = Files.exists(host.var("mfs").resolve("metadata.mfs"));
         startUnlessRunning(

@@ -32,7 +32,7 @@ final class HostFiles {
     static final String KEY = "mfsha.key";
     static final String MOUNT_PASSWORD = "mfsmount.password";
     static final String MOUNT_HOST = "mfsmount.host";
-    private static final String EMPTY_METADATA = "MFSM NEW";
+    static final String EMPTY_METADATA = "MFSM NEW";
 
     private final LabSpec spec;
     private final List<String> daemonUser;

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeoutException;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 import org.mfsha.lab.control.AgentClient;
@@ -34,6 +35,10 @@ public final class Lab implements AutoCloseable {
     public static final String VIRTUAL_IP = LabNetwork.VIRTUAL_IP;
 
     private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(20);
+
+    /** Tests and the guard end an mfsmaster only with SIGKILL or SIGTERM. */
+    private static final Pattern INCIDENT = Pattern.compile(
+            "mfsmaster exited \\((?!signal 9\\)|signal 15\\)|code 0\\))|mfsmaster terminated:|ERROR the recovery proxy failed");
 
     private final LabSpec spec;
     private final List<Host> hosts;
@@ -202,6 +207,7 @@ public final class Lab implements AutoCloseable {
         network.cut(victim);
         victim.namespace().killAll();
         network.resetRuntimeState(victim);
+        HostProfile.poweredOff(victim);
     }
 
     /** Restores the link of a host and starts its daemons. */
@@ -436,5 +442,19 @@ public final class Lab implements AutoCloseable {
 
     private List<Long> pids(String host, ProcessSelector selector) throws IOException {
         return processes(host, selector).stream().map(HostProcess::pid).toList();
+    }
+
+    /**
+     * Returns the agents' log lines about events that no fault excuses: an mfsmaster that crashed or terminated by
+     * itself, and a recovery in which clients were not proxied.
+     */
+    public List<String> incidents() throws IOException {
+        List<String> lines = new ArrayList<>();
+        for (Host host : hosts) {
+            Host.tail(host.logDirectory().resolve("agent.log"), Integer.MAX_VALUE).stream()
+                    .filter(INCIDENT.asPredicate())
+                    .forEach(line -> lines.add(host.name() + ": " + line));
+        }
+        return lines;
     }
 }

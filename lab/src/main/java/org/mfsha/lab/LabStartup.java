@@ -1,6 +1,7 @@
 package org.mfsha.lab;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -9,6 +10,9 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeoutException;
+import org.mfsha.lab.control.AgentStatus;
+import org.mfsha.lab.system.Await;
+import org.mfsha.lab.system.Commands;
 
 /** Starts the daemons of all hosts of a {@link Lab} in the required order, and waits for the first leader. */
 final class LabStartup {
@@ -28,10 +32,18 @@ final class LabStartup {
     }
 
     void startAll() throws IOException, InterruptedException {
+        Host first = hosts.getFirst();
+        boolean adopts = HostProfile.of(first) == HostProfile.SINGLE_ADDRESS;
+        if (adopts) {
+            startMasterAtItsOnlyAddress(first);
+        }
         for (Host host : hosts) {
             if (host.hasAgent()) {
                 lab.start(host.name());
             }
+        }
+        if (adopts) {
+            adopt(first);
         }
         if (!spec.bare()) {
             awaitFirstLeader();
@@ -65,6 +77,46 @@ final class LabStartup {
                 pool.shutdownNow();
             }
         }
+    }
+
+    /** The node address is added last, as {@code mfsha init} advises, so the virtual IP is the primary address. */
+    private void startMasterAtItsOnlyAddress(Host host) throws IOException, InterruptedException {
+        if (spec.files() == 0) {
+            Files.writeString(host.var("mfs").resolve("metadata.mfs"), HostFiles.EMPTY_METADATA);
+        }
+        host.namespace().ip("addr", "flush", "dev", LabNetwork.INTERFACE);
+        daemons.startBareMaster(host);
+        // A master that has been in use has saved its metadata.
+        Commands.run(
+                spec.masterProgram(host).toString(),
+                "-c",
+                host.etc("mfsmaster.cfg").toString(),
+                "stop");
+        host.namespace().killAll();
+        daemons.startBareMaster(host);
+        host.namespace().ip("addr", "add", host.address() + LabNetwork.PREFIX_LENGTH, "dev", LabNetwork.INTERFACE);
+    }
+
+    private void adopt(Host host) throws IOException, InterruptedException {
+        try {
+            Await.until(
+                    "the agents to be ready for the adoption",
+                    spec.scaled(FIRST_LEADER_TIMEOUT),
+                    () -> lab.agent(host.name())
+                            .poll()
+                            .filter(status -> status.nodes().stream().allMatch(AgentStatus.Node::reachable))
+                            .flatMap(status -> status.node(host.name()))
+                            .filter(node -> node.notReadyId().equals("awaiting-adoption"))
+                            .isPresent());
+        } catch (TimeoutException timeout) {
+            throw new LabException(timeout.getMessage(), timeout);
+        }
+        Commands.run(host.namespace()
+                .inside(List.of(
+                        spec.agentProgram().toString(),
+                        "adopt",
+                        "-c",
+                        host.etc("mfsha.cfg").toString())));
     }
 
     private void awaitFirstLeader() throws IOException, InterruptedException {

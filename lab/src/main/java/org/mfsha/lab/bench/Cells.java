@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.mfsha.lab.HostProfile;
 import org.mfsha.lab.LabException;
 import org.mfsha.lab.bench.Trial.Case;
 import org.mfsha.lab.bench.Trial.Tool;
@@ -48,11 +49,17 @@ final class Cells {
             losses("process-kill", "--kills", false, LOSS_TRIALS),
             losses("switchover", "--switchovers", false, LOSS_TRIALS));
 
+    /** These fit into one invocation, so that each can be compared with the plain host. */
+    private static final List<Cell> PROFILES = Stream.of(HostProfile.values())
+            .map(profile ->
+                    stall(Tool.MFSHA, Case.HOST_LOSS, 20_000, 2, 2, "-2-chunkservers-" + Trial.id(profile), profile))
+            .toList();
+
     static final List<Cell> ALL =
-            Stream.concat(DEFAULT.stream(), OPTIONAL.stream()).toList();
+            Stream.of(DEFAULT, OPTIONAL, PROFILES).flatMap(List::stream).toList();
 
     private static final Map<String, List<Cell>> SUITES =
-            Map.of("default", DEFAULT, "optional", OPTIONAL, "comparison", COMPARISON);
+            Map.of("default", DEFAULT, "optional", OPTIONAL, "comparison", COMPARISON, "profiles", PROFILES);
 
     private Cells() {}
 
@@ -82,6 +89,11 @@ final class Cells {
     }
 
     private static Cell stall(Tool tool, Case fault, long files, int chunkservers, int mounts, String suffix) {
+        return stall(tool, fault, files, chunkservers, mounts, suffix, HostProfile.PLAIN);
+    }
+
+    private static Cell stall(
+            Tool tool, Case fault, long files, int chunkservers, int mounts, String suffix, HostProfile profile) {
         return new Cell(
                 Trial.id(tool) + "-" + Trial.id(fault) + "-" + size(files) + suffix,
                 "stall",
@@ -98,7 +110,7 @@ final class Cells {
                         chunkservers,
                         "mounts",
                         mounts),
-                (runner, trial) -> runner.stall(new Trial(trial, tool, fault, files, chunkservers, mounts)));
+                (runner, trial) -> runner.stall(new Trial(trial, tool, fault, files, chunkservers, mounts, profile)));
     }
 
     private static Cell demo(long files) {

@@ -6,7 +6,6 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
-import org.mfsha.lab.Host;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.control.AgentStatus;
@@ -34,13 +33,7 @@ final class MfshaSystem implements SystemUnderTest {
 
     @Override
     public void start(Duration timeout) throws IOException, InterruptedException, TimeoutException {
-        for (Host host : lab.hosts()) {
-            if (host.hasAgent()) {
-                lab.start(host.name());
-            }
-        }
-        lab.awaitLeader(0, timeout);
-        lab.startHostsWithoutAgents();
+        lab.startAll();
     }
 
     @Override

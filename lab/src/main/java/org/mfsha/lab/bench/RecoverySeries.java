@@ -39,7 +39,8 @@ final class RecoverySeries implements AutoCloseable {
             return first.tool() == trial.tool()
                     && first.files() == trial.files()
                     && first.chunkservers() == trial.chunkservers()
-                    && first.mounts() == trial.mounts();
+                    && first.mounts() == trial.mounts()
+                    && first.profile() == trial.profile();
         }
     }
 
@@ -95,6 +96,7 @@ final class RecoverySeries implements AutoCloseable {
             LabSpec spec = system.lab().spec();
             LabCleanup guard = LabCleanup.register(system.lab(), logs.resolve(trial.toString()));
             current = Optional.of(new Cluster(trial, system, guard, new ColdFiles(spec.installation())));
+            trial.profile().assign(system.lab());
             system.start(spec.scaled(READY_TIMEOUT));
         }
         Cluster cluster = current.orElseThrow();

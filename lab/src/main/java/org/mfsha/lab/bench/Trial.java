@@ -1,13 +1,14 @@
 package org.mfsha.lab.bench;
 
 import java.util.Locale;
+import org.mfsha.lab.HostProfile;
 
 /**
  * Describes one measurement of the stall that a fault causes.
  *
  * @param run the number within the series, starting at 1
  */
-record Trial(int run, Tool tool, Case fault, long files, int chunkservers, int mounts) {
+record Trial(int run, Tool tool, Case fault, long files, int chunkservers, int mounts, HostProfile profile) {
     /** A failover tool to compare. */
     enum Tool {
         /** mfsha with its built-in election. */
@@ -33,6 +34,7 @@ record Trial(int run, Tool tool, Case fault, long files, int chunkservers, int m
     /** Returns the name of the trial's log directory. */
     @Override
     public String toString() {
-        return id(tool) + "-" + id(fault) + "-" + files + "-" + chunkservers + "cs-" + mounts + "mnt-" + run;
+        return id(tool) + "-" + id(fault) + "-" + files + "-" + chunkservers + "cs-" + mounts + "mnt-" + id(profile)
+                + "-" + run;
     }
 }

@@ -7,6 +7,7 @@ import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.HostKind;
+import org.mfsha.lab.HostProfile;
 import org.mfsha.lab.Installation;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.Lab.HostStatus;
@@ -113,6 +114,11 @@ public final class LabCommand implements Callable<Integer> {
                                     "run plain MooseFS without agents: mfsmaster runs on m1, and there is no failover")
                     boolean bare,
             @Option(
+                            names = "--profile",
+                            defaultValue = "PLAIN",
+                            description = "network of the candidates: ${COMPLETION-CANDIDATES}")
+                    HostProfile profile,
+            @Option(
                             names = "--moosefs",
                             paramLabel = "[HOST=]VERSION",
                             defaultValue = "",
@@ -124,7 +130,10 @@ public final class LabCommand implements Callable<Integer> {
                 .withHosts(candidates, witnesses, chunkservers, clients)
                 .withMetaloggers(metaloggers)
                 .withFiles(files);
-        Lab lab = Lab.up(bare ? labSpec.asBare() : labSpec, created -> install(created, versions));
+        Lab lab = Lab.up(bare ? labSpec.asBare() : labSpec, created -> {
+            install(created, versions);
+            profile.assign(created);
+        });
         out().println("lab " + name + " is up");
         for (Host host : lab.hosts()) {
             String mountInfo = host.kind() == HostKind.CLIENT ? "mounted at " + host.mountPoint() : "";

@@ -15,6 +15,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.HostKind;
+import org.mfsha.lab.HostProfile;
 import org.mfsha.lab.Keepalived;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.experiment.Schedule.Round;
@@ -82,6 +83,11 @@ public final class Chaos extends Experiment {
         print(
                 "Creating a cluster: two candidates, %s, two chunkservers, two clients and a metalogger.",
                 external ? "keepalived" : "a witness");
+        // keepalived needs further firewall rules, and adopts in another way.
+        HostProfile profile = external
+                ? HostProfile.PLAIN
+                : List.of(HostProfile.values()).get(Math.floorMod(effectiveSeed, HostProfile.values().length));
+        print("The seed selects the host profile %s.", profile);
         List<RoundResult> results = new ArrayList<>();
         Duration runTime = Duration.ofMillis((long) (minutes * 60_000));
         Optional<String> failure = withCluster(
@@ -89,7 +95,10 @@ public final class Chaos extends Experiment {
                         .withHosts(2, external ? 0 : 1, 2, 2)
                         .withMetaloggers(1)
                         .withFiles(files),
-                lab -> prepare(lab, synchronous, external),
+                lab -> {
+                    profile.assign(lab);
+                    prepare(lab, synchronous, external);
+                },
                 output().resolve("logs"),
                 lab -> {
                     long startNanos = System.nanoTime();

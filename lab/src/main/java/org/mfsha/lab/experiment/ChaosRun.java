@@ -6,8 +6,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.PriorityQueue;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
@@ -39,6 +41,7 @@ final class ChaosRun implements AutoCloseable {
     private final boolean external;
     private final Observer observer;
     private final long startNanos;
+    private final Set<String> incidents = new HashSet<>();
     private long replayMillis;
     private int roundsWithViolations;
 
@@ -123,6 +126,10 @@ final class ChaosRun implements AutoCloseable {
                     .verify()
                     .violations()
                     .forEach(detail -> violations.add(new Violation(Rule.IDS_ARE_UNIQUE, detail)));
+            lab.incidents().stream()
+                    .filter(incidents::add)
+                    .filter(line -> !line.contains("No space left on device")) // A full disk is one of the faults.
+                    .forEach(line -> violations.add(new Violation(Rule.NO_INCIDENTS, line)));
             replayMillis +=
                     OutageBounds.replayMillis(observation); // Added last, so that a round cannot raise its own bound.
             return observation

@@ -1,5 +1,7 @@
 package org.mfsha.lab.failover;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -34,6 +36,7 @@ public final class Cluster implements AutoCloseable {
     public static final String VIRTUAL_IP = "10.77.0.100";
 
     private final Lab lab;
+    private final List<String> expectedIncidents = new ArrayList<>();
 
     private Cluster(Lab lab) {
         this.lab = lab;
@@ -264,12 +267,21 @@ public final class Cluster implements AutoCloseable {
         return Commands.tryRun(lab.host(host).namespace().inside(List.of(command)));
     }
 
+    /** Declares that the test provokes the {@link Lab#incidents} which contain this text. */
+    public void expectIncident(String text) {
+        expectedIncidents.add(text);
+    }
+
+    /** Removes the lab, and fails if there was an unexpected incident. */
     @Override
     public void close() throws IOException {
         Path savedLogs =
                 Path.of(System.getProperty("mfsha.root", "")).resolve("build").resolve("failover-logs");
         try {
             lab.copyLogs(savedLogs.resolve(lab.spec().name()));
+            assertThat(lab.incidents())
+                    .as("incidents in lab " + lab.spec().name())
+                    .allMatch(line -> expectedIncidents.stream().anyMatch(line::contains));
         } finally {
             lab.close();
         }

@@ -99,6 +99,7 @@ final class ReadinessLabTest extends SharedClusterTests {
      * changes one more file than the leader did.
      */
     private void writeUnreplayableEntry(String name) throws Exception {
+        cluster.expectIncident("mfsmaster exited (code");
         Path admin = cluster.lab().mount("client1");
         Files.createFile(Files.createDirectory(admin.resolve(name)).resolve("file"));
         assertThat(runTool("client1", "mfscreatesclass", "-M", admin.toString(), "-a", "1", "-K", "2", name))
@@ -278,7 +279,10 @@ final class ReadinessLabTest extends SharedClusterTests {
     }
 
     private void awaitNotReady(String id) throws Exception {
-        cluster.awaitStatus(standby, id, status -> status.node(standby).orElseThrow().notReadyId().equals(id));
+        cluster.awaitStatus(
+                standby,
+                id,
+                status -> status.node(standby).orElseThrow().notReadyId().equals(id));
     }
 
     @Tag("long")
@@ -291,8 +295,11 @@ final class ReadinessLabTest extends SharedClusterTests {
         cluster.lab().start(standby);
 
         // Whether the leader wrote entries meanwhile is a separate question, which only the election asks.
-        cluster.awaitStatus(standby, "the result of an election", status -> status.isLeader()
-                || status.node(standby).orElseThrow().notReadyId().equals("entries-missing"));
+        cluster.awaitStatus(
+                standby,
+                "the result of an election",
+                status -> status.isLeader()
+                        || status.node(standby).orElseThrow().notReadyId().equals("entries-missing"));
     }
 
     @Tag("long")

@@ -1,0 +1,178 @@
+package org.mfsha.lab.failover;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.lab.ProcessSelector;
+import org.mfsha.lab.RequiresLab;
+import org.mfsha.lab.system.Await;
+import org.mfsha.lab.system.Commands;
+import org.mfsha.moosefs.wire.MasterProbe;
+
+/** Tests firewalls that keep clients, the recovery proxy or votes from their destination. */
+@Tag("long")
+@RequiresLab
+final class ClientPathLabTest {
+    private static final ProcessSelector CHUNKSERVER = new ProcessSelector.Named("mfschunkserver");
+    private Cluster cluster;
+
+    @BeforeEach
+    void start() throws Exception {
+        cluster = Cluster.start(
+                Cluster.spec().withHosts(2, 1, 1, 2),
+                prepared -> prepared.setOnCandidates("CHUNKSERVER_WAIT_MILLIS", "60000"));
+        Await.until(
+                "m1 to know all connections",
+                Cluster.TIMEOUT,
+                () -> cluster.on("m1", "nft", "list ruleset").output().contains("10.77.0.72 . "));
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        cluster.close();
+    }
+
+    private void filterInput(String host, String rules) throws Exception {
+        assertThat(cluster.on(
+                        host,
+                        "nft",
+                        "table ip fault { chain in { type filter hook input priority 0; " + rules + "; }; }"))
+                .isEqualTo(new Commands.Result(0, ""));
+    }
+
+    private void assertWritable() throws Exception {
+        Path file = cluster.lab().mount("client1").resolve("file");
+        assertThat(Await.within("a write", Cluster.TIMEOUT, () -> Files.writeString(file, "data")))
+                .hasContent("data");
+    }
+
+    private void startLongRecovery() throws Exception {
+        cluster.lab().freeze("cs1", CHUNKSERVER);
+        cluster.lab().switchover(Optional.empty());
+        cluster.awaitStatus("m2", "proxied clients", status -> status.recovery().proxiedClients() == 2);
+    }
+
+    @Test
+    void narrowLoopbackRuleIsReportedBeforehandAndDoesNotPreventTheTakeover() throws Exception {
+        cluster.expectIncident("proxy failed");
+        filterInput(
+                "m2",
+                "policy drop; ct state established accept; ip saddr 127.0.0.0/8 ip daddr 127.0.0.0/8 accept;"
+                        + " ip saddr 10.77.0.0/24 th dport 9419-9430 accept");
+
+        cluster.awaitProblem("w1", "m2 is degraded", "`iifname lo accept`");
+        cluster.lab().powerOff("m1");
+
+        assertWritable();
+        cluster.awaitStatus("m2", "the end of the recovery", status -> !status.recovering());
+        cluster.awaitProblem("w1", "recovery proxy failed");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"drop", "reject with tcp reset"})
+    void clientsConnectDirectlyIfThePathBreaksDuringARecovery(String verdict) throws Exception {
+        cluster.expectIncident("proxy failed");
+        startLongRecovery();
+
+        filterInput("m2", "tcp dport 19421 " + verdict);
+
+        printDuration(
+                "mkdir after the rule " + verdict,
+                () -> Files.createDirectory(cluster.lab().mount("client1").resolve("direct")));
+        cluster.awaitProblem("m2", "recovery proxy failed", "`iifname lo accept`");
+        cluster.lab().thaw("cs1", CHUNKSERVER);
+        assertWritable();
+        assertThat(cluster.lab().host("client1").logDirectory().resolve("mfsmount.log"))
+                .content()
+                .doesNotContain("tcp recv error: ETIMEDOUT");
+    }
+
+    @Test
+    void floodOfConnectionsFromOneAddressDoesNotExcludeAnotherClient() throws Exception {
+        startLongRecovery();
+        var master = new InetSocketAddress(Cluster.VIRTUAL_IP, 9421);
+        List<Socket> flood = new ArrayList<>();
+        try {
+            cluster.lab().host("client2").namespace().call(() -> {
+                while (flood.size() < 2_000) {
+                    flood.add(new Socket(master.getAddress(), master.getPort()));
+                    flood.getLast().getOutputStream().write(0); // An incomplete request never gets a reply.
+                }
+                return true;
+            });
+
+            printDuration(
+                    "new connection during a flood",
+                    () -> cluster.lab().host("client1").namespace().call(() -> {
+                        try (MasterProbe probe = MasterProbe.connect(master, Cluster.TIMEOUT)) {
+                            return probe.version();
+                        }
+                    }));
+            printDuration(
+                    "mkdir during a flood",
+                    () -> Files.createDirectory(cluster.lab().mount("client1").resolve("flood")));
+            assertThat(cluster.recovery().proxiedClients()).isEqualTo(2);
+        } finally {
+            for (Socket socket : flood) {
+                socket.close();
+            }
+        }
+    }
+
+    private static void printDuration(String name, Callable<?> action) throws Exception {
+        long start = System.nanoTime();
+        Await.within(name, Cluster.TIMEOUT, action);
+        System.out.println(name + ": " + (System.nanoTime() - start) / 1_000_000 + " ms");
+    }
+
+    @Test
+    void leaderThatClientsCannotReachIsReplaced() throws Exception {
+        filterInput("m1", "tcp dport { 9420, 9421 } drop");
+
+        assertThat(cluster.awaitLeaderAbove(1).node()).isEqualTo("m2");
+        assertWritable();
+        cluster.awaitProblem("w1", "m1 is degraded", "the leader cannot connect");
+        cluster.restoreSteadyState();
+        cluster.awaitNoProblem("w1", "degraded");
+    }
+
+    @Test
+    void leadershipMovesOnlyOnceIfNoNodeIsReachable() throws Exception {
+        for (String node : cluster.candidates()) {
+            filterInput(node, "iifname != lo ip daddr 10.77.0.100 tcp dport 9421 drop");
+        }
+
+        cluster.awaitProblem("m2", "m2 is degraded: m1 cannot connect to 10.77.0.100:9421");
+        cluster.awaitHot("m1");
+
+        assertThat(cluster.on("m2", "curl", "-s", "http://10.77.0.12:9431/readyz")
+                        .output())
+                .contains("cannot serve clients");
+        assertThatThrownBy(() -> cluster.lab().awaitLeader(2, Duration.ofSeconds(6)))
+                .isInstanceOf(TimeoutException.class);
+    }
+
+    @Test
+    void leaderShowsThatTheStandbyCannotReachTheWitness() throws Exception {
+        filterInput("m2", "ip saddr 10.77.0.21 drop");
+
+        cluster.awaitProblem("m1", "m2 receives no messages from w1");
+    }
+}
