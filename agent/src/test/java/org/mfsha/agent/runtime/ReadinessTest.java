@@ -1,0 +1,136 @@
+package org.mfsha.agent.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.admin.readiness.ClientPathMonitor;
+import org.mfsha.agent.admin.readiness.ConfigSync;
+import org.mfsha.agent.admin.readiness.ReadinessMonitor;
+import org.mfsha.agent.admin.readiness.SettingsSync;
+import org.mfsha.agent.cluster.PauseTracker;
+import org.mfsha.agent.cluster.PeerStatuses;
+import org.mfsha.agent.cluster.RecoveryTracker;
+import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
+import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.Role;
+import org.mfsha.agent.cluster.transport.Await;
+import org.mfsha.agent.config.SharedConfig;
+import org.mfsha.core.history.Position;
+import org.mfsha.core.protocol.Action;
+import org.mfsha.core.protocol.Event;
+import org.mfsha.core.replica.Eligibility.Condition;
+import org.mfsha.core.replica.Eligibility.Reason;
+import org.mfsha.core.replica.SynchronousStandbys;
+
+/** Tests what the readiness checks of a standby report, and how they affect its takeover. */
+final class ReadinessTest {
+    private static final Position POSITION = new Position(1, CandidateFixture.END);
+
+    @AutoClose
+    private CandidateFixture node;
+
+    @AutoClose
+    private ReadinessMonitor monitor;
+
+    private ConfigSync sync;
+
+    @BeforeEach
+    void create(@TempDir Path directory) throws Exception {
+        node = new CandidateFixture(directory, CandidateFixture.Settings.DEFAULT);
+        var settings = new SettingsSync(node.cluster, _ -> {});
+        monitor = new ReadinessMonitor(node.cluster, settings, () -> Duration.ZERO);
+        sync = new ConfigSync(node.cluster, settings, node.launcher, node.replica::reloadMaster);
+    }
+
+    private void receiveHeartbeat(Role role, long clockOffsetMillis) {
+        PeerStatus status =
+                PeerStatuses.full(role, POSITION, System.currentTimeMillis() + clockOffsetMillis, "", Optional.empty());
+        node.cluster.peers().accept(CandidateFixture.PREVIOUS_LEADER, 1, status, true);
+    }
+
+    private List<ProblemId> reported() {
+        return monitor.report(Optional.of(sync), List.of(), "").degradations().stream()
+                .map(Degradation::cause)
+                .toList();
+    }
+
+    @Test
+    void wrongClockIsReportedAndStopsEvenAnElectedNode() throws Exception {
+        receiveHeartbeat(Role.LEADER, 86_400_000);
+        assertThat(reported()).contains(ProblemId.CLOCK_OFFSET);
+        assertThat(monitor.conditions()).map(Condition::reason).containsExactly(Reason.CLOCK_WRONG);
+
+        node.execute(new Action.StartServing(CandidateFixture.elected(2), CandidateFixture.inHours(1), false));
+
+        assertThat(node.nextEvent())
+                .isInstanceOf(Event.MasterFailed.class)
+                .asString()
+                .contains("behind that of m1");
+        assertThat(node.calls.all()).doesNotContain("open gate");
+    }
+
+    @Test
+    void missedConfigurationBlocksOnlyIfItDiffers() throws Exception {
+        SharedConfig same = node.launcher.configStore().current().asSuccessorOf(0, SynchronousStandbys.Mode.OFF);
+        node.cluster.health().configVersionExists(same.version());
+        assertThat(monitor.conditions()).isEmpty();
+
+        node.cluster
+                .health()
+                .configVersionExists(same.asSuccessorOf(same.version(), SynchronousStandbys.Mode.STRICT)
+                        .version());
+
+        assertThat(monitor.conditions()).map(Condition::reason).containsExactly(Reason.CONFIG_OUTDATED);
+    }
+
+    @Test
+    void secondFailedRehearsalDegradesTheNode() throws Exception {
+        var paths = new ClientPathMonitor(node.cluster, node.virtualIp);
+        node.calls.failNext("rehearse");
+        paths.check();
+        assertThat(paths.degradations()).isEmpty();
+
+        node.calls.failNext("rehearse");
+        paths.check();
+
+        assertThat(paths.degradations()).map(Degradation::cause).containsExactly(ProblemId.PROXY_PATH);
+    }
+
+    @Test
+    void sharesOnlyProblemsThatConcernAllNodesAndIsNotDegradedByThem() {
+        monitor.share(() -> List.of(ProblemId.HOOK_FAILED.problem(""), ProblemId.DISK_FAILED.problem("")));
+
+        Await.until("the problem", () -> reported().contains(ProblemId.DISK_FAILED));
+
+        assertThat(reported()).containsExactly(ProblemId.DISK_FAILED, ProblemId.NODE_UNREACHABLE);
+        assertThat(node.cluster.health().degradationsOf("m2")).isEmpty();
+    }
+
+    @Test
+    void statusListsTheProblemThatAPeerHasShared() {
+        var collector = new StatusCollector(
+                node.cluster,
+                new Witness(node.cluster.members().config(), node.cluster, monitor),
+                new PauseTracker(Optional::empty),
+                new RecoveryTracker(),
+                List::of);
+        var shared = new Degradation("m1", ProblemId.DISK_FAILED, "m1: cannot write");
+
+        Await.until(
+                "the problem",
+                () -> { // A report expires, and the first status is slow.
+                    receiveHeartbeat(Role.LEADER, 0);
+                    node.cluster.health().accept("m1", new HealthReport(0, 0, 0, 0, List.of(), List.of(shared), ""));
+                    return collector.collect().problems().contains(ProblemId.DISK_FAILED.problem("m1: cannot write"));
+                });
+    }
+}
