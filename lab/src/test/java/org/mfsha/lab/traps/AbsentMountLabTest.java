@@ -11,18 +11,26 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.failover.Cluster;
 import org.mfsha.lab.system.Await;
 
-/** Tests appends and truncations in a file whose mount misses a takeover. */
+/**
+ * Tests appends and truncations in a file whose mount misses a takeover. The tests that expect a report of no loss run
+ * first: a crash revives the session of a recent unmount, whose reservations then stay unknown.
+ */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("moosefs")
 class AbsentMountLabTest extends RecoveryTests {
     /** The second switchover is that of an agent which is stopped. */
     @Tag("long")
     @Test
+    @Order(1)
     void absentMountKeepsItsAppendThroughTwoSwitchovers() throws Exception {
         awaitRecovery();
         String content = AbsentAppender.appendAcross(cluster, "absent.log", () -> {
@@ -139,6 +147,7 @@ class AbsentMountLabTest extends RecoveryTests {
     /** MooseFS 3 reports the length of a file to its mounts when the agent reads the file's reservations. */
     @Tag("long")
     @Test
+    @Order(1)
     void switchoverSendsNoFileLengthToConnectedMounts() throws Exception {
         awaitRecovery();
         try (FileChannel file = FileChannel.open(first.resolve("connected"), CREATE, APPEND)) {

@@ -98,6 +98,9 @@ final class ReservationClientIT implements ReservationClient.Access {
                     IntStream.range(0, count).mapToObj(i -> create(prefix + i)).toList());
             for (int i = 0; i < count; i++) {
                 assertThat(mount.expect(483, TIMEOUT).payload().length).isGreaterThan(5);
+                if (i % 100 == 0) {
+                    mount.send(Packet.empty(Packet.NOP)); // mfsmaster closes a connection after 10 s of silence.
+                }
             }
             mount.send(ReservationClient.reserve(FIRST_FILE, 32));
             mount.expect(465, TIMEOUT);
