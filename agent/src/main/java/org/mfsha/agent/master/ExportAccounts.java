@@ -34,8 +34,8 @@ public final class ExportAccounts {
                 String user = mapping.group(1);
                 String group = mapping.group(2);
                 // Without a group, the user's primary group applies, even if the user is a number.
-                if ((group == null || !isNumber(user)) && !ids.containsKey("user " + user)) {
-                    ids.put("user " + user, lookUp("passwd", user, 2));
+                if (group == null || (!isNumber(user) && !ids.containsKey("user " + user))) {
+                    ids.put("user " + user, lookUp("passwd", user, group == null ? 2 : 1));
                 }
                 if (group != null && !isNumber(group) && !ids.containsKey("group " + group)) {
                     ids.put("group " + group, lookUp("group", group, 1));

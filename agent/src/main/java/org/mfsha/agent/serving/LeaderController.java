@@ -233,18 +233,14 @@ public final class LeaderController {
             Instant listeningAt = Instant.ofEpochMilli(System.currentTimeMillis());
             Set<Long> carriedOver = recovery.isProxying() ? reservations.restore(fetched) : Set.of();
             boolean complete = adoption.map(Adoption.Result::drained).orElse(request.hasAllAcked());
+            Path replicaDir = standby.replica().directory();
             recovery.start(
                     result.inherited(),
                     carriedOver,
                     complete,
-                    () -> {
-                        launcher.allowReplication(standby.replica().directory());
-                        master.reload();
-                    },
-                    () -> {
-                        launcher.allowClients(standby.replica().directory());
-                        master.reload();
-                    });
+                    () -> launcher.allowReplication(replicaDir),
+                    () -> launcher.allowClients(replicaDir),
+                    master::reload);
             var activeMaster = new ActiveMaster(
                     standby,
                     result.leaderLog(),

@@ -206,4 +206,14 @@ final class FakeVirtualIp implements VirtualIp {
 
     @Override
     public void restrictLocalUsers(int uid) {}
+
+    @Override
+    public boolean isFiltered(int port) {
+        return false;
+    }
+
+    @Override
+    public boolean servesOtherHosts(InetSocketAddress endpoint) {
+        return true;
+    }
 }

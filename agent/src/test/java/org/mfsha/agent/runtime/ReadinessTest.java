@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AutoClose;
@@ -22,6 +23,7 @@ import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Role;
+import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.agent.config.SharedConfig;
 import org.mfsha.core.history.Position;
@@ -132,5 +134,30 @@ final class ReadinessTest {
                     node.cluster.health().accept("m1", new HealthReport(0, 0, 0, 0, List.of(), List.of(shared), ""));
                     return collector.collect().problems().contains(ProblemId.DISK_FAILED.problem("m1: cannot write"));
                 });
+    }
+
+    @Test
+    void driftIsStillReportedAfterThisNodeHasTakenOver() throws Exception {
+        node.cluster
+                .history()
+                .add(new TakeoverRecord(
+                        1,
+                        "m1",
+                        Optional.empty(),
+                        "first-start",
+                        Instant.EPOCH,
+                        Optional.of(Instant.EPOCH),
+                        List.of(),
+                        List.of(),
+                        0,
+                        true,
+                        Optional.empty(),
+                        Optional.empty()));
+        node.cluster.health().accept("m1", new HealthReport(0, 0, 7, 0, List.of(), List.of(), ""));
+        assertThat(reported()).contains(ProblemId.CONFIG_DRIFT);
+
+        node.takeOver();
+
+        assertThat(reported()).contains(ProblemId.CONFIG_DRIFT);
     }
 }

@@ -50,10 +50,14 @@ final class ClientPathLabTest {
     }
 
     private void filterInput(String host, String rules) throws Exception {
+        filter(host, "input", rules);
+    }
+
+    private void filter(String host, String hook, String rules) throws Exception {
         assertThat(cluster.on(
                         host,
                         "nft",
-                        "table ip fault { chain in { type filter hook input priority 0; " + rules + "; }; }"))
+                        "table ip fault { chain test { type filter hook " + hook + " priority 0; " + rules + "; }; }"))
                 .isEqualTo(new Commands.Result(0, ""));
     }
 
@@ -156,10 +160,11 @@ final class ClientPathLabTest {
     @Test
     void leadershipMovesOnlyOnceIfNoNodeIsReachable() throws Exception {
         for (String node : cluster.candidates()) {
-            filterInput(node, "iifname != lo ip daddr 10.77.0.100 tcp dport 9421 drop");
+            // Handshakes pass, and the test of a standby cannot find this rule.
+            filter(node, "output", "oifname != lo ip saddr 10.77.0.100 tcp sport 9421 tcp flags & psh == psh drop");
         }
 
-        cluster.awaitProblem("m2", "m2 is degraded: m1 cannot connect to 10.77.0.100:9421");
+        cluster.awaitProblem("m2", "m2 is degraded: m1 gets no reply from 10.77.0.100:9421");
         cluster.awaitHot("m1");
 
         assertThat(cluster.on("m2", "curl", "-s", "http://10.77.0.12:9431/readyz")
@@ -174,5 +179,22 @@ final class ClientPathLabTest {
         filterInput("m2", "ip saddr 10.77.0.21 drop");
 
         cluster.awaitProblem("m1", "m2 receives no messages from w1");
+    }
+
+    @Test
+    void ruleThatOmitsTheVirtualIpIsReportedBeforehand() throws Exception {
+        filterInput("m2", "iifname != lo ip daddr != 10.77.0.12 tcp dport 9421 drop");
+
+        cluster.awaitProblem("w1", "m2 is degraded", "`ip daddr 10.77.0.100 tcp dport 9421 accept`");
+    }
+
+    @Test
+    void faultOnTheStandbyDoesNotRemoveALeaderThatServes() throws Exception {
+        filter("m2", "output", "oifname != lo tcp dport 9420 drop");
+
+        cluster.awaitProblem("m1", "m2 gets no reply from 10.77.0.100:9420");
+
+        assertThatThrownBy(() -> cluster.lab().awaitLeader(1, Duration.ofSeconds(5)))
+                .isInstanceOf(TimeoutException.class);
     }
 }

@@ -31,6 +31,11 @@ final class Nft {
         var ignored = run(rules, "-f", "-");
     }
 
+    /** Returns the text of a table of family {@code inet}, with numeric ports. */
+    static String list(String table) throws IOException {
+        return run("", "--numeric", "list", "table", "inet", table);
+    }
+
     /** Fails if the nft program cannot be run. */
     static void checkProgram() throws IOException {
         var ignored = run("", "--version");

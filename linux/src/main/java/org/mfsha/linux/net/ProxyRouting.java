@@ -5,6 +5,8 @@ import java.net.Inet4Address;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.List;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.mfsha.linux.Errno;
 import org.mfsha.linux.LinuxException;
@@ -12,7 +14,9 @@ import org.mfsha.linux.LinuxException;
 /**
  * Keeps the agent's connections to mfsmaster on this host, and unchanged, although they have clients' addresses. Routing
  * rules deliver their packets locally, and an nftables table exempts them from connection tracking, and thus from
- * masquerading. No other traffic matches. Needs CONFIG_IP_MULTIPLE_TABLES and CONFIG_NFT_CT. Thread-safe.
+ * masquerading. They also
+ * catch the segments with which the leader tests this host's firewall. No other traffic matches.
+ * Needs CONFIG_IP_MULTIPLE_TABLES and CONFIG_NFT_CT. Thread-safe.
  */
 final class ProxyRouting {
     private static final short RTM_NEWROUTE = 24;
@@ -44,7 +48,7 @@ final class ProxyRouting {
     /** Adds whatever is missing. Takes a few system calls if nothing is. */
     synchronized void install() throws IOException {
         changeRouting("could not add the local route", route(RTM_NEWROUTE, CREATE_EXCLUSIVE_ACK));
-        for (byte[] rule : rules(RTM_NEWRULE, CREATE_EXCLUSIVE_ACK)) {
+        for (byte[] rule : rules()) {
             changeRouting("could not add the routing rule", rule);
         }
         if (!Nft.hasChain(table, "untrack")) {
@@ -52,11 +56,13 @@ final class ProxyRouting {
         }
     }
 
-    /** Removes whatever exists. */
+    /** Removes whatever exists, including the rules of an earlier agent with other ports. */
     synchronized void remove() throws IOException {
         Nft.apply(Firewall.deleteTableScript("inet " + table));
-        for (byte[] rule : rules(RTM_DELRULE, REQUEST_ACK)) {
-            changeRouting("could not delete the routing rule", rule);
+        byte[] anyRule = Netlink.message(
+                RTM_DELRULE, REQUEST_ACK, new byte[] {2, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0}, routingTable());
+        while (changeRouting("could not delete the routing rule", anyRule)) {
+            // Each request deletes one rule that leads to the table.
         }
         changeRouting("could not delete the local route", route(RTM_DELROUTE, REQUEST_ACK));
     }
@@ -65,13 +71,37 @@ final class ProxyRouting {
         return """
                 add table inet %1$s
                 add chain inet %1$s untrack { type filter hook output priority -300; policy accept; }
+                add rule inet %1$s untrack ip daddr %2$s tcp sport %6$s notrack
                 add rule inet %1$s untrack oifname != lo accept
                 add rule inet %1$s untrack ip daddr %2$s tcp dport %3$s notrack
                 add rule inet %1$s untrack ip saddr %2$s tcp sport %3$s notrack
                 add rule inet %1$s untrack ip daddr %2$s tcp dport %4$s tcp sport %5$s notrack
                 add rule inet %1$s untrack ip saddr %2$s tcp sport %4$s tcp dport %5$s notrack
+                add set inet %1$s arrived { type inet_service; size 16; flags dynamic, timeout; timeout 8s; }
+                add set inet %1$s admitted { type inet_service; size 16; flags dynamic, timeout; timeout 9s; }
+                add chain inet %1$s before_filter { type filter hook prerouting priority -500; policy accept; }
+                add chain inet %1$s after_filter { type filter hook input priority 1000000; policy accept; }
+                add rule inet %1$s before_filter tcp sport %6$s ip daddr %2$s update @arrived { tcp dport }
+                add rule inet %1$s after_filter tcp sport %6$s ip daddr %2$s update @admitted { tcp dport } drop
                 """.formatted(
-                table, address.getHostAddress(), ports.privateClients(), ports.clients(), TransparentProxy.AGENT_PORT);
+                        table,
+                        address.getHostAddress(),
+                        ports.privateClients(),
+                        ports.clients(),
+                        TransparentProxy.AGENT_PORT,
+                        TransparentProxy.FILTER_TEST_PORT);
+    }
+
+    /** Implements {@link TransparentProxy#isFiltered}. */
+    boolean isFiltered(int port) throws IOException {
+        if (!Nft.hasChain(table, "untrack")) {
+            return false;
+        }
+        String text = Nft.list(table);
+        Predicate<String> inSet = set -> Pattern.compile("set " + set + " \\{[^}]*\\b" + port + " expires")
+                .matcher(text)
+                .find();
+        return inSet.test("arrived") && !inSet.test("admitted");
     }
 
     /** Builds the request for {@code local default dev lo table T} (linux/rtnetlink.h: struct rtmsg, RTA_TABLE, RTA_OIF). */
@@ -82,32 +112,34 @@ final class ProxyRouting {
     }
 
     /** The second rule matters while the address is on another host: in a rehearsal, and after the loss of the lease. */
-    private List<byte[]> rules(short type, short flags) {
+    private List<byte[]> rules() {
+        byte[] local = Netlink.attribute(3, "lo"); // FRA_IIFNAME
         return List.of(
-                rule(type, flags, FRA_SRC, port(FRA_SPORT_RANGE, ports.privateClients())),
-                rule(type, flags, FRA_DST, port(FRA_DPORT_RANGE, ports.privateClients())),
+                rule(FRA_SRC, local, port(FRA_SPORT_RANGE, ports.privateClients())),
+                rule(FRA_DST, local, port(FRA_DPORT_RANGE, ports.privateClients())),
                 rule(
-                        type,
-                        flags,
                         FRA_SRC,
+                        local,
                         port(FRA_SPORT_RANGE, ports.clients()),
-                        port(FRA_DPORT_RANGE, TransparentProxy.AGENT_PORT)));
+                        port(FRA_DPORT_RANGE, TransparentProxy.AGENT_PORT)),
+                rule(FRA_DST, port(FRA_SPORT_RANGE, TransparentProxy.FILTER_TEST_PORT)));
     }
 
-    /** Builds the request for {@code from|to ADDRESS iif lo ipproto tcp PORTS lookup T priority 1}. */
-    private byte[] rule(short type, short flags, int direction, byte[]... portRanges) {
+    /** Builds the request for {@code from|to ADDRESS ipproto tcp SELECTORS lookup T priority 1}. */
+    private byte[] rule(int direction, byte[]... selectors) {
         byte[] header = {2, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0}; // AF_INET, dst_len, src_len, ..., FR_ACT_TO_TBL
         header[direction == FRA_DST ? 1 : 2] = 32;
         Stream<byte[]> common = Stream.of(
                 header,
                 Netlink.attribute(direction, address.getAddress()),
-                Netlink.attribute(3, "lo"), // FRA_IIFNAME
                 Netlink.attribute(6, nativeInt(1)), // FRA_PRIORITY
                 routingTable(),
                 Netlink.attribute(21, new byte[] {RTPROT_KERNEL}), // FRA_PROTOCOL
                 Netlink.attribute(22, new byte[] {6})); // FRA_IP_PROTO
         return Netlink.message(
-                type, flags, Stream.concat(common, Stream.of(portRanges)).toArray(byte[][]::new));
+                RTM_NEWRULE,
+                CREATE_EXCLUSIVE_ACK,
+                Stream.concat(common, Stream.of(selectors)).toArray(byte[][]::new));
     }
 
     /** The table's number is the address, so the agents of several file systems on one host do not collide. */
@@ -127,13 +159,14 @@ final class ProxyRouting {
                 .array();
     }
 
-    /** Sends a routing request. Also succeeds if the change is already in effect. */
-    private static void changeRouting(String action, byte[] request) throws IOException {
+    /** Sends a routing request. Returns false if the change is already in effect. */
+    private static boolean changeRouting(String action, byte[] request) throws IOException {
         try (Netlink kernel = Netlink.open(Netlink.ROUTE)) {
             int errno = Netlink.errno(kernel.query(ByteBuffer.wrap(request)));
             if (errno != 0 && errno != Errno.EEXIST && errno != Errno.ENOENT && errno != Errno.ESRCH) {
                 throw LinuxException.of(action, errno);
             }
+            return errno == 0;
         }
     }
 }

@@ -86,6 +86,24 @@ public final class TcpConnections {
     }
 
     /**
+     * Returns the peers of the established connections at a local endpoint that acknowledge what they are sent: the kernel
+     * neither retransmits to them nor probes their window (Documentation/networking/proc_net_tcp.rst).
+     */
+    public static List<InetSocketAddress> responsivePeers(InetSocketAddress local) throws IOException {
+        List<InetSocketAddress> peers = new ArrayList<>();
+        for (String line : Files.readAllLines(Path.of("/proc/thread-self/net/tcp"))) {
+            String[] fields = SPACES.split(line.strip(), 8);
+            if (fields[3].equals(ESTABLISHED)
+                    && parse(fields[1]).equals(local)
+                    && !fields[5].startsWith("04")
+                    && fields[6].matches("0+")) {
+                peers.add(parse(fields[2]));
+            }
+        }
+        return peers;
+    }
+
+    /**
      * Returns a value that changes whenever a connection on this host is opened or closed (proc_net(5), snmp). This is
      * much cheaper than listing the connections, for which the kernel scans a large hash table.
      */

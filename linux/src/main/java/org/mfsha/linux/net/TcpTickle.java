@@ -1,6 +1,7 @@
 package org.mfsha.linux.net;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import org.mfsha.linux.NativeSocket;
@@ -21,6 +22,7 @@ public final class TcpTickle {
     private static final int IPPROTO_TCP = 6;
     private static final int HEADER_BYTES = 20;
     private static final short DATA_OFFSET_AND_ACK = 0x5010;
+    private static final short DATA_OFFSET_AND_SYN = 0x5002;
     private static final short SYN = 0x02;
 
     private TcpTickle() {}
@@ -30,14 +32,25 @@ public final class TcpTickle {
      * Thread-safe.
      */
     public static void send(InetSocketAddress from, InetSocketAddress to) throws IOException {
+        send(to.getAddress(), packet(from, to, DATA_OFFSET_AND_ACK), packet(from, to, (short)
+                (DATA_OFFSET_AND_ACK | SYN)));
+    }
+
+    /** Sends a SYN to a neighbour, whatever the route to its destination address is (raw(7), IP_HDRINCL). */
+    static void sendSyn(InetSocketAddress from, InetSocketAddress to, InetAddress neighbour) throws IOException {
+        send(neighbour, packet(from, to, DATA_OFFSET_AND_SYN));
+    }
+
+    private static void send(InetAddress nextHop, byte[]... packets) throws IOException {
         byte[] peer = ByteBuffer.allocate(16)
                 .put(nativeFamily())
                 .putShort((short) 0)
-                .put(to.getAddress().getAddress())
+                .put(nextHop.getAddress())
                 .array();
         try (NativeSocket socket = NativeSocket.open(AF_INET, SOCK_RAW, IPPROTO_RAW)) {
-            socket.send(packet(from, to, DATA_OFFSET_AND_ACK), peer);
-            socket.send(packet(from, to, (short) (DATA_OFFSET_AND_ACK | SYN)), peer);
+            for (byte[] packet : packets) {
+                socket.send(packet, peer);
+            }
         }
     }
 

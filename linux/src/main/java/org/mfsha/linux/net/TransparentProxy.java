@@ -39,6 +39,12 @@ public final class TransparentProxy implements AutoCloseable {
     /** The source port of {@link #connectAsAgent}. Only a privileged process can bind it. */
     public static final int AGENT_PORT = 511;
 
+    /** The source port of the leader's segments for {@link #isFiltered}. */
+    static final int FILTER_TEST_PORT = 510;
+
+    /** The source port of a standby's queries to the leader's mfsmaster, which must not count as a client's. */
+    public static final int QUERY_PORT = 509;
+
     private static final int BACKLOG = 4_096;
 
     /** The kernel completes a local handshake at once, unless a packet is dropped. */
@@ -94,11 +100,11 @@ public final class TransparentProxy implements AutoCloseable {
     /**
      * Tests the path to the private port, and opens the non-blocking {@link #listener}. Call {@link #reserve} first.
      *
-     * @param client the source address for the test
+     * @param clients source addresses for the test. One success is enough, because a single client may be banned
      * @throws IOException with the remedy, if the proxy cannot work
      */
-    public synchronized void listen(InetAddress client) throws IOException {
-        exchangeWithRetries(client);
+    public synchronized void listen(List<InetAddress> clients) throws IOException {
+        exchangeWithRetries(clients);
         ServerSocketChannel channel = ServerSocketChannel.open(StandardProtocolFamily.INET);
         listener = Optional.of(channel);
         try {
@@ -106,7 +112,7 @@ public final class TransparentProxy implements AutoCloseable {
             setOption(channel, SOL_IP, IP_FREEBIND, 1);
             // A connection that is reset in the backlog would otherwise wait for its timeout.
             setOption(channel, SOL_SOCKET, SO_MARK, VISIBLE_CLOSE_MARK);
-            setOption(channel, SOL_TCP, TCP_DEFER_ACCEPT, 1); // Like mfsmaster, ignore the followers' handshakes.
+            setOption(channel, SOL_TCP, TCP_DEFER_ACCEPT, 1); // Like mfsmaster, ignore a mere handshake.
             // Accepted sockets inherit the option; without it they would keep mfsmaster from binding the port.
             channel.setOption(StandardSocketOptions.SO_REUSEADDR, true).configureBlocking(false);
             InetAddress local = addresses.size() > 1 ? Inet4Address.ofLiteral("0.0.0.0") : addresses.getFirst();
@@ -183,16 +189,16 @@ public final class TransparentProxy implements AutoCloseable {
      *
      * @throws IOException with the remedy, if the proxy would not work
      */
-    public synchronized void rehearse(InetAddress client) throws IOException {
+    public synchronized void rehearse(List<InetAddress> clients) throws IOException {
         if (!reserved && !isMasterPrivate()) {
-            exchangeWithRetries(client);
+            exchangeWithRetries(clients);
         }
     }
 
-    private void exchangeWithRetries(InetAddress client) throws IOException {
+    private void exchangeWithRetries(List<InetAddress> clients) throws IOException {
         for (int attempt = 1; ; attempt++) {
             try {
-                exchange(client);
+                exchange(clients.get(attempt % clients.size()));
                 return;
             } catch (IOException e) {
                 if (attempt == REHEARSAL_ATTEMPTS) {
@@ -250,6 +256,20 @@ public final class TransparentProxy implements AutoCloseable {
                 throw blocked(client, e);
             }
         }
+    }
+
+    /** Sends a SYN for a virtual IP to a standby on the same link, which then calls {@link #isFiltered}. */
+    public static void sendFilterTest(InetAddress source, InetAddress standby, InetSocketAddress target)
+            throws IOException {
+        TcpTickle.sendSyn(new InetSocketAddress(source, FILTER_TEST_PORT), target, standby);
+    }
+
+    /**
+     * Returns whether a recent {@link #sendFilterTest} for a port arrived, but did not pass this host's firewall. A cloud's
+     * network does not deliver such a segment at all.
+     */
+    public boolean isFiltered(int port) throws IOException {
+        return routing.isFiltered(port);
     }
 
     /** Accepts a waiting connection, as a non-blocking channel. */

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.Inet4Address;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -47,7 +48,7 @@ final class TransparentProxyIT {
         network = closeAfterTest(new Network());
         proxy = new TransparentProxy(List.of(VIRTUAL_IP), PORTS);
         proxy.reserve();
-        runOnServer(() -> proxy.listen(CLIENT));
+        runOnServer(() -> proxy.listen(List.of(CLIENT)));
         closeAfterTest(proxy.listener());
         network.ip(network.server(), "addr", "add", Network.VIRTUAL_IP + "/24", "dev", "e0");
         server = closeAfterTest(onServer(() -> ServerSocketChannel.open(StandardProtocolFamily.INET)
@@ -104,10 +105,10 @@ final class TransparentProxyIT {
         assertThatThrownBy(() -> runOnServer(() -> proxy.probe(CLIENT))).hasStackTraceContaining("iifname lo accept");
         server.close();
         proxy.release();
-        assertThatThrownBy(() -> runOnServer(() -> proxy.rehearse(CLIENT)))
+        assertThatThrownBy(() -> runOnServer(() -> proxy.rehearse(List.of(CLIENT))))
                 .hasStackTraceContaining("iifname lo accept");
         nft("add rule ip wall in iifname lo accept");
-        runOnServer(() -> proxy.rehearse(CLIENT));
+        runOnServer(() -> proxy.rehearse(List.of(CLIENT)));
     }
 
     @Test
@@ -135,6 +136,34 @@ final class TransparentProxyIT {
 
         assertThat(test.isClosed()).isTrue();
         assertThatThrownBy(() -> proxy.listenForTest(VIRTUAL_IP)).isInstanceOf(BindException.class);
+    }
+
+    @Test
+    void oneBannedClientDoesNotFailTheRehearsal() throws Exception {
+        server.close();
+        proxy.release();
+        nft("table ip wall { chain in { type filter hook input priority 0; ip saddr 10.0.0.2 drop; }; }");
+
+        runOnServer(() -> proxy.rehearse(List.of(InetAddress.ofLiteral("10.0.0.3"), CLIENT)));
+    }
+
+    @Test
+    void findsARuleThatAppliesOnlyToTheAbsentVirtualIp() throws Exception {
+        network.ip(network.server(), "addr", "del", Network.VIRTUAL_IP + "/24", "dev", "e0");
+        nft(
+                "table ip wall { chain in { type filter hook input priority 0; ip daddr != 10.0.0.1 tcp dport 9421 drop; }; }");
+        assertThat(onServer(() -> proxy.isFiltered(9421))).isFalse();
+
+        Namespace.call(network.client(), () -> {
+            for (int port : List.of(9420, 9421)) {
+                TransparentProxy.sendFilterTest(
+                        CLIENT, InetAddress.ofLiteral("10.0.0.1"), new InetSocketAddress(VIRTUAL_IP, port));
+            }
+            return true;
+        });
+
+        assertThat(onServer(() -> List.of(proxy.isFiltered(9420), proxy.isFiltered(9421))))
+                .containsExactly(false, true);
     }
 
     private interface Action {
@@ -182,9 +211,8 @@ final class TransparentProxyIT {
     }
 
     @Test
-    void adoptsTheRulesOfADeadProcessAndLeavesNothingBehind() throws Exception {
-        proxy = new TransparentProxy(List.of(VIRTUAL_IP), PORTS);
-        runOnServer(proxy::restoreRules);
+    void removesTheRulesOfADeadProcessWithOtherPorts() throws Exception {
+        proxy = new TransparentProxy(List.of(VIRTUAL_IP), new Firewall.Ports(1, 2, 3, 4));
 
         runOnServer(proxy::close);
 

@@ -4,6 +4,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -37,6 +38,11 @@ public final class MasterProbe implements AutoCloseable {
     /** Connects to a master. The timeout applies to connecting and to each later request. */
     public static MasterProbe connect(InetSocketAddress master, Duration requestTimeout) throws IOException {
         return connect(Route.to(master), requestTimeout);
+    }
+
+    /** Uses a connected socket, and closes it with the probe. */
+    public static MasterProbe over(Socket socket, Duration requestTimeout) throws IOException {
+        return new MasterProbe(new PacketChannel(new TcpConnection(socket), MAX_PAYLOAD_BYTES), requestTimeout);
     }
 
     /** Connects to a master from a given source address. */

@@ -38,11 +38,13 @@ import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.linux.BootClock;
+import org.mfsha.linux.net.TransparentProxy;
 import org.mfsha.moosefs.config.MasterPorts;
+import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
  * Tests the clients' paths with real traffic. Every candidate rehearses the recovery proxy's path, the leader tests the
- * standbys' ports, and the standbys test the leader's ports at every virtual IP. A leader that no standby reaches
+ * standbys' ports, and the standbys test the leader's ports at every virtual IP. A leader that no standby or client reaches
  * switches over to one that it can reach itself. {@link #check} needs a dedicated thread; the other methods may be called
  * by any thread.
  */
@@ -54,7 +56,8 @@ public final class ClientPathMonitor {
     /** After a takeover, the hosts have more urgent work. */
     private static final Duration FIRST_PROBE_DELAY = Duration.ofSeconds(2);
 
-    private static final int HANDSHAKE_MILLIS = 500;
+    private static final Duration QUERY_INTERVAL = Duration.ofSeconds(2);
+    private static final Duration QUERY_TIMEOUT = Duration.ofMillis(500);
 
     /** A single failure may be caused by a lost packet, a busy host, or a firewall that is being reloaded. */
     private static final int FAILURE_THRESHOLD = 2;
@@ -158,17 +161,25 @@ public final class ClientPathMonitor {
         var subject = new Subject(node.name(), ProblemId.VIRTUAL_IP_UNREACHABLE);
         Optional<PeerStatus> status =
                 cluster.peers().of(node).map(LastSeen::status).filter(last -> last.role() == Role.LEADER);
+        if (status.isEmpty()) {
+            findings.remove(subject);
+        }
+        if (status.isEmpty() || !isDue(subject, Duration.ZERO)) {
+            return;
+        }
         Optional<String> failure = Optional.empty();
-        for (InetSocketAddress endpoint :
-                status.map(last -> endpoints(last.masterPorts())).orElse(List.of())) {
-            boolean success = handshake(endpoint);
+        boolean allReplied = true;
+        for (InetSocketAddress endpoint : endpoints(status.get().masterPorts())) {
+            boolean success = query(endpoint);
+            allReplied &= success;
             if (reachability.record(endpoint, success || isOnLink(endpoint), success, BootClock.nanos())) {
                 failure = Optional.of(
-                        self + " cannot connect to " + endpoint.getHostString() + ":" + endpoint.getPort()
-                                + ", and clients probably cannot either. Open the port in the leader's firewall, also for the other candidates");
+                        self + " gets no reply from " + endpoint.getHostString() + ":" + endpoint.getPort()
+                                + ", so clients may hang. Unless mfsmaster is busy, open the port in the firewalls of both nodes");
             }
         }
         failure.ifPresentOrElse(message -> findings.put(subject, message), () -> findings.remove(subject));
+        dueNanos.put(subject, BootClock.nanos() + (allReplied ? QUERY_INTERVAL.toNanos() : 0));
     }
 
     private List<InetSocketAddress> endpoints(MasterPorts ports) {
@@ -184,14 +195,19 @@ public final class ClientPathMonitor {
                 .anyMatch(own -> own.subnetContains((Inet4Address) endpoint.getAddress()));
     }
 
-    /** Sends no data, so mfsmaster does not accept the connection (TCP_DEFER_ACCEPT), and it never counts as a client. */
-    private static boolean handshake(InetSocketAddress endpoint) {
+    /** Requests mfsmaster's version. The chunkserver port gets only a handshake, because mfsmaster logs its connections. */
+    private boolean query(InetSocketAddress endpoint) {
         try (var socket = new Socket()) {
-            socket.setSoLinger(true, 0);
-            socket.connect(endpoint, HANDSHAKE_MILLIS);
+            socket.setSoLinger(true, 0); // The next query needs the same port.
+            socket.setReuseAddress(true);
+            socket.bind(new InetSocketAddress(TransparentProxy.QUERY_PORT));
+            socket.connect(endpoint, (int) QUERY_TIMEOUT.toMillis());
+            if (endpoint.getPort() == virtualIp.ports().clients()) {
+                MasterProbe.over(socket, QUERY_TIMEOUT).version();
+            }
             return true;
         } catch (IOException e) {
-            LOG.log(Level.DEBUG, "could not connect to {0}: {1}", endpoint, e);
+            LOG.log(Level.DEBUG, "could not query {0}: {1}", endpoint, e);
             return false;
         }
     }
@@ -206,8 +222,8 @@ public final class ClientPathMonitor {
         }
         for (Node standby : standbys) {
             var subject = new Subject(standby.name(), ProblemId.CLIENT_PATH);
-            boolean unreachable = isUnreachableFrom(standbys);
-            // A fresh result shows that the fault is not in the standby's own network.
+            boolean unreachable = isUnreachableFrom(standbys) && isConfirmedLocally();
+            // Only a fresh result shows that the standby is the better leader.
             if ((unreachable || isDue(subject, FIRST_PROBE_DELAY))
                     && probeStandby(standby, subject)
                     && unreachable
@@ -216,6 +232,26 @@ public final class ClientPathMonitor {
                 return;
             }
         }
+    }
+
+    /** Returns whether mfsmaster works, but serves no other host at some endpoint. A standby's own firewall may be at fault. */
+    private boolean isConfirmedLocally() throws IOException {
+        try (MasterProbe probe = virtualIp.probeMaster(QUERY_TIMEOUT)) {
+            try {
+                probe.version();
+            } catch (SocketTimeoutException _) {
+                overloadedAtNanos = BootClock.nanos();
+                return false;
+            }
+        } catch (IOException e) {
+            LOG.log(Level.DEBUG, "mfsmaster is also unreachable from its own host: {0}", e.getMessage());
+        }
+        for (InetSocketAddress endpoint : endpoints(virtualIp.ports())) {
+            if (!virtualIp.servesOtherHosts(endpoint)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private boolean isUnreachableFrom(List<Node> standbys) {
@@ -236,8 +272,11 @@ public final class ClientPathMonitor {
         try (InputStream ready =
                 cluster.network().request(new NodeId(standby.name()), ClientPathProbe.REQUEST, new byte[0])) {
             if (ready.read() >= 0) {
-                Optional<String> failure =
-                        ClientPathProbe.probe(addressOf(config().cluster().self()), address.get(), probedPorts());
+                Optional<String> failure = ClientPathProbe.probe(
+                        virtualIp.clientEndpoint().getAddress(),
+                        addressOf(config().cluster().self()),
+                        address.get(),
+                        probedPorts());
                 record(subject, failure, PROBE_INTERVAL);
                 return failure.isEmpty();
             }

@@ -18,14 +18,16 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Failures;
+import org.mfsha.linux.net.TransparentProxy;
 
 /**
  * Tests whether a standby's client and chunkserver ports are reachable, and whether full-sized packets pass in both
  * directions.
  *
  * <p>A standby's mfsmaster does not listen. So on the leader's request, the standby's agent briefly listens on the same
- * ports, at its own address in the client network, and echoes what the leader sends. Firewall rules that depend on the
- * clients' addresses or on the virtual IP are not tested.
+ * ports, at its own address in the client network, and echoes what the leader sends. The leader also sends it a SYN
+ * for the virtual IP, and the standby replies whether its firewall has dropped that. Rules that depend on the clients'
+ * addresses are not tested.
  */
 public final class ClientPathProbe {
     /** The name of the leader's request. */
@@ -68,6 +70,7 @@ public final class ClientPathProbe {
                     for (int size : List.of(1, LARGE_BYTES)) {
                         socket.getOutputStream().write(read(socket.getInputStream(), size));
                     }
+                    socket.getOutputStream().write(virtualIp.isFiltered(listener.getLocalPort()) ? 1 : 0);
                 }
             }
         } finally {
@@ -93,13 +96,15 @@ public final class ClientPathProbe {
     /**
      * Runs the leader's side of the probe, after the standby's signal. Returns the symptom and the remedy; empty if all ports work.
      */
-    static Optional<String> probe(Optional<Inet4Address> source, InetAddress address, List<Integer> ports) {
+    static Optional<String> probe(
+            InetAddress virtualIp, Optional<Inet4Address> source, InetAddress address, List<Integer> ports) {
         return ports.stream()
-                .flatMap(port -> probe(source, new InetSocketAddress(address, port)).stream())
+                .flatMap(port -> probe(virtualIp, source, new InetSocketAddress(address, port)).stream())
                 .findFirst();
     }
 
-    private static Optional<String> probe(Optional<Inet4Address> source, InetSocketAddress target) {
+    private static Optional<String> probe(
+            InetAddress virtualIp, Optional<Inet4Address> source, InetSocketAddress target) {
         String name = target.getAddress().getHostAddress() + ":" + target.getPort();
         boolean smallPacketsPass = false;
         try (var socket = new Socket()) {
@@ -111,8 +116,14 @@ public final class ClientPathProbe {
             socket.setSoTimeout((int) TIMEOUT.toMillis());
             exchange(socket, 1);
             smallPacketsPass = true;
+            sendFilterTest(socket, virtualIp);
             exchange(socket, LARGE_BYTES);
-            return Optional.empty();
+            return read(socket.getInputStream(), 1)[0] == 0
+                    ? Optional.empty()
+                    : Optional.of("its firewall admits port " + target.getPort()
+                            + " at its own address but not at the virtual IP,"
+                            + " so clients would hang. Add the input rule `ip daddr " + virtualIp.getHostAddress()
+                            + " tcp dport " + target.getPort() + " accept`");
         } catch (IOException e) {
             LOG.log(Level.DEBUG, "probe of {0} failed: {1}", name, e);
             return Optional.of(
@@ -122,6 +133,18 @@ public final class ClientPathProbe {
                             : "the leader cannot connect to " + name + " (" + Failures.message(e)
                                     + "), and clients probably could not either. Open the port in the firewall, also"
                                     + " for the other candidates");
+        }
+    }
+
+    private static void sendFilterTest(Socket standby, InetAddress virtualIp) {
+        try {
+            TransparentProxy.sendFilterTest(
+                    standby.getLocalAddress(),
+                    standby.getInetAddress(),
+                    new InetSocketAddress(virtualIp, standby.getPort()));
+        } catch (IOException e) {
+            // This host's own firewall may forbid it, which is no fault of the standby.
+            LOG.log(Level.DEBUG, "could not send a test segment for the virtual IP: {0}", e.getMessage());
         }
     }
 

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Turns a follower's handshakes with the leader's ports into a verdict. One instance covers one leadership. Uses no
+ * Turns a follower's queries to the leader's ports into a verdict. One instance covers one leadership. Uses no
  * clock. Not thread-safe.
  */
 final class LeaderReachability {
@@ -26,7 +26,7 @@ final class LeaderReachability {
     private final Map<InetSocketAddress, Failing> failing = new HashMap<>();
 
     /**
-     * Records the result of a handshake, and returns whether the endpoint now counts as unreachable.
+     * Records the result of a query, and returns whether the endpoint now counts as unreachable.
      *
      * @param onLink whether this node is in the endpoint's network; otherwise it may never be able to reach it
      */

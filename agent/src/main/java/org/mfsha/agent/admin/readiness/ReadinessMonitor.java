@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -43,6 +44,7 @@ public final class ReadinessMonitor implements AutoCloseable {
     private final CountDownLatch closed = new CountDownLatch(1);
     private volatile Optional<ClientPathMonitor> paths = Optional.empty();
     private volatile List<Problem> sharedProblems = List.of();
+    private volatile Optional<Map.Entry<String, HealthReport>> reference = Optional.empty();
     private volatile long persistedVersion;
 
     /**
@@ -159,8 +161,13 @@ public final class ReadinessMonitor implements AutoCloseable {
         Optional<String> leader = otherLeader().filter(_ -> sync.isPresent());
         ClockRules.degradation(self(), cluster.peers().clockOffsets(config().cluster()))
                 .ifPresent(found::add);
-        leader.flatMap(name -> Optional.ofNullable(cluster.health().current().get(name))
-                        .flatMap(leaderReport -> ReadinessRules.drift(self(), state, name, leaderReport)))
+        // The comparison outlasts that leader, because a difference affects clients only after the takeover.
+        leader.or(() -> reference.map(Map.Entry::getKey))
+                .flatMap(name -> Optional.ofNullable(cluster.health().current().get(name))
+                        .map(latest -> Map.entry(name, latest)))
+                .ifPresent(latest -> reference = Optional.of(latest));
+        reference
+                .flatMap(last -> ReadinessRules.drift(self(), state, last.getKey(), last.getValue()))
                 .ifPresent(found::add);
         sharedProblems.forEach(
                 problem -> found.add(new Degradation(self(), problem.id(), self() + ": " + problem.message())));

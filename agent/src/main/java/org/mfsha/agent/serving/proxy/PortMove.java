@@ -23,28 +23,44 @@ final class PortMove {
 
     private final VirtualIp virtualIp;
     private final Recovery.Reconfiguration reconfiguration;
+    private final Runnable reload;
     private final CountDownLatch closed;
+    private final CountDownLatch portFree = new CountDownLatch(1);
     private final AtomicBoolean started = new AtomicBoolean();
     private final CountDownLatch done = new CountDownLatch(1);
+    private volatile boolean prepared;
     private volatile Optional<String> problem = Optional.empty();
 
-    PortMove(VirtualIp virtualIp, Recovery.Reconfiguration reconfiguration, CountDownLatch closed) {
+    PortMove(VirtualIp virtualIp, Recovery.Reconfiguration reconfiguration, Runnable reload, CountDownLatch closed) {
+        this.reload = reload;
         this.virtualIp = virtualIp;
         this.reconfiguration = reconfiguration;
         this.closed = closed;
     }
 
-    /** Starts the move unless it has been started, and returns a latch that is released when it has succeeded. */
-    CountDownLatch start() {
+    /** Starts to write the configuration, and returns whether that has succeeded. Until then, the proxy should keep the port. */
+    boolean prepare() {
         if (started.compareAndSet(false, true)) {
             Workers.start("move-client-port", this::run);
         }
+        return prepared;
+    }
+
+    /** Starts the move unless it has been started, and returns a latch that is released when it has succeeded. */
+    CountDownLatch start() {
+        portFree.countDown();
+        prepare();
         return done;
     }
 
     /** Returns why new clients have been unable to connect for several seconds. */
     Optional<String> problem() {
-        return problem;
+        return problem.filter(_ -> portFree.getCount() == 0);
+    }
+
+    /** Completes the phrase "waiting for ..." while the move or its preparation keeps failing. */
+    Optional<String> waitingFor() {
+        return problem.map(reason -> "the handover, because " + reason);
     }
 
     private void run() {
@@ -66,7 +82,15 @@ final class PortMove {
     }
 
     private void attempt() throws IOException, InterruptedException {
-        reconfiguration.apply();
+        if (!prepared) {
+            reconfiguration.apply();
+            prepared = true;
+            problem = Optional.empty();
+        }
+        if (!portFree.await(1, TimeUnit.SECONDS)) {
+            return;
+        }
+        reload.run();
         // mfsmaster does not announce the move.
         for (int polls = 1; polls <= POLLS_PER_RELOAD && !closed.await(polls, TimeUnit.MILLISECONDS); polls++) {
             if (virtualIp.masterEndpoint().equals(virtualIp.clientEndpoint())) {

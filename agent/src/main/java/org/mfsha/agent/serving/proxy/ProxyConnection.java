@@ -58,9 +58,9 @@ final class ProxyConnection implements Client.Endpoint {
     private long now;
     private long deadline;
     private boolean masterResponded;
-    private boolean refused;
     private boolean handedOver;
     private boolean closed;
+    private OptionalLong failedAt = OptionalLong.empty();
 
     /** One of the two sockets of a proxied connection, with its framing state and output buffer. */
     private final class Side {
@@ -132,9 +132,8 @@ final class ProxyConnection implements Client.Endpoint {
     /** Handles the readiness of one of this connection's sockets. The caller must {@link #flush} afterwards. */
     void ready(SelectionKey key, ByteBuffer buffer, long time) {
         now = time;
-        boolean connectable = key.isConnectable();
         try {
-            if (connectable) {
+            if (key.isConnectable()) {
                 master.channel.finishConnect();
             } else if (key.isReadable()) {
                 (key.equals(client.key) ? client : master).read(buffer);
@@ -143,7 +142,6 @@ final class ProxyConnection implements Client.Endpoint {
             LOG.log(Level.WARNING, "recovery proxy: closing the connection from client {0}: {1}", peer, e.getMessage());
             close(true);
         } catch (IOException e) {
-            refused = connectable;
             failed(e);
         }
     }
@@ -179,22 +177,31 @@ final class ProxyConnection implements Client.Endpoint {
     }
 
     /**
-     * Closes the connection after an I/O error. If mfsmaster has never replied, the close is made visible to the
-     * client, because the next leader does not know this connection and could not reset it.
+     * Ends the connection after an I/O error, but keeps its sockets for {@link #reset}. If the path to mfsmaster is
+     * blocked, a client that reconnected at once would fail, and then sleep for two seconds.
      */
     private void failed(IOException e) {
         LOG.log(Level.DEBUG, () -> "recovery proxy: the connection from client " + peer + " failed: " + e.getMessage());
-        close(!masterResponded);
+        closed = true;
+        failedAt = OptionalLong.of(BootClock.nanos());
+        client.key.cancel();
+        master.key.cancel();
+        policy.close(state, failedAt.getAsLong());
+    }
+
+    /** Returns the time of an I/O error, after which the caller must call {@link #reset}. */
+    OptionalLong failedAt() {
+        return failedAt;
+    }
+
+    /** If mfsmaster has never replied, the next leader does not know this connection and could not reset it. */
+    boolean hasMasterResponded() {
+        return masterResponded;
     }
 
     /** Returns whether the upstream connection could not be established in time. */
     boolean hasConnectTimedOut(long time) {
         return master.channel.isConnectionPending() && time - deadline >= 0;
-    }
-
-    /** Returns whether the upstream connection was refused, or is taking unusually long to establish. */
-    boolean cannotConnect(long time) {
-        return refused || (master.channel.isConnectionPending() && time - openedAt >= ACCEPT_DELAY);
     }
 
     /** Returns whether the connection has been half-closed or handed over for longer than {@link #CLOSE_TIMEOUT}. */
@@ -247,6 +254,12 @@ final class ProxyConnection implements Client.Endpoint {
             return;
         }
         closed = true;
+        reset(visibly);
+        policy.close(state, BootClock.nanos());
+    }
+
+    /** Resets the sockets of a connection that has ended. */
+    void reset(boolean visibly) {
         if (visibly) {
             try {
                 sockets.makeCloseVisible(client.channel);
@@ -259,7 +272,6 @@ final class ProxyConnection implements Client.Endpoint {
             }
         }
         release(true);
-        policy.close(state, BootClock.nanos());
     }
 
     private void release(boolean reset) {

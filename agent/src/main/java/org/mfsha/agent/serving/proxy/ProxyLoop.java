@@ -9,8 +9,10 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -20,9 +22,11 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SequencedSet;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
@@ -82,6 +86,7 @@ final class ProxyLoop {
     }
 
     private final ProxySockets sockets;
+    private final BooleanSupplier prepareMove;
     private final Supplier<CountDownLatch> movePort;
     private final AcceptQueue accepted = new AcceptQueue(this::discard);
     private final CountDownLatch finished = new CountDownLatch(1);
@@ -89,6 +94,7 @@ final class ProxyLoop {
     private final Supplier<Registration.Progress> registration;
     private final SequencedSet<ProxyConnection> connections = new LinkedHashSet<>();
     private final Set<ProxyConnection> unflushed = new HashSet<>();
+    private final Deque<ProxyConnection> failed = new ArrayDeque<>();
     private final ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
     private final Set<Long> resumedSessions = new HashSet<>();
     private final List<InetAddress> awaitedClients;
@@ -96,8 +102,9 @@ final class ProxyLoop {
     private volatile Counters counters = Counters.NONE;
     private volatile boolean awaitsResends = true;
     private volatile AppendRisks appendRisks = AppendRisks.NONE;
-    private volatile Optional<InetAddress> probedClient = Optional.empty();
+    private final List<InetAddress> probedClients = new CopyOnWriteArrayList<>();
     private volatile Optional<IOException> pathFailure = Optional.empty();
+    private volatile long pathWorkedAt;
     private volatile boolean stopped;
     private volatile boolean suspended;
     private OptionalLong suspendedAt = OptionalLong.empty();
@@ -115,17 +122,20 @@ final class ProxyLoop {
     /**
      * Creates the loop; {@link #run} starts it.
      *
+     * @param prepareMove see {@link PortMove#prepare}
      * @param movePort see {@link PortMove#start}
      * @param formerClients the address of each client connection of the previous master; empty if they are unknown
      */
     ProxyLoop(
             ProxySockets sockets,
+            BooleanSupplier prepareMove,
             Supplier<CountDownLatch> movePort,
             RecoveryPolicy policy,
             Supplier<Registration.Progress> registration,
             List<InetAddress> formerClients) {
         this.awaitedClients = new ArrayList<>(formerClients);
         this.sockets = sockets;
+        this.prepareMove = prepareMove;
         this.movePort = movePort;
         this.policy = policy;
         this.registration = registration;
@@ -137,6 +147,7 @@ final class ProxyLoop {
      * @throws IOException if the proxy cannot work on this host
      */
     void run() throws IOException, InterruptedException {
+        pathWorkedAt = BootClock.nanos();
         Workers.start("proxy-path", this::monitorPath);
         try (Selector selector = Selector.open()) {
             try {
@@ -150,7 +161,9 @@ final class ProxyLoop {
                 accepted.discardAll();
                 // When the node stops serving, clients must not reconnect before the next leader resets them.
                 connections.forEach(connection -> connection.close(!stopped));
-                connections.clear();
+                removeClosed();
+                failed.forEach(connection -> connection.reset(!stopped));
+                failed.clear();
                 awaitsResends = false;
                 publish();
             }
@@ -160,20 +173,21 @@ final class ProxyLoop {
         }
     }
 
-    /** Makes {@link #run} fail if mfsmaster cannot be reached from a client's address for {@link #PATH_TIMEOUT}. */
+    /** Makes {@link #run} fail if mfsmaster cannot be reached from the clients' addresses for {@link #PATH_TIMEOUT}. */
     private void monitorPath() {
-        long workedAt = BootClock.nanos();
         int failures = 0;
         try {
             while (!finished.await(PROBE_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
                 try {
-                    if (!suspended && probedClient.isPresent()) {
-                        sockets.probe(probedClient.orElseThrow());
+                    long startedAt = BootClock.nanos();
+                    if (!suspended && !probedClients.isEmpty()) {
+                        // One banned client must not end the protection of the others.
+                        sockets.probe(probedClients.get(failures % probedClients.size()));
                     }
-                    workedAt = BootClock.nanos();
+                    pathWorkedAt = startedAt;
                     failures = 0;
                 } catch (IOException e) {
-                    if (++failures >= MIN_FAILED_PROBES && BootClock.nanos() - workedAt >= PATH_TIMEOUT.toNanos()) {
+                    if (++failures >= MIN_FAILED_PROBES && BootClock.nanos() - pathWorkedAt >= PATH_TIMEOUT.toNanos()) {
                         pathFailure = Optional.of(e);
                     }
                 }
@@ -272,6 +286,9 @@ final class ProxyLoop {
             SocketChannel downstream = accepted.next();
             InetAddress client = downstream.socket().getInetAddress();
             connecting++;
+            if (probedClients.size() < MIN_FAILED_PROBES && !probedClients.contains(client)) {
+                probedClients.add(client);
+            }
             try {
                 if (first) {
                     sockets.restoreRules(); // Otherwise mfsmaster might see another address, and apply its exports.
@@ -280,10 +297,8 @@ final class ProxyLoop {
                         downstream, sockets.connectAs(client), selector, sockets, policy, unflushed::add);
                 connections.add(connection);
                 unflushed.add(connection);
-                probedClient = Optional.of(probedClient.orElse(client));
             } catch (IOException e) {
                 logConnectionFailure("connect to mfsmaster for " + client.getHostAddress(), e);
-                probedClient = Optional.of(client);
                 discard(downstream);
             }
         }
@@ -315,9 +330,6 @@ final class ProxyLoop {
         accepted.expire(now);
         for (ProxyConnection connection : connections) {
             countReconnection(connection);
-            if (connection.cannotConnect(now)) {
-                probedClient = Optional.of(connection.clientAddress()); // A firewall rule may match only this address.
-            }
             if (connection.hasConnectTimedOut(now)) {
                 connection.close(true);
             } else if (connection.hasCloseTimedOut(now)) {
@@ -327,7 +339,11 @@ final class ProxyLoop {
             }
         }
         limitUnregistered();
-        connections.removeIf(ProxyConnection::isClosed);
+        removeClosed();
+        while (!failed.isEmpty() && pathWorkedAt - failed.getFirst().failedAt().orElseThrow() > 0) {
+            ProxyConnection connection = failed.removeFirst();
+            connection.reset(!connection.hasMasterResponded());
+        }
         limitMemory();
         if (suspended) {
             suspendedAt = OptionalLong.of(suspendedAt.orElse(now));
@@ -336,12 +352,20 @@ final class ProxyLoop {
             suspendedAt = OptionalLong.empty();
             policy.tick(registration.get(), now);
             awaitsResends = policy.awaitsResends(now);
-            if (!handingOver && (listenerClosedAt.isPresent() || policy.isRecovered(now))) {
+            if (!handingOver
+                    && (listenerClosedAt.isPresent() || (policy.isRecovered(now) && prepareMove.getAsBoolean()))) {
                 prepareHandover(selector, now);
             }
             logPendingWork(now);
         }
         publish();
+    }
+
+    private void removeClosed() {
+        connections.stream()
+                .filter(connection -> connection.failedAt().isPresent())
+                .forEach(failed::add);
+        connections.removeIf(ProxyConnection::isClosed);
     }
 
     /** Returns one of the events for which the proxy waits, as of the last second. Thread-safe. */

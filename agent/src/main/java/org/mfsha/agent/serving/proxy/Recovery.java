@@ -72,7 +72,7 @@ public final class Recovery implements AutoCloseable {
 
     /** Changes a setting of mfsmaster. The call is retried after a failure. */
     public interface Reconfiguration {
-        /** Writes the configuration, and signals mfsmaster to reload it. */
+        /** Writes the configuration. */
         void apply() throws IOException;
     }
 
@@ -188,13 +188,15 @@ public final class Recovery implements AutoCloseable {
      * @param complete whether the changelog has every entry that the previous master acknowledged to clients
      * @param replication enables chunk replication
      * @param clientPort moves mfsmaster to the client port
+     * @param reload makes mfsmaster apply either change
      */
     public void start(
             InheritedState inherited,
             Set<Long> carriedOver,
             boolean complete,
             Reconfiguration replication,
-            Reconfiguration clientPort) {
+            Reconfiguration clientPort,
+            Runnable reload) {
         long now = BootClock.nanos();
         outage = Duration.ofNanos(now - outageStartNanos); // Includes the replay, which can be long.
         notCarriedOver = inherited.sessions().stream()
@@ -203,10 +205,18 @@ public final class Recovery implements AutoCloseable {
         appendsPreserved = complete && notCarriedOver.isEmpty();
         var policy = new RecoveryPolicy(inherited, complete, outage, now);
         policy.reservationsCarriedOver(carriedOver);
-        var monitor = new RegistrationMonitor(virtualIp, expectation, replication, closed);
-        var move = new PortMove(virtualIp, clientPort, closed);
+        var monitor = new RegistrationMonitor(
+                virtualIp,
+                expectation,
+                () -> {
+                    replication.apply();
+                    reload.run();
+                },
+                closed);
+        var move = new PortMove(virtualIp, clientPort, reload, closed);
         Optional<ProxyLoop> loop = sockets.map(opened -> new ProxyLoop(
                 opened,
+                move::prepare,
                 move::start,
                 policy,
                 monitor::progress,
@@ -348,7 +358,7 @@ public final class Recovery implements AutoCloseable {
                 current.monitor()
                         .waitingFor()
                         .or(() -> current.loop().flatMap(ProxyLoop::waitingFor))
-                        .or(() -> portProblem().map(_ -> "mfsmaster to move to the client port"))
+                        .or(current.move()::waitingFor)
                         .filter(_ -> total.isEmpty()));
     }
 
@@ -359,9 +369,8 @@ public final class Recovery implements AutoCloseable {
     public List<Problem> problems() {
         return Stream.concat(
                         proxyFailure
-                                .map(
-                                        reason -> "the recovery proxy failed during this node's takeover (" + reason
-                                                + "): clients may have stalled, and concurrent appends may have overwritten each other; run `mfsha doctor` on this host")
+                                .map(reason ->
+                                        "the recovery proxy failed, so appends may have been overwritten: " + reason)
                                 .map(ProblemId.RECOVERY_PROXY_FAILED::problem)
                                 .stream(),
                         Stream.concat(

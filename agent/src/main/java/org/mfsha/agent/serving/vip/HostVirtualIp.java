@@ -16,10 +16,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.codec.ClientConnection;
+import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.Subnet;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.workers.Workers;
@@ -53,7 +53,6 @@ final class HostVirtualIp implements VirtualIp {
     private final Firewall firewall;
     private final TransparentProxy proxy;
     private final KnownConnections knownConnections;
-    private final AtomicInteger rehearsals = new AtomicInteger();
     private final Announcer announcer;
     private Set<Firewall.Rule> rules = EnumSet.noneOf(Firewall.Rule.class);
 
@@ -80,6 +79,7 @@ final class HostVirtualIp implements VirtualIp {
         var allPorts =
                 new Firewall.Ports(ports.metaloggers(), ports.chunkservers(), ports.clients(), ports.privateClients());
         this.firewall = Firewall.open(addresses, allPorts);
+        closeProxy(new TransparentProxy(addresses, allPorts)); // A killed agent leaves its rules behind.
         this.proxy = new TransparentProxy(addresses, allPorts);
         this.knownConnections = knownConnections;
         this.announcer = new Announcer(configs, ports.clients(), knownConnections);
@@ -195,7 +195,7 @@ final class HostVirtualIp implements VirtualIp {
     private List<ClientConnection> scanConnections() throws IOException {
         return TcpConnections.established(addresses, ports.all()).stream()
                 .filter(pair -> !pair.remote().getAddress().isLoopbackAddress()) // The agent's own probes.
-                .filter(pair -> pair.remote().getPort() != TransparentProxy.AGENT_PORT)
+                .filter(pair -> !isAgent(pair.remote()))
                 .map(pair -> new ClientConnection(pair.remote(), pair.local().getPort()))
                 .filter(connection ->
                         addresses.stream().noneMatch(connection.client().getAddress()::equals))
@@ -289,7 +289,7 @@ final class HostVirtualIp implements VirtualIp {
         if (hasSeveral()) {
             refuseOtherAddresses();
         }
-        proxy.listen(nextClient());
+        proxy.listen(clientAddresses());
         return proxy;
     }
 
@@ -306,17 +306,16 @@ final class HostVirtualIp implements VirtualIp {
 
     @Override
     public void rehearseProxy() throws IOException {
-        proxy.rehearse(nextClient());
-        rehearsals.incrementAndGet(); // An address that fails is tested again.
+        proxy.rehearse(clientAddresses());
     }
 
-    private InetAddress nextClient() {
+    private List<InetAddress> clientAddresses() {
         List<InetAddress> clients = knownConnections.all().stream()
                 .filter(connection -> connection.port() == ports.clients())
                 .map(connection -> connection.client().getAddress())
                 .distinct()
                 .toList();
-        return clients.isEmpty() ? EXAMPLE_CLIENT : clients.get(Math.floorMod(rehearsals.get(), clients.size()));
+        return clients.isEmpty() ? List.of(EXAMPLE_CLIENT) : clients;
     }
 
     @Override
@@ -324,6 +323,23 @@ final class HostVirtualIp implements VirtualIp {
         return local.getPort() == ports.clients()
                 ? proxy.listenForTest(local.getAddress())
                 : new ServerSocket(local.getPort(), 0, local.getAddress());
+    }
+
+    private static boolean isAgent(InetSocketAddress peer) {
+        return peer.getPort() == TransparentProxy.AGENT_PORT || peer.getPort() == TransparentProxy.QUERY_PORT;
+    }
+
+    @Override
+    public boolean isFiltered(int port) throws IOException {
+        return proxy.isFiltered(port);
+    }
+
+    @Override
+    public boolean servesOtherHosts(InetSocketAddress endpoint) throws IOException {
+        return TcpConnections.responsivePeers(endpoint).stream()
+                .anyMatch(peer -> !isAgent(peer)
+                        && !peer.getAddress().isLoopbackAddress()
+                        && !Host.local().hasAddress(peer.getAddress()));
     }
 
     @Override
@@ -349,7 +365,7 @@ final class HostVirtualIp implements VirtualIp {
     public synchronized void muteClients() throws IOException {
         firewall.mute(TcpConnections.established(addresses, Set.of(ports.clients())).stream()
                 .map(pair -> pair.remote())
-                .filter(peer -> peer.getPort() != TransparentProxy.AGENT_PORT)
+                .filter(peer -> !isAgent(peer))
                 .collect(Collectors.toSet()));
     }
 
@@ -466,6 +482,10 @@ final class HostVirtualIp implements VirtualIp {
         if (replyQueue.isEmpty()) { // Otherwise this host may still have the virtual IP, and unconfirmed replies.
             firewall.close();
         }
+        closeProxy(proxy);
+    }
+
+    private static void closeProxy(TransparentProxy proxy) {
         try {
             proxy.close();
         } catch (IOException e) {

@@ -129,11 +129,17 @@ public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
     /** Ends the reservation of {@link #openProxy}. */
     void releaseClientPorts() throws IOException;
 
-    /** Runs {@link TransparentProxy#rehearse} with the address of a client, another one each time. */
+    /** Runs {@link TransparentProxy#rehearse} with the addresses of the known clients. */
     void rehearseProxy() throws IOException;
 
     /** Listens on one of mfsmaster's ports at another address, without disturbing a takeover. */
     ServerSocket listenForTest(InetSocketAddress local) throws IOException;
+
+    /** See {@link TransparentProxy#isFiltered}. */
+    boolean isFiltered(int port) throws IOException;
+
+    /** Returns whether a client or chunkserver on another host has a working connection to an endpoint of mfsmaster. */
+    boolean servesOtherHosts(InetSocketAddress endpoint) throws IOException;
 
     /** Returns whether mfsmaster is too busy to accept further clients or chunkservers. */
     boolean isOverloaded() throws IOException;

@@ -48,6 +48,7 @@ final class ProxyLoopTest implements ProxySockets {
     private final List<Socket> sockets = new ArrayList<>();
     private volatile Progress registration = Progress.NONE;
     private volatile boolean upstreamFails;
+    private volatile boolean prepared = true;
     private volatile CountDownLatch moved = new CountDownLatch(0);
     private ServerSocketChannel listener;
     private ServerSocket master;
@@ -65,6 +66,7 @@ final class ProxyLoopTest implements ProxySockets {
         var inherited = new InheritedState(List.of(), List.of(), Set.of(), (_, _) -> false, Map.of());
         loop = new ProxyLoop(
                 this,
+                () -> prepared,
                 () -> moved,
                 new RecoveryPolicy(inherited, true, Duration.ZERO, BootClock.nanos()),
                 () -> registration,
@@ -237,6 +239,8 @@ final class ProxyLoopTest implements ProxySockets {
         Pair pair = session();
 
         upstreamFails = true;
+        pair.master.setSoLinger(true, 0);
+        pair.master.close();
 
         assertThatThrownBy(() -> running.get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS))
                 .hasMessageContaining("blocked");
@@ -248,7 +252,11 @@ final class ProxyLoopTest implements ProxySockets {
     void keepsServingClientsUntilTheMasterHasMovedToTheClientPort() throws Exception {
         moved = new CountDownLatch(1);
         Pair pair = session();
+        prepared = false;
         registration = RECOVERED;
+        loop.awaitRelayed(deadline());
+        assertThat(listener.isOpen()).isTrue();
+        prepared = true;
         Await.until("the listener to close", () -> !listener.isOpen());
         loop.awaitRelayed(deadline());
         assertRelays(pair.client, pair.master, message(418, 20));
@@ -276,7 +284,11 @@ final class ProxyLoopTest implements ProxySockets {
         List<SocketChannel> channels = new ArrayList<>();
         try (var server = ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))) {
             for (String source : List.of("127.0.0.1", "127.0.0.1", "127.0.0.2")) {
-                sockets.add(new Socket(InetAddress.getLoopbackAddress(), server.socket().getLocalPort(), InetAddress.ofLiteral(source), 0));
+                sockets.add(new Socket(
+                        InetAddress.getLoopbackAddress(),
+                        server.socket().getLocalPort(),
+                        InetAddress.ofLiteral(source),
+                        0));
                 channels.add(server.accept());
                 sockets.add(channels.getLast().socket());
                 queue.add(channels.getLast(), 0);
