@@ -161,6 +161,7 @@ abstract class ExternalElectionLabTests {
         String second = successors().getFirst();
         String third = successors().getLast();
         occupyClientPort(second);
+        cluster.expectIncident("proxy failed");
         long fault = System.nanoTime();
         cluster.lab().powerOff(leader);
 

@@ -113,6 +113,7 @@ class OnlineAdoptionLabTest {
     @Tag("long")
     @Test
     void recoversWithoutDataLossIfNewMfsmasterCannotListenDuringAdoption(@TempDir Path directory) throws Exception {
+        cluster.expectIncident("EADDRINUSE");
         Path broken = Files.createFile(directory.resolve("broken"));
         Path program = directory.resolve("mfsmaster");
         Files.writeString(

@@ -71,6 +71,7 @@ class UpgradeLabTest {
                             "verification must be skipped, because different MooseFS versions save the same metadata differently")
                     .contains(first + " runs MooseFS " + oldVersion);
 
+            cluster.expectIncident("cannot replay"); // The older mfsmaster follows a newer leader.
             switchTo(second);
             workload.assertNothingLostSince(startNanos);
             cluster.awaitProblem(second, first + " is not a hot standby", "install MooseFS " + newVersion);
@@ -106,6 +107,7 @@ class UpgradeLabTest {
             Path newMount = cluster.lab().mount("client3");
             Files.writeString(newMount.resolve("written-by-new-client"), newVersion);
             assertThat(oldMount.resolve("written-by-new-client")).hasContent(newVersion);
+            cluster.expectIncident("cannot replay"); // The older mfsmaster follows a newer leader.
             switchTo(second);
             Files.writeString(oldMount.resolve("written-by-old-client"), oldVersion);
             assertThat(newMount.resolve("written-by-old-client")).hasContent(oldVersion);

@@ -70,6 +70,7 @@ public final class TransparentProxy implements AutoCloseable {
     private Optional<ServerSocketChannel> listener = Optional.empty();
 
     private volatile boolean reserved;
+    private boolean bindFailed;
 
     /** @param addresses the virtual IPs, which need not be assigned. The private port is at the first one */
     public TransparentProxy(List<Inet4Address> addresses, Firewall.Ports ports) {
@@ -98,13 +99,12 @@ public final class TransparentProxy implements AutoCloseable {
     }
 
     /**
-     * Tests the path to the private port, and opens the non-blocking {@link #listener}. Call {@link #reserve} first.
+     * Opens the non-blocking {@link #listener}, and tests the path to the private port. Call {@link #reserve} first.
      *
      * @param clients source addresses for the test. One success is enough, because a single client may be banned
      * @throws IOException with the remedy, if the proxy cannot work
      */
     public synchronized void listen(List<InetAddress> clients) throws IOException {
-        exchangeWithRetries(clients);
         ServerSocketChannel channel = ServerSocketChannel.open(StandardProtocolFamily.INET);
         listener = Optional.of(channel);
         try {
@@ -116,7 +116,10 @@ public final class TransparentProxy implements AutoCloseable {
             // Accepted sockets inherit the option; without it they would keep mfsmaster from binding the port.
             channel.setOption(StandardSocketOptions.SO_REUSEADDR, true).configureBlocking(false);
             InetAddress local = addresses.size() > 1 ? Inet4Address.ofLiteral("0.0.0.0") : addresses.getFirst();
+            bindFailed = true;
             channel.bind(new InetSocketAddress(local, ports.clients()), BACKLOG);
+            bindFailed = false;
+            exchangeWithRetries(clients);
         } catch (IOException e) {
             channel.close();
             throw e;
@@ -131,6 +134,7 @@ public final class TransparentProxy implements AutoCloseable {
     /** Closes the listener and ends the reservation. */
     public synchronized void release() throws IOException {
         reserved = false;
+        bindFailed = false;
         closeListener();
     }
 
@@ -163,7 +167,9 @@ public final class TransparentProxy implements AutoCloseable {
     /** Returns those of the client port and the private port that another program has bound. */
     public synchronized Set<Integer> portsInUse() throws IOException {
         Set<Integer> used = TcpConnections.listening(Set.of(ports.privateClients()), addresses.getFirst());
-        if (listener.filter(ServerSocketChannel::isOpen).isEmpty()) {
+        if (bindFailed) { // mfsmaster would fail too, even if the other socket does not listen.
+            used.add(ports.clients());
+        } else if (listener.filter(ServerSocketChannel::isOpen).isEmpty()) {
             Set<Integer> clients = Set.of(ports.clients());
             used.addAll(
                     addresses.size() > 1
