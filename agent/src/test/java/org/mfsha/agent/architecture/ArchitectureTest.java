@@ -208,9 +208,6 @@ final class ArchitectureTest {
                 // Waits for the wall clock to reach a full second.
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.admin.operations.SwitchoverOperation")
                 .and()
-                // Waits for a timer of mfsmaster if it cannot connect.
-                .doNotHaveFullyQualifiedName("org.mfsha.moosefs.wire.MasterProbe")
-                .and()
                 // Limits a rate.
                 .doNotHaveFullyQualifiedName("org.mfsha.moosefs.wire.DownloadLimit")
                 .and()

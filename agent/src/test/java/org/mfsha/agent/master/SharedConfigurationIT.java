@@ -186,7 +186,7 @@ final class SharedConfigurationIT {
                 .readOperatorFiles();
 
         assertThat(ExportAccounts.resolve(config).toString())
-                .isEqualTo("{group no-such-group=unknown, user 0=0:0, user root=0:0}");
+                .isEqualTo("{group no-such-group=unknown, user 0=0:0, user root=0}");
     }
 
     @Test

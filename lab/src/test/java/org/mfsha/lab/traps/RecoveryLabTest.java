@@ -86,9 +86,10 @@ class RecoveryLabTest extends RecoveryTests {
             assertThat(new ChunkCopies(cluster.lab()).countOrVersionMismatches(2))
                     .isEmpty();
             assertThat(local.resolve("shared/new")).hasContent("new");
-            assertThat(cluster.on(standby, "sh", "-c", "nft list tables; ip rule")
+            assertThat(cluster.on(standby, "sh", "-c", "ss -Htanp state listening state established sport 9421")
                             .output())
-                    .doesNotContain("proxy", "ipproto");
+                    .contains("mfsmaster")
+                    .doesNotContain("java");
             assertThat(waiter).isNotDone();
             held.release();
             assertThat(result(waiter)).isEqualTo(new Commands.Result(0, ""));

@@ -74,9 +74,11 @@ public final class MasterProbe implements AutoCloseable {
      * Makes a master on this host, which has just started to listen, safe for clients. Its table of requests that wait
      * for a chunk is initialized only by a timer of one second or by a disconnection, and an earlier request of that kind
      * crashes it (matoclserv.c, lwchunkshashtail, 3.0.117 to 4.59.2). The master closes its side of a connection after it
-     * has processed the disconnection. If that cannot be observed, this method waits for the timer.
+     * has processed the disconnection.
+     *
+     * @return how long clients must still wait for the timer; not positive if the disconnection was observed
      */
-    public static void initialize(InetSocketAddress master) throws InterruptedException {
+    public static Duration initialize(InetSocketAddress master) {
         long deadline = System.nanoTime() + FIRST_TIMER.toNanos();
         try (TcpConnection connection = openLocally(master, FIRST_TIMER)) {
             connection.shutdownOutput();
@@ -85,10 +87,11 @@ public final class MasterProbe implements AutoCloseable {
                 var _ = channel.receive(Duration.ofNanos(deadline - System.nanoTime()));
             }
         } catch (EOFException _) {
-            // The expected outcome.
+            return Duration.ZERO;
         } catch (IOException _) {
-            Thread.sleep(Duration.ofNanos(deadline - System.nanoTime()));
+            // A firewall blocks the connection, or the master has exited. Other checks report both.
         }
+        return Duration.ofNanos(deadline - System.nanoTime());
     }
 
     /**

@@ -232,8 +232,9 @@ public final class Recovery implements AutoCloseable {
 
     private void run(Optional<ProxyLoop> loop, PortMove move, Thread polling, long startedAt) {
         try {
-            MasterProbe.initialize(new InetSocketAddress(
+            Duration unsafe = MasterProbe.initialize(new InetSocketAddress(
                     virtualIp.clientEndpoint().getAddress(), virtualIp.ports().privateClients()));
+            var _ = closed.await(unsafe.toNanos(), TimeUnit.NANOSECONDS);
             if (loop.isPresent()) {
                 loop.get().run();
             }
