@@ -88,7 +88,8 @@ class StandbyLabTest extends SharedClusterTests {
             assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
             cluster.lab().powerOn(leader);
             cluster.awaitHot(leader);
-            cluster.awaitProblem(leader, leader + " is degraded: its clock", "behind");
+            cluster.awaitProblem(leader, standby + " is degraded: its clock", "ahead"); // Even as the leader.
+            cluster.awaitNoProblem(leader, leader + " is degraded: its clock");
 
             cluster.lab().powerOff(standby);
             assertThat(cluster.awaitLeaderAbove(epoch + 1).node()).isEqualTo(leader);
