@@ -36,6 +36,11 @@ final class Nft {
         return run("", "--numeric", "list", "table", "inet", table);
     }
 
+    /** Returns the text of all tables, without the elements of sets. */
+    static String listRules() throws IOException {
+        return run("", "--terse", "list", "ruleset");
+    }
+
     /** Fails if the nft program cannot be run. */
     static void checkProgram() throws IOException {
         var ignored = run("", "--version");

@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.net.Inet4Address;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -101,7 +103,19 @@ final class ProxyRouting {
         Predicate<String> inSet = set -> Pattern.compile("set " + set + " \\{[^}]*\\b" + port + " expires")
                 .matcher(text)
                 .find();
-        return inSet.test("arrived") && !inSet.test("admitted");
+        return inSet.test("arrived") && !inSet.test("admitted") && !mayRequireLocalAddress();
+    }
+
+    /**
+     * Returns whether the firewall may drop a packet merely because the virtual IP is not on this host yet, as ufw does.
+     * The rules of iptables-legacy are not visible to nft.
+     */
+    private static boolean mayRequireLocalAddress() throws IOException {
+        Path legacyTables = Path.of("/proc/thread-self/net/ip_tables_names");
+        return (Files.exists(legacyTables) && Files.readString(legacyTables).contains("filter"))
+                || Pattern.compile("(?i)fib daddr|addrtype")
+                        .matcher(Nft.listRules())
+                        .find();
     }
 
     /** Builds the request for {@code local default dev lo table T} (linux/rtnetlink.h: struct rtmsg, RTA_TABLE, RTA_OIF). */

@@ -164,6 +164,10 @@ final class TransparentProxyIT {
 
         assertThat(onServer(() -> List.of(proxy.isFiltered(9420), proxy.isFiltered(9421))))
                 .containsExactly(false, true);
+        nft("insert rule ip wall in fib daddr type != local drop");
+        assertThat(onServer(() -> proxy.isFiltered(9421)))
+                .as("a result that is inconclusive")
+                .isFalse();
     }
 
     private interface Action {

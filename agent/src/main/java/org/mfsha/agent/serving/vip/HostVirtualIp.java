@@ -330,8 +330,13 @@ final class HostVirtualIp implements VirtualIp {
     }
 
     @Override
-    public boolean isFiltered(int port) throws IOException {
-        return proxy.isFiltered(port);
+    public boolean isFiltered(int port) {
+        try {
+            return proxy.isFiltered(port);
+        } catch (IOException e) {
+            LOG.log(Level.DEBUG, "could not read the result of the firewall test: {0}", e.getMessage());
+            return false;
+        }
     }
 
     @Override

@@ -135,8 +135,8 @@ public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
     /** Listens on one of mfsmaster's ports at another address, without disturbing a takeover. */
     ServerSocket listenForTest(InetSocketAddress local) throws IOException;
 
-    /** See {@link TransparentProxy#isFiltered}. */
-    boolean isFiltered(int port) throws IOException;
+    /** See {@link TransparentProxy#isFiltered}. Returns false if the result cannot be read. */
+    boolean isFiltered(int port);
 
     /** Returns whether a client or chunkserver on another host has a working connection to an endpoint of mfsmaster. */
     boolean servesOtherHosts(InetSocketAddress endpoint) throws IOException;
