@@ -73,7 +73,9 @@ final class HeartbeatBuilder {
                 maintenanceReason.isPresent() && current.leading().isEmpty() && role != Role.SUPERSEDED;
         boolean mayTakeOver = kind.get() == NodeKind.CANDIDATE && role != Role.SUPERSEDED;
         Optional<String> ineligible = ineligibleReason(current).filter(_ -> mayTakeOver);
-        boolean hot = mayTakeOver && current.localStatus().hot() && ineligible.isEmpty();
+        // Until a new leader's first heartbeat, a standby is eligible although it has yet to catch up.
+        boolean settled = current.localStatus().caughtUp() || current.leader().isEmpty();
+        boolean hot = mayTakeOver && current.localStatus().hot() && settled && ineligible.isEmpty();
         List<Condition> blockers = blockers(maintenanceReason, ineligible);
         if (mayTakeOver && !hot && blockers.isEmpty() && current.leading().isEmpty()) {
             blockers.add(new Condition(Reason.CATCHING_UP, BECOMING_READY));

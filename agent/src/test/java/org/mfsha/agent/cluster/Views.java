@@ -28,6 +28,10 @@ public final class Views {
         return view(Optional.of(new NodeId(leader)), Optional.empty(), Optional.empty(), HOT, inSync);
     }
 
+    public static View following(String leader, ReplicaStatus self) {
+        return view(Optional.of(new NodeId(leader)), Optional.empty(), Optional.empty(), self);
+    }
+
     public static View campaigning(String stage) {
         return view(Optional.empty(), Optional.empty(), Optional.of(stage), HOT);
     }

@@ -15,8 +15,10 @@ import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.NodeKind;
+import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.InSyncSet;
+import org.mfsha.core.protocol.ReplicaStatus;
 import org.mfsha.moosefs.config.MasterPorts;
 
 class HeartbeatBuilderTest {
@@ -48,9 +50,23 @@ class HeartbeatBuilderTest {
         assertThat(buildHeartbeat(inSync("other")).notReadyReason()).isEmpty();
     }
 
+    @Test
+    void standbyIsNotShownAsHotBeforeItHasCaughtUpWithItsLeader() throws IOException {
+        var behind = new ReplicaStatus(Position.NONE, 1, true, false);
+
+        assertThat(buildHeartbeat(Views.following("other", behind)))
+                .returns(false, PeerStatus::hot)
+                .returns("catching-up", PeerStatus::notReadyId);
+        assertThat(buildHeartbeat(Views.idle(behind)).hot()).isTrue();
+    }
+
     private PeerStatus buildHeartbeat(InSyncSet inSync) throws IOException {
+        return buildHeartbeat(Views.following("other", inSync));
+    }
+
+    private PeerStatus buildHeartbeat(Coordinator.View view) throws IOException {
         return new HeartbeatBuilder(
-                        new CurrentView(Views.following("other", inSync)),
+                        new CurrentView(view),
                         Views.SELF.name(),
                         MasterPorts.DEFAULT,
                         () -> kind,
