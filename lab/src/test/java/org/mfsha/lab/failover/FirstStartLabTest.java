@@ -74,6 +74,7 @@ class FirstStartLabTest {
                 .findFirst()
                 .orElseThrow();
         occupyClientPort(blocked);
+        cluster.expectIncident("proxy failed");
 
         cluster.lab().powerOff(before.node());
 
