@@ -6,13 +6,17 @@ from statistics import median
 NUMBER = (int, float)
 # A shape is a type, a set of allowed values, [shape of each element], or {required key or str for all keys: shape}.
 RECORD = {
-    "cell": str, "kind": {"stall", "demo", "overhead", "sizes", "losses"}, "series": int, "trial": int, "planned": int,
+    "cell": str, "kind": {"stall", "demo", "overhead", "sizes", "losses", "registration", "converged"},
+    "series": int, "trial": int, "planned": int,
     "commit": str, "product": str, "machine": {"processors": str}, "versions": dict, "parameters": dict,
     "outcome": {"ok", "timed-out", "failed"},
 }
 LOAD = {"threads": int, "operations_per_second": list, "cpu_milli": dict, "resident_kib": dict}
+STALL = {"slowest_ms": {str: NUMBER}, "errors": dict, "unfinished": int}
 RESULTS = {
-    "stall": {"slowest_ms": {str: NUMBER}, "errors": dict, "unfinished": int},
+    "stall": STALL,
+    "converged": STALL,
+    "registration": {"paced": {"registered_ms": int}, "unpaced": {"registered_ms": int}},
     "demo": {"transcript": str},
     "overhead": {"replicas": {str: [LOAD]}},
     "sizes": {"measured": {str: NUMBER}},

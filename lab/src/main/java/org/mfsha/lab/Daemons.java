@@ -80,7 +80,7 @@ final class Daemons {
                 host.etc("mfsmaster.cfg").toString());
     }
 
-    private void startChunkserver(Host host) throws IOException, InterruptedException {
+    void startChunkserver(Host host) throws IOException, InterruptedException {
         String program = "mfschunkserver";
         if (spec.files() > 0
                 && host.processes(new ProcessSelector.Named(program)).isEmpty()) {

@@ -54,7 +54,7 @@ final class HostFiles {
                 writeAgentFiles(host);
             }
             case WITNESS -> writeAgentFiles(host);
-            case CHUNKSERVER -> writeChunkserverFiles(host);
+            case CHUNKSERVER -> writeChunkserverFiles(host, host.var("mfs"), 1);
             case METALOGGER -> writeMetaloggerFiles(host);
             case CLIENT -> Files.createDirectories(host.mountPoint());
         }
@@ -182,17 +182,25 @@ final class HostFiles {
         }
     }
 
-    private void writeChunkserverFiles(Host host) throws IOException {
+    /** Adds the files of a chunkserver to a host of another kind. */
+    void addChunkserver(Host host, int reconnectionDelay) throws IOException, InterruptedException {
+        Path data = Files.createDirectories(host.var("chunkserver"));
+        writeChunkserverFiles(host, data, reconnectionDelay);
+        chown(data);
+        chown(host.var("hdd"));
+    }
+
+    private void writeChunkserverFiles(Host host, Path data, int reconnectionDelay) throws IOException {
         Path disk = Files.createDirectories(host.var("hdd"));
         Files.writeString(host.etc("mfshdd.cfg"), disk + "\n");
         writeConfig(
                 host.etc("mfschunkserver.cfg"),
-                "DATA_PATH = " + host.var("mfs"),
+                "DATA_PATH = " + data,
                 "HDD_CONF_FILENAME = " + host.etc("mfshdd.cfg"),
                 "HDD_LEAVE_SPACE_DEFAULT = 16MiB",
                 "MASTER_HOST = " + LabNetwork.VIRTUAL_IP,
                 "MASTER_PORT = " + spec.ports().chunkservers(),
-                "MASTER_RECONNECTION_DELAY = 1");
+                "MASTER_RECONNECTION_DELAY = " + reconnectionDelay);
     }
 
     private void writeMetaloggerFiles(Host host) throws IOException {

@@ -55,11 +55,25 @@ final class Cells {
                     stall(Tool.MFSHA, Case.HOST_LOSS, 20_000, 2, 2, "-2-chunkservers-" + Trial.id(profile), profile))
             .toList();
 
+    private static final List<Cell> REGISTRATION = List.of(
+            registration(40, Trial.Activity.JOBS, ""),
+            registration(16, Trial.Activity.JOBS, ""),
+            registration(4, Trial.Activity.JOBS, ""),
+            registration(40, Trial.Activity.IDLE, "-idle"),
+            registration(16, Trial.Activity.IDLE, "-idle"));
+
+    private static final List<Cell> CONVERGED = List.of(
+            converged(new ConvergedTrial(ConvergedTrial.Event.HOST_LOSS, 2, 1), ""),
+            converged(new ConvergedTrial(ConvergedTrial.Event.STANDBY_LOSS, 2, 1), ""),
+            converged(new ConvergedTrial(ConvergedTrial.Event.SWITCHOVER, 2, 1), ""),
+            converged(new ConvergedTrial(ConvergedTrial.Event.SWITCHOVER, 2, 5), "-default-delay"),
+            converged(new ConvergedTrial(ConvergedTrial.Event.HOST_LOSS, 3, 1), "-3-copies"));
+
     static final List<Cell> ALL =
-            Stream.of(DEFAULT, OPTIONAL, PROFILES).flatMap(List::stream).toList();
+            Stream.of(DEFAULT, OPTIONAL, PROFILES, REGISTRATION, CONVERGED).flatMap(List::stream).toList();
 
     private static final Map<String, List<Cell>> SUITES =
-            Map.of("default", DEFAULT, "optional", OPTIONAL, "comparison", COMPARISON, "profiles", PROFILES);
+            Map.of("default", DEFAULT, "optional", OPTIONAL, "comparison", COMPARISON, "profiles", PROFILES, "registration", REGISTRATION, "converged", CONVERGED);
 
     private Cells() {}
 
@@ -111,6 +125,29 @@ final class Cells {
                         "mounts",
                         mounts),
                 (runner, trial) -> runner.stall(new Trial(trial, tool, fault, files, chunkservers, mounts, profile)));
+    }
+
+    private static Cell registration(int chunkservers, Trial.Activity activity, String suffix) {
+        long files = 5 * MILLION;
+        return new Cell(
+                "registration-" + chunkservers + "-chunkservers" + suffix,
+                "registration",
+                TRIALS,
+                180,
+                Map.of("files", files, "chunkservers", chunkservers, "activity", Trial.id(activity)),
+                (runner, trial) -> runner.registration(
+                        new Trial(trial, Tool.MFSHA, Case.HOST_LOSS, files, chunkservers, 2, HostProfile.PLAIN), activity));
+    }
+
+    private static Cell converged(ConvergedTrial trial, String suffix) {
+        String name = "converged-" + Trial.id(trial.event()) + suffix;
+        return new Cell(
+                name,
+                "converged",
+                TRIALS,
+                60,
+                Map.of("fault", Trial.id(trial.event()), "copies", trial.copies(), "reconnection_delay", trial.reconnectionDelay()),
+                (runner, run) -> runner.converged(trial, name, run));
     }
 
     private static Cell demo(long files) {

@@ -3,7 +3,9 @@ package org.mfsha.lab.bench;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
@@ -53,18 +55,38 @@ final class RecoverySeries implements AutoCloseable {
         this.logs = logs;
     }
 
-    /** Runs a trial. */
+    /** Runs a trial under the open-loop load. */
     Result run(Trial trial) throws IOException, InterruptedException, TimeoutException {
+        return run(trial, Trial.Activity.OPEN_LOOP, true);
+    }
+
+    /** Runs a trial of mfsha twice: without and with the pacing of chunk registration. */
+    Result comparePacing(Trial trial, Trial.Activity activity) throws IOException, InterruptedException, TimeoutException {
+        Map<String, Object> results = new LinkedHashMap<>();
+        for (String variant : List.of("unpaced", "paced")) {
+            Result result = run(trial, activity, variant.equals("paced"));
+            if (result.outcome() != Result.Outcome.OK) {
+                return Result.failed(variant + ": " + result.note());
+            }
+            results.put(variant, result.values());
+        }
+        return Result.ok(results);
+    }
+
+    private Result run(Trial trial, Trial.Activity activity, boolean paced) throws IOException, InterruptedException, TimeoutException {
         boolean reusable = false;
         try {
             Cluster cluster = prepareCluster(trial);
             SystemUnderTest system = cluster.system();
             String leader = system.leader().orElseThrow(() -> new IOException("no leader before the fault"));
+            if (!paced) {
+                system.lab().preventPacing(system.lab().otherCandidate(leader));
+            }
             int before = cluster.files().remaining();
             Result result;
             renice(DAEMON_NICE_LEVEL);
             try {
-                result = new RecoveryTrial(system, trial, cluster.files(), leader).run();
+                result = new RecoveryTrial(system, trial, activity, cluster.files(), leader).run();
             } finally {
                 renice(0);
             }

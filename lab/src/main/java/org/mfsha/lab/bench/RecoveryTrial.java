@@ -25,8 +25,11 @@ import org.mfsha.lab.load.DualTimestamp;
  * @param system the system under test; it must have a leader and a standby, and all chunks must be registered
  * @param leader the host that fails
  */
-record RecoveryTrial(SystemUnderTest system, Trial trial, ColdFiles files, String leader) {
+record RecoveryTrial(SystemUnderTest system, Trial trial, Trial.Activity activity, ColdFiles files, String leader) {
     private static final long WARM_UP_MILLIS = 1500;
+
+    /** The time before the fault in which the normal speed of the sequential jobs is measured. */
+    private static final Duration BASELINE = Duration.ofSeconds(3);
 
     /** The load continues this long after recovery, to include the clients' move to direct connections. */
     private static final long POST_RECOVERY_MILLIS = 3000;
@@ -48,23 +51,30 @@ record RecoveryTrial(SystemUnderTest system, Trial trial, ColdFiles files, Strin
         Lab lab = system.lab();
         String successor = lab.otherCandidate(leader);
         Map<String, Object> result = new LinkedHashMap<>();
+        if (activity == Trial.Activity.IDLE) {
+            observe(successor, inject(result), result);
+            return Result.ok(result);
+        }
         String timedOut = "";
         DualTimestamp fault;
         ColdReport all;
-        try (ColdLoad load = ColdLoad.start(lab, files)) {
+        try (ColdLoad load = ColdLoad.start(lab, files); var jobs = new SequentialJobs()) {
+            if (activity == Trial.Activity.JOBS) {
+                jobs.startStandardJobs(lab.mount("client1"));
+                Thread.sleep(BASELINE);
+            }
             TimeUnit.MILLISECONDS.sleep(WARM_UP_MILLIS);
-            TimeUnit.MILLISECONDS.sleep(
-                    Math.floorMod(phaseMillis(trial.run()) - System.currentTimeMillis(), SECOND_MILLIS));
-            fault = DualTimestamp.now();
-            result.put("phase_ms", fault.epochMillis() % SECOND_MILLIS);
-            system.inject(trial.fault(), leader);
+            fault = inject(result);
             try {
                 observe(successor, fault, result);
+                TimeUnit.MILLISECONDS.sleep(POST_RECOVERY_MILLIS);
             } catch (TimeoutException timeout) {
                 timedOut = String.valueOf(timeout.getMessage());
             }
             result.put("observed_ms", millisSince(fault, System.nanoTime()));
             all = load.stop(OPERATION_TIMEOUT);
+            jobs.stop(OPERATION_TIMEOUT).forEach((job, completions) -> result.put(
+                    job + "_per_half_second", SequentialJobs.histogram(completions, fault.nanos() - BASELINE.toNanos())));
         }
         ColdReport affected = all.since(fault.nanos());
         if (affected.unfinished() > 0 && timedOut.isEmpty()) {
@@ -86,6 +96,19 @@ record RecoveryTrial(SystemUnderTest system, Trial trial, ColdFiles files, Strin
                     .ifPresent(times -> result.put("listening_ms", Math.round(times.listeningMillis())));
         }
         return new Result(timedOut.isEmpty() ? Result.Outcome.OK : Result.Outcome.TIMED_OUT, result, timedOut);
+    }
+
+    private DualTimestamp inject(Map<String, Object> result) throws IOException, InterruptedException, TimeoutException {
+        awaitPhase(trial.run());
+        DualTimestamp fault = DualTimestamp.now();
+        result.put("phase_ms", fault.epochMillis() % SECOND_MILLIS);
+        system.inject(trial.fault(), leader);
+        return fault;
+    }
+
+    /** Sleeps until the next {@link #phaseMillis} of a run. */
+    static void awaitPhase(int run) throws InterruptedException {
+        TimeUnit.MILLISECONDS.sleep(Math.floorMod(phaseMillis(run) - System.currentTimeMillis(), SECOND_MILLIS));
     }
 
     private void observe(String successor, DualTimestamp fault, Map<String, Object> result)
@@ -112,7 +135,6 @@ record RecoveryTrial(SystemUnderTest system, Trial trial, ColdFiles files, Strin
         result.put("median_master_reply_us", Math.round(Percentiles.of(replies).median()));
         RecoveryWait.awaitAgent(lab, timeout);
         result.put("recovered_ms", millisSince(fault, System.nanoTime()));
-        TimeUnit.MILLISECONDS.sleep(POST_RECOVERY_MILLIS);
     }
 
     private static long millisSince(DualTimestamp fault, long nanos) {
