@@ -83,6 +83,7 @@ final class Daemons {
     void startChunkserver(Host host) throws IOException, InterruptedException {
         String program = "mfschunkserver";
         if (spec.files() > 0
+                && host.kind() == HostKind.CHUNKSERVER
                 && host.processes(new ProcessSelector.Named(program)).isEmpty()) {
             ChunkserverDisk.of(spec, host).writeIndex(host.moosefs().version().major());
         }

@@ -84,6 +84,7 @@ public final class Agent implements AutoCloseable {
     private final InSyncWriter inSyncWriter;
     private final MessageDispatcher dispatcher;
     private final Cluster cluster;
+    private final KnownConnections connections = new KnownConnections();
     private final ReadinessMonitor readiness;
     private final LocalNode node;
     private final SystemdNotifier systemd;
@@ -114,7 +115,6 @@ public final class Agent implements AutoCloseable {
         var members = new Members(config, voterState.memberSet());
         var peerFilter = new PeerFilter(config, settings, members);
         var peers = new PeerTable();
-        var connections = new KnownConnections();
         var recoveries = new RecoveryTracker();
         this.dispatcher = new MessageDispatcher(peers, pauses, connections, recoveries, peerFilter);
         this.cluster = new Cluster(
@@ -255,6 +255,9 @@ public final class Agent implements AutoCloseable {
             cluster.events().post(event);
         });
         node.startBackgroundTasks();
+        Workers.start(
+                "lost-host-reset",
+                () -> new LostHostReset(config.master().ports().chunkservers()).run(cluster, connections));
         readiness.share(this::localProblems);
         Workers.repeat(timer, HEARTBEAT_MILLIS, heartbeats::send);
         Workers.repeat(timer, TRIM_MILLIS, HeapTrimmer.ofThisProcess()::collectIfNeeded);

@@ -7,11 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.mfsha.lab.Host;
 import org.mfsha.lab.failover.Cluster;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
@@ -36,7 +34,8 @@ class ColocatedChunkserverLabTest extends TwoMountsTests {
     @Test
     @Timeout(55)
     void readsAndWritesDoNotWaitForChunkserverOnFailedHost() throws Exception {
-        Path disk = startChunkserver(cluster.lab().host(leader));
+        cluster.lab().addChunkserver(leader, 1);
+        Path disk = cluster.lab().host(leader).var("hdd");
         int written = 0;
         while (written < FILES
                 || Commands.run("find", disk.toString(), "-name", "*.mfs").isBlank()) {
@@ -55,24 +54,5 @@ class ColocatedChunkserverLabTest extends TwoMountsTests {
                 Cluster.TIMEOUT,
                 () -> !cluster.recovery().active());
         assertThat(new ChunkCopies(cluster.lab()).countOrVersionMismatches(2)).isEmpty();
-    }
-
-    private Path startChunkserver(Host host) throws Exception {
-        Path disk = Files.createDirectories(host.var("hdd"));
-        Path configuration = Files.write(
-                host.etc("mfschunkserver.cfg"),
-                List.of(
-                        "DATA_PATH = " + Files.createDirectories(host.var("chunkserver")),
-                        "HDD_CONF_FILENAME = " + Files.writeString(host.etc("mfshdd.cfg"), disk + "\n"),
-                        "HDD_LEAVE_SPACE_DEFAULT = 16MiB",
-                        "WORKING_USER = root",
-                        "WORKING_GROUP = root",
-                        "MASTER_HOST = " + Cluster.VIRTUAL_IP,
-                        "MASTER_RECONNECTION_DELAY = 1"));
-        String program = host.moosefs().program("mfschunkserver").toString();
-        Commands.start(
-                host.namespace().inside(List.of(program, "-f", "-c", configuration.toString())),
-                host.logDirectory().resolve("mfschunkserver.log"));
-        return disk;
     }
 }

@@ -21,6 +21,7 @@ import org.mfsha.linux.LinuxException;
 /** Lists the TCP connections and listening sockets of this host's IPv4 addresses. Thread-safe. */
 public final class TcpConnections {
     private static final String ESTABLISHED = "01";
+    private static final String SYN_SENT = "02";
     private static final Pattern SPACES = Pattern.compile("\\s+");
     /** Column indexes in the "Tcp:" line of /proc/net/snmp. */
     private static final int ACTIVE_OPENS = 5;
@@ -55,6 +56,15 @@ public final class TcpConnections {
     /** The two endpoints of a connection, as seen from this host. */
     public record Connection(InetSocketAddress local, InetSocketAddress remote) {}
 
+    /**
+     * The state of a connection (Documentation/networking/proc_net_tcp.rst).
+     *
+     * @param connecting whether this host is waiting for the reply to its SYN
+     * @param blocked whether the kernel cannot send its data, and probes the peer's window
+     * @param unanswered the number of consecutive retransmissions or probes that the peer has not acknowledged
+     */
+    public record Entry(Connection connection, boolean connecting, boolean blocked, int unanswered) {}
+
     private TcpConnections() {}
 
     /** Returns the established connections to any of the local addresses on any of the given ports (proc_net(5), tcp). */
@@ -72,35 +82,43 @@ public final class TcpConnections {
      * @param process the process's directory in /proc
      */
     public static List<Connection> established(Path process, Predicate<Connection> filter) throws IOException {
-        List<Connection> found = new ArrayList<>();
+        return entries(process).stream()
+                .filter(entry -> !entry.connecting())
+                .map(Entry::connection)
+                .filter(filter)
+                .toList();
+    }
+
+    /** Returns this host's connections that are established, or that it is trying to establish. */
+    public static List<Entry> entries() throws IOException {
+        return entries(Path.of("/proc/thread-self"));
+    }
+
+    private static List<Entry> entries(Path process) throws IOException {
+        List<Entry> found = new ArrayList<>();
         for (String line : Files.readAllLines(process.resolve("net/tcp"))) {
-            String[] fields = SPACES.split(line.strip(), 5);
-            if (fields.length == 5 && fields[3].equals(ESTABLISHED)) {
-                var connection = new Connection(parse(fields[1]), parse(fields[2]));
-                if (filter.test(connection)) {
-                    found.add(connection);
-                }
+            String[] fields = SPACES.split(line.strip(), 10);
+            if (fields.length == 10 && (fields[3].equals(ESTABLISHED) || fields[3].equals(SYN_SENT))) {
+                found.add(new Entry(
+                        new Connection(parse(fields[1]), parse(fields[2])),
+                        fields[3].equals(SYN_SENT),
+                        fields[5].startsWith("04"),
+                        Math.max(Integer.parseInt(fields[6], 16), Integer.parseInt(fields[8]))));
             }
         }
-        return List.copyOf(found);
+        return found;
     }
 
     /**
      * Returns the peers of the established connections at a local endpoint that acknowledge what they are sent: the kernel
-     * neither retransmits to them nor probes their window (Documentation/networking/proc_net_tcp.rst).
+     * neither retransmits to them nor probes their window.
      */
     public static List<InetSocketAddress> responsivePeers(InetSocketAddress local) throws IOException {
-        List<InetSocketAddress> peers = new ArrayList<>();
-        for (String line : Files.readAllLines(Path.of("/proc/thread-self/net/tcp"))) {
-            String[] fields = SPACES.split(line.strip(), 8);
-            if (fields[3].equals(ESTABLISHED)
-                    && parse(fields[1]).equals(local)
-                    && !fields[5].startsWith("04")
-                    && fields[6].matches("0+")) {
-                peers.add(parse(fields[2]));
-            }
-        }
-        return peers;
+        return entries().stream()
+                .filter(entry ->
+                        entry.connection().local().equals(local) && !entry.blocked() && entry.unanswered() == 0)
+                .map(entry -> entry.connection().remote())
+                .toList();
     }
 
     /**
@@ -169,13 +187,26 @@ public final class TcpConnections {
      * @throws LinuxException with EOPNOTSUPP if the kernel lacks CONFIG_INET_DIAG_DESTROY
      */
     public static boolean stopListening(InetSocketAddress local) throws IOException {
-        Connection listener = new Connection(local, new InetSocketAddress("0.0.0.0", 0));
+        return destroy(new Connection(local, new InetSocketAddress("0.0.0.0", 0)), true);
+    }
+
+    /**
+     * Resets a connection; its owner gets ECONNABORTED. Has the same requirements as {@link #stopListening}.
+     *
+     * @return false if the connection no longer exists
+     */
+    public static boolean reset(Connection connection) throws IOException {
+        return destroy(connection, false);
+    }
+
+    /** The state is checked because the kernel returns the listener if a connection does not exist (inet_diag.c). */
+    private static boolean destroy(Connection socket, boolean listener) throws IOException {
         try (Netlink kernel = Netlink.open(Netlink.SOCK_DIAG)) {
-            ByteBuffer found = kernel.query(request(SOCK_DIAG_BY_FAMILY, Netlink.REQUEST, listener, NO_COOKIE));
+            ByteBuffer found = kernel.query(request(SOCK_DIAG_BY_FAMILY, Netlink.REQUEST, socket, NO_COOKIE));
             return isSuccess(found)
-                    && found.get(STATE_OFFSET) == TCP_LISTEN
+                    && (found.get(STATE_OFFSET) == TCP_LISTEN) == listener
                     && isSuccess(kernel.query(
-                            request(SOCK_DESTROY, NLM_F_REQUEST_ACK, listener, found.getLong(COOKIE_OFFSET))));
+                            request(SOCK_DESTROY, NLM_F_REQUEST_ACK, socket, found.getLong(COOKIE_OFFSET))));
         }
     }
 

@@ -1,6 +1,8 @@
 package org.mfsha.linux.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -67,5 +69,23 @@ class TcpConnectionsIT extends ConnectionFixture {
             assertThat(next.isOpen()).isTrue();
             assertThat(onServer(() -> TcpConnections.listening(Set.of(PORT)))).containsExactly(PORT);
         }
+    }
+
+    @Test
+    void countsRetransmissionsAndResetsAConnectionButNeverItsListener() throws Exception {
+        var connection = new TcpConnections.Connection(new InetSocketAddress(virtualIp, PORT), peer());
+        assertThat(onServer(TcpConnections::entries))
+                .containsExactly(new TcpConnections.Entry(connection, false, false, 0));
+        onServer(() -> {
+            Nft.apply("table ip fault { chain in { type filter hook input priority 0; policy drop; }; }\n");
+            return true;
+        });
+        accepted.getOutputStream().write(1);
+        await().until(() -> onServer(TcpConnections::entries).getFirst().unanswered() >= 2);
+
+        assertThat(onServer(() -> TcpConnections.reset(connection))).isTrue();
+        assertThatThrownBy(() -> accepted.getInputStream().read()).hasMessageContaining("abort");
+        assertThat(onServer(() -> TcpConnections.reset(connection))).isFalse();
+        assertThat(onServer(() -> TcpConnections.listening(Set.of(PORT)))).containsExactly(PORT);
     }
 }

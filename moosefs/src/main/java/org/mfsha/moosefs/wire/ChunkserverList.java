@@ -12,6 +12,9 @@ import java.util.List;
  * whether it has reported all its chunks; see {@link ChunkProgress}.
  */
 public record ChunkserverList(List<Chunkserver> servers) {
+    /** The default of CSSERV_LISTEN_PORT, at which a chunkserver accepts clients and other chunkservers. */
+    public static final int DEFAULT_PORT = 9422;
+
     private static final int ENTRY_BYTES = 69;
     private static final int LONGER_ENTRY_BYTES = ENTRY_BYTES + 4;
 

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.moosefs.config.MasterConfigFile;
+import org.mfsha.moosefs.wire.ChunkserverList;
 
 /**
  * Checks that a chunkserver or metalogger on this host is configured to find a new leader, and to reconnect quickly.
@@ -18,6 +19,7 @@ import org.mfsha.moosefs.config.MasterConfigFile;
  * @param resolved the address to which {@code host} resolves on this host
  * @param virtualIp the virtual IP, if it is configured on this node
  * @param hasStableSourceAddress whether it connects to mfsmaster from a fixed source address, even while this host is the leader
+ * @param dataPort its {@code CSSERV_LISTEN_PORT}, if set
  */
 public record ChunkserverConfigCheck(
         Path cfg,
@@ -25,7 +27,8 @@ public record ChunkserverConfigCheck(
         String host,
         Optional<Inet4Address> resolved,
         Optional<Inet4Address> virtualIp,
-        boolean hasStableSourceAddress)
+        boolean hasStableSourceAddress,
+        Optional<String> dataPort)
         implements Check {
     private static final String DELAY_KEY = "MASTER_RECONNECTION_DELAY";
     private static final String DEFAULT_DELAY_SECONDS = "5";
@@ -51,7 +54,8 @@ public record ChunkserverConfigCheck(
                 host,
                 resolver.resolve(host),
                 virtualIp.map(VirtualIpConfig::address),
-                hasStableSourceAddress);
+                hasStableSourceAddress,
+                file.value("CSSERV_LISTEN_PORT"));
     }
 
     @Override
@@ -81,9 +85,15 @@ public record ChunkserverConfigCheck(
                     cfg + " has "
                             + (delay.isEmpty() ? "no " + DELAY_KEY + ", so the delay defaults to " : DELAY_KEY + " = ")
                             + seconds + " seconds",
-                    "after a takeover this service takes up to that long to reconnect, and data stored only on it is unavailable until then",
+                    "after a takeover this service takes up to that long to reconnect, and all writes wait for a chunkserver until then",
                     "set " + DELAY_KEY + " = 1 on every chunkserver and metalogger, then run `" + reload + "`"));
         }
+        dataPort.filter(port -> !port.equals(Integer.toString(ChunkserverList.DEFAULT_PORT)))
+                .ifPresent(port -> findings.add(Finding.warning(
+                        cfg + " has CSSERV_LISTEN_PORT = " + port,
+                        "if this host is lost, the other nodes do not reset their connections to that port, and writes can wait for 80 s",
+                        "use the default port " + ChunkserverList.DEFAULT_PORT
+                                + " for a chunkserver on a node, then restart it")));
         if (!hasStableSourceAddress) {
             findings.add(Finding.critical(
                     cfg + " does not set BIND_HOST",

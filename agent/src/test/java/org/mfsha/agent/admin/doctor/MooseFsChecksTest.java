@@ -159,7 +159,8 @@ final class MooseFsChecksTest {
                     "10.77.0.11",
                     Optional.of(Inet4Address.ofLiteral("10.77.0.11")),
                     Optional.of(VIRTUAL_IP),
-                    true);
+                    true,
+                    Optional.of("9422"));
             assertThat(onlyFinding(check).severity()).isEqualTo(Severity.CRITICAL);
             assertThat(onlyFinding(check).toMessage()).contains("MASTER_HOST = 10.77.0.11", "mfschunkserver reload");
         }
@@ -172,7 +173,8 @@ final class MooseFsChecksTest {
                     "mfsmaster",
                     Optional.of(VIRTUAL_IP),
                     Optional.of(VIRTUAL_IP),
-                    true);
+                    true,
+                    Optional.of("9422"));
             assertThat(onlyFinding(check).toMessage()).contains("5 seconds", "MASTER_RECONNECTION_DELAY = 1");
         }
     }
