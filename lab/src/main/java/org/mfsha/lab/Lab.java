@@ -291,8 +291,12 @@ public final class Lab implements AutoCloseable {
      * occupies the name of its nftables chain.
      */
     public void preventPacing(String host) throws IOException, InterruptedException {
-        Commands.run(host(host).namespace().inside(List.of(
-                "nft", "add chain inet mfsha-" + VIRTUAL_IP + " pacing_queue { type filter hook forward priority 0; }")));
+        Commands.run(host(host)
+                .namespace()
+                .inside(List.of(
+                        "nft",
+                        "add chain inet mfsha-" + VIRTUAL_IP
+                                + " pacing_queue { type filter hook forward priority 0; }")));
     }
 
     /**

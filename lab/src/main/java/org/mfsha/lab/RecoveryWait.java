@@ -89,7 +89,9 @@ public final class RecoveryWait {
 
     private boolean poll() throws InterruptedException {
         var master = new InetSocketAddress(Lab.VIRTUAL_IP, lab.spec().ports().clients());
-        Host origin = lab.hosts(HostKind.CHUNKSERVER).stream().findFirst().orElse(lab.hosts().getLast());
+        Host origin = lab.hosts(HostKind.CHUNKSERVER).stream()
+                .findFirst()
+                .orElse(lab.hosts().getLast());
         try (MasterProbe probe = origin.namespace().call(() -> MasterProbe.connect(master, PROBE_TIMEOUT))) {
             if (isComplete(probe)) {
                 return true;

@@ -269,8 +269,6 @@ public final class ActiveMaster implements AutoCloseable {
         }
         // Wait for queued replies to be delivered. A client that gets no reply retries on the new leader, where a
         // non-idempotent operation can fail.
-        awaitReleasedReplies(deadline);
-        // A reply to a proxied client is held twice: on its way to the proxy, and on its way from there.
         recovery.awaitRelayed(deadline);
         awaitReleasedReplies(deadline);
         drainedAt = Optional.of(end);

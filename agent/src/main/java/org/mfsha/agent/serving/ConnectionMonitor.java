@@ -13,6 +13,7 @@ import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.cluster.codec.PeerMessage;
+import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.serving.proxy.Recovery;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.linux.BootClock;
@@ -31,6 +32,9 @@ final class ConnectionMonitor {
      * new connections.
      */
     private static final long RECOVERY_BROADCAST_INTERVAL_MILLIS = 100;
+
+    /** Covers a mount whose first attempt to reconnect has failed. */
+    private static final long RECONNECTION_MILLIS = 2_500;
 
     /**
      * The number of consecutive failed link checks that triggers a switchover. A restarting switch also takes the
@@ -83,8 +87,12 @@ final class ConnectionMonitor {
             long linkCheckDue = BootClock.nanos();
             long intervalMillis;
             do {
+                RecoveryStatus status = recovery.status();
+                // Listing the connections takes milliseconds, and they rarely change in the middle of a long
+                // registration.
+                boolean steady = status.paced() && status.elapsedMillis() > RECONNECTION_MILLIS;
                 intervalMillis =
-                        recovery.status().active() ? RECOVERY_BROADCAST_INTERVAL_MILLIS : BROADCAST_INTERVAL_MILLIS;
+                        status.active() && !steady ? RECOVERY_BROADCAST_INTERVAL_MILLIS : BROADCAST_INTERVAL_MILLIS;
                 retries.run(
                         "could not update the list of client connections, so clients would be slow to notice a takeover",
                         this::broadcastNow);

@@ -69,11 +69,23 @@ final class Cells {
             converged(new ConvergedTrial(ConvergedTrial.Event.SWITCHOVER, 2, 5), "-default-delay"),
             converged(new ConvergedTrial(ConvergedTrial.Event.HOST_LOSS, 3, 1), "-3-copies"));
 
-    static final List<Cell> ALL =
-            Stream.of(DEFAULT, OPTIONAL, PROFILES, REGISTRATION, CONVERGED).flatMap(List::stream).toList();
+    static final List<Cell> ALL = Stream.of(DEFAULT, OPTIONAL, PROFILES, REGISTRATION, CONVERGED)
+            .flatMap(List::stream)
+            .toList();
 
-    private static final Map<String, List<Cell>> SUITES =
-            Map.of("default", DEFAULT, "optional", OPTIONAL, "comparison", COMPARISON, "profiles", PROFILES, "registration", REGISTRATION, "converged", CONVERGED);
+    private static final Map<String, List<Cell>> SUITES = Map.of(
+            "default",
+            DEFAULT,
+            "optional",
+            OPTIONAL,
+            "comparison",
+            COMPARISON,
+            "profiles",
+            PROFILES,
+            "registration",
+            REGISTRATION,
+            "converged",
+            CONVERGED);
 
     private Cells() {}
 
@@ -136,7 +148,8 @@ final class Cells {
                 180,
                 Map.of("files", files, "chunkservers", chunkservers, "activity", Trial.id(activity)),
                 (runner, trial) -> runner.registration(
-                        new Trial(trial, Tool.MFSHA, Case.HOST_LOSS, files, chunkservers, 2, HostProfile.PLAIN), activity));
+                        new Trial(trial, Tool.MFSHA, Case.HOST_LOSS, files, chunkservers, 2, HostProfile.PLAIN),
+                        activity));
     }
 
     private static Cell converged(ConvergedTrial trial, String suffix) {
@@ -146,7 +159,13 @@ final class Cells {
                 "converged",
                 TRIALS,
                 60,
-                Map.of("fault", Trial.id(trial.event()), "copies", trial.copies(), "reconnection_delay", trial.reconnectionDelay()),
+                Map.of(
+                        "fault",
+                        Trial.id(trial.event()),
+                        "copies",
+                        trial.copies(),
+                        "reconnection_delay",
+                        trial.reconnectionDelay()),
                 (runner, run) -> runner.converged(trial, name, run));
     }
 

@@ -95,14 +95,20 @@ record ConvergedTrial(Event event, int copies, int reconnectionDelay) {
             wrong += image.closeAndCountWrongBlocks(mount);
         }
         return Result.ok(Map.of(
-                "slowest_ms", slowest,
-                "errors", wrong == 0 ? Map.of() : Map.of(ColdOperation.WRONG_CONTENT, wrong),
-                "unfinished", 0));
+                "slowest_ms",
+                slowest,
+                "errors",
+                wrong == 0 ? Map.of() : Map.of(ColdOperation.WRONG_CONTENT, wrong),
+                "unfinished",
+                0));
     }
 
     private static void awaitProgress(List<Image> images) throws IOException, InterruptedException, TimeoutException {
-        Map<Image, Long> targets = images.stream().collect(Collectors.toMap(image -> image, image -> image.synced + PROGRESS));
-        Await.until("the writers to make progress", TIMEOUT,
+        Map<Image, Long> targets =
+                images.stream().collect(Collectors.toMap(image -> image, image -> image.synced + PROGRESS));
+        Await.until(
+                "the writers to make progress",
+                TIMEOUT,
                 () -> targets.entrySet().stream().allMatch(target -> target.getKey().synced >= target.getValue()));
     }
 
@@ -122,10 +128,12 @@ record ConvergedTrial(Event event, int copies, int reconnectionDelay) {
 
         Image(Lab lab, Host host, int copies) throws IOException, InterruptedException {
             name = host.name() + ".raw";
-            Path file = Files.createFile(lab.mountTemporarily(host.name()).path().resolve(name));
+            Path file =
+                    Files.createFile(lab.mountTemporarily(host.name()).path().resolve(name));
             if (copies != Installation.COPIES) {
-                Commands.run(host.namespace().inside(
-                        List.of(host.moosefs().program("mfssetsclass").toString(), copies + "CP", file.toString())));
+                Commands.run(host.namespace()
+                        .inside(List.of(
+                                host.moosefs().program("mfssetsclass").toString(), copies + "CP", file.toString())));
             }
             channel = FileChannel.open(file, StandardOpenOption.WRITE);
         }

@@ -58,7 +58,8 @@ record RecoveryTrial(SystemUnderTest system, Trial trial, Trial.Activity activit
         String timedOut = "";
         DualTimestamp fault;
         ColdReport all;
-        try (ColdLoad load = ColdLoad.start(lab, files); var jobs = new SequentialJobs()) {
+        try (ColdLoad load = ColdLoad.start(lab, files);
+                var jobs = new SequentialJobs()) {
             if (activity == Trial.Activity.JOBS) {
                 jobs.startStandardJobs(lab.mount("client1"));
                 Thread.sleep(BASELINE);
@@ -73,8 +74,10 @@ record RecoveryTrial(SystemUnderTest system, Trial trial, Trial.Activity activit
             }
             result.put("observed_ms", millisSince(fault, System.nanoTime()));
             all = load.stop(OPERATION_TIMEOUT);
-            jobs.stop(OPERATION_TIMEOUT).forEach((job, completions) -> result.put(
-                    job + "_per_half_second", SequentialJobs.histogram(completions, fault.nanos() - BASELINE.toNanos())));
+            jobs.stop(OPERATION_TIMEOUT)
+                    .forEach((job, completions) -> result.put(
+                            job + "_per_half_second",
+                            SequentialJobs.histogram(completions, fault.nanos() - BASELINE.toNanos())));
         }
         ColdReport affected = all.since(fault.nanos());
         if (affected.unfinished() > 0 && timedOut.isEmpty()) {
@@ -98,7 +101,8 @@ record RecoveryTrial(SystemUnderTest system, Trial trial, Trial.Activity activit
         return new Result(timedOut.isEmpty() ? Result.Outcome.OK : Result.Outcome.TIMED_OUT, result, timedOut);
     }
 
-    private DualTimestamp inject(Map<String, Object> result) throws IOException, InterruptedException, TimeoutException {
+    private DualTimestamp inject(Map<String, Object> result)
+            throws IOException, InterruptedException, TimeoutException {
         awaitPhase(trial.run());
         DualTimestamp fault = DualTimestamp.now();
         result.put("phase_ms", fault.epochMillis() % SECOND_MILLIS);

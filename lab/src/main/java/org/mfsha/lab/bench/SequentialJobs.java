@@ -44,7 +44,10 @@ final class SequentialJobs implements AutoCloseable {
                 Files.deleteIfExists(directories.resolve("d" + (number - 1)));
             }
         });
-        start("small_files", Duration.ofMillis(20), number -> Files.write(files.resolve("f" + number), new byte[FILE_BYTES]));
+        start(
+                "small_files",
+                Duration.ofMillis(20),
+                number -> Files.write(files.resolve("f" + number), new byte[FILE_BYTES]));
     }
 
     /** Starts a job whose operations start at least {@code interval} apart. */

@@ -85,12 +85,15 @@ public final class TrialRunner extends Experiment {
         return series.run(trial);
     }
 
-    Result registration(Trial trial, Trial.Activity activity) throws IOException, InterruptedException, TimeoutException {
+    Result registration(Trial trial, Trial.Activity activity)
+            throws IOException, InterruptedException, TimeoutException {
         return series.comparePacing(trial, activity);
     }
 
-    Result converged(ConvergedTrial trial, String cell, int run) throws IOException, InterruptedException, TimeoutException {
-        try (LabCleanup cluster = guard(Lab.up(nextCluster().withHosts(ConvergedTrial.HOSTS, 0, 0, 0)), cell + "-" + run)) {
+    Result converged(ConvergedTrial trial, String cell, int run)
+            throws IOException, InterruptedException, TimeoutException {
+        try (LabCleanup cluster =
+                guard(Lab.up(nextCluster().withHosts(ConvergedTrial.HOSTS, 0, 0, 0)), cell + "-" + run)) {
             return trial.run(cluster.lab(), run);
         }
     }

@@ -36,7 +36,8 @@ public record AgentStatus(
             long delayedRequests,
             long delayedRequestsTotal,
             long chunkserversConnected,
-            long copiesRegistered) {}
+            long copiesRegistered,
+            boolean paced) {}
 
     /** Returns whether the agent reports an active recovery. */
     public boolean recovering() {
@@ -107,7 +108,8 @@ public record AgentStatus(
                         recovery.number("delayedRequests"),
                         recovery.number("delayedRequestsTotal"),
                         recovery.number("chunkserversConnected"),
-                        recovery.number("copiesRegistered")));
+                        recovery.number("copiesRegistered"),
+                        recovery.flag("paced")));
     }
 
     private static Node nodeFrom(JsonFields fields) {

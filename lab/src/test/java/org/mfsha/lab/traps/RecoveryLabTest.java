@@ -191,7 +191,7 @@ class RecoveryLabTest extends RecoveryTests {
         List<FileChannel> channels = new ArrayList<>();
         List<FileChannel> others = new ArrayList<>();
         try {
-            setSynchronous(synchronous);
+            setSynchronous(synchronous ? "on" : "off");
             for (Path file : files) {
                 channels.add(FileChannel.open(first.resolve(second.relativize(file)), APPEND));
                 others.add(FileChannel.open(file, APPEND));
@@ -230,19 +230,45 @@ class RecoveryLabTest extends RecoveryTests {
             for (FileChannel channel : channels) {
                 channel.close();
             }
-            setSynchronous(true);
+            setSynchronous("on");
         }
         assertThat(files).allSatisfy(file -> assertThat(file).hasContent(CONTENT + "12"));
     }
 
-    private void setSynchronous(boolean on) throws Exception {
-        cluster.setOnCandidates("SYNCHRONOUS", on ? "on" : "off");
+    @Test
+    @Tag("long")
+    void proxiedReplyWaitsForTheSynchronousStandby() throws Exception {
+        try {
+            setSynchronous("strict");
+            freezeChunkservers();
+            cluster.lab().switchover(Optional.empty());
+            cluster.awaitLeaderAbove(epoch);
+            Files.createDirectory(first.resolve("confirmed"));
+            assertThat(cluster.recovery().proxiedClients()).isPositive();
+
+            cluster.lab().cut(leader);
+            Future<Path> held = start(() -> Files.createDirectory(first.resolve("held")));
+            cluster.awaitStatus(
+                    standby,
+                    "the loss of its standby",
+                    status -> !status.node(leader).orElseThrow().reachable());
+            assertThat(held).isNotDone();
+            cluster.lab().heal(leader);
+            result(held);
+        } finally {
+            cluster.lab().heal(leader);
+            setSynchronous("on");
+        }
+    }
+
+    private void setSynchronous(String mode) throws Exception {
+        cluster.setOnCandidates("SYNCHRONOUS", mode);
         for (String node : cluster.candidates()) {
             assertThat(cluster.mfsha(node, "reload").exit()).isZero();
         }
         for (String node : cluster.candidates()) {
             cluster.awaitStatus(
-                    node, "the new mode", status -> status.synchronous().isEmpty() != on);
+                    node, "the new mode", status -> status.synchronous().isEmpty() == mode.equals("off"));
         }
     }
 

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -139,7 +140,7 @@ public final class Firewall implements AutoCloseable {
             String table = "mfsha-probe-" + queue.number(); // Unique while the queue is open.
             Nft.apply("add table " + FAMILY + table + "\nadd chain " + FAMILY + table + " " + QUEUE_CHAIN + "\n");
             try {
-                Nft.queue(table, QUEUE_CHAIN, queue.number());
+                Nft.queue(table, QUEUE_CHAIN, queue.number(), false);
             } finally {
                 Nft.apply(deleteTableScript(FAMILY + table));
             }
@@ -251,11 +252,19 @@ public final class Firewall implements AutoCloseable {
         String chain = "chain " + name + " " + QUEUE_CHAIN + "\n";
         Nft.apply("add table " + name + "\nadd " + chain + "flush " + chain);
         try {
-            Nft.queue(tableName(), QUEUE_CHAIN, number);
+            Nft.queue(tableName(), QUEUE_CHAIN, number, false);
         } catch (IOException e) {
             Nft.apply("delete " + chain);
             throw e;
         }
+    }
+
+    /** Diverts the data that chunkservers send to mfsmaster into a new queue. Unlike the other methods, this is thread-safe. */
+    public SegmentQueue queueChunkserverSegments() throws IOException {
+        List<String> rules = new ArrayList<>();
+        rules.add("ip daddr != " + virtualIp + " accept");
+        USUAL_TCP_HEADER_WORDS.forEach(words -> rules.add(payloadLength(words, 0) + " accept"));
+        return SegmentQueue.open(tableName(), rules, ports.chunkservers);
     }
 
     private String tableName() {
@@ -348,6 +357,9 @@ public final class Firewall implements AutoCloseable {
                 """.formatted(name, Integer.toString(TransparentProxy.AGENT_PORT), virtualIp));
         text.append("add rule " + name + " incoming tcp dport " + ports.privateClients + " ip daddr " + virtualIp
                 + " iifname != lo drop\n");
+        // The private port's replies are held only when the proxy relays them, so no local user may bypass the proxy.
+        text.append("add rule " + name + " outgoing tcp dport " + ports.privateClients + " ip daddr " + virtualIp
+                + " tcp flags & (syn | ack) == syn meta skuid != 0 reject with tcp reset\n");
         if (!connected.isEmpty()) {
             text.append("add element " + name + " connected { " + connected + " }\n");
         }
@@ -445,11 +457,11 @@ public final class Firewall implements AutoCloseable {
      * payload directly only since Linux 5.16.
      */
     private void appendReplyRules(StringBuilder text) {
-        text.append("""
+        text.append(
+                """
                 add rule %1$s divert ip saddr %2$s tcp sport %3$s jump commands
                 add rule %1$s divert ip saddr %2$s tcp sport { %3$s, %4$s } jump replies
-                """.formatted(
-                name, virtualIp, Integer.toString(ports.chunkservers), ports.clients + ", " + ports.privateClients));
+                """.formatted(name, virtualIp, Integer.toString(ports.chunkservers), Integer.toString(ports.clients)));
         for (int words : USUAL_TCP_HEADER_WORDS) {
             CHUNK_CREATION_COMMANDS.forEach((type, length) -> appendCommandExemption(text, words, type, length));
         }

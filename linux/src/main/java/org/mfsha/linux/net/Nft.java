@@ -74,25 +74,28 @@ final class Nft {
     }
 
     /**
-     * Adds a rule that sends packets to a queue. Packets are dropped while no process is bound to the queue. Uses
+     * Adds a rule that sends packets to a queue. Uses
      * netlink instead of the nft program, because some kernels lack the nftables queue expression (CONFIG_NFT_QUEUE)
      * and only have the iptables NFQUEUE target.
      *
      * @param table a table of family {@code inet}
      * @param chain an empty chain in that table
+     * @param bypass whether packets pass, instead of being dropped, while no process is bound to the queue
      */
-    static void queue(String table, String chain, int queue) throws IOException {
-        byte high = (byte) (queue >> Byte.SIZE);
-        byte low = (byte) queue;
-        // linux/netfilter/nf_tables.h, NFTA_QUEUE_NUM and _TOTAL
+    static void queue(String table, String chain, int queue, boolean bypass) throws IOException {
+        byte flags = (byte) (bypass ? 1 : 0);
+        // linux/netfilter/nf_tables.h, NFTA_QUEUE_NUM, _TOTAL and _FLAGS
         int errno = addRule(
-                table, chain, "queue", Netlink.attribute(1, new byte[] {high, low}), Netlink.attribute(2, new byte[] {
-                    0, 1
-                }));
+                table,
+                chain,
+                "queue",
+                Netlink.attribute(1, new byte[] {(byte) (queue >> Byte.SIZE), (byte) queue}),
+                Netlink.attribute(2, new byte[] {0, 1}),
+                Netlink.attribute(3, new byte[] {0, flags}));
         if (errno == Errno.ENOENT) {
             // NFTA_TARGET_NAME, _REV and _INFO. The info is a struct xt_NFQ_info_v3 (xt_NFQUEUE.h) in host byte order.
             ByteBuffer info = ByteBuffer.allocate(8).order(ByteOrder.nativeOrder());
-            info.putShort((short) queue).putShort((short) 1);
+            info.putShort((short) queue).putShort((short) 1).putShort(flags);
             errno = addRule(
                     table,
                     chain,

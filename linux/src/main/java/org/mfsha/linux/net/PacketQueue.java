@@ -37,6 +37,8 @@ final class PacketQueue implements AutoCloseable {
     private static final short REQUEST_ACK = 5;
     private static final byte BIND = 1;
     private static final byte COPY_META = 1;
+    private static final byte COPY_PACKET = 2;
+    private static final int FAIL_OPEN = 1;
     private static final int GSO = 1 << 2;
 
     /** The first queue number to try. Any number that no other program on this host uses would work. */
@@ -50,8 +52,10 @@ final class PacketQueue implements AutoCloseable {
     private final Arena arena = Arena.ofShared();
     private final FileDescriptor socket;
     private final int number;
+    private final int copiedBytes;
 
-    private PacketQueue() throws IOException {
+    private PacketQueue(int copiedBytes) throws IOException {
+        this.copiedBytes = copiedBytes;
         this.socket = FileDescriptor.owning(SOCKET.call(AF_NETLINK, SOCK_RAW_CLOEXEC, Netlink.NETFILTER));
         try {
             setOption(SOL_SOCKET, SO_RCVTIMEO, arena.allocateFrom(ValueLayout.JAVA_LONG, 0, RECEIVE_TIMEOUT_MICROS));
@@ -86,7 +90,12 @@ final class PacketQueue implements AutoCloseable {
      * @throws LinuxException if the kernel refuses, or lacks CONFIG_NETFILTER_NETLINK_QUEUE
      */
     static PacketQueue open() throws IOException {
-        return new PacketQueue();
+        return new PacketQueue(0);
+    }
+
+    /** Creates a queue that reports the first bytes of each packet, and lets a packet pass if there is no room for it. */
+    static PacketQueue inspecting(int bytes) throws IOException {
+        return new PacketQueue(bytes);
     }
 
     /** Returns the queue number, for use in firewall rules. */
@@ -95,8 +104,8 @@ final class PacketQueue implements AutoCloseable {
     }
 
     /** Returns the descriptor of the netlink socket on which the kernel reports queued packets. */
-    int socket() {
-        return socket.number();
+    FileDescriptor socket() {
+        return socket;
     }
 
     private void setOption(int level, int name, MemorySegment value) throws LinuxException {
@@ -104,9 +113,10 @@ final class PacketQueue implements AutoCloseable {
     }
 
     private int bind() throws IOException {
-        for (int queueNumber = FIRST_QUEUE_NUMBER;
-                queueNumber < FIRST_QUEUE_NUMBER + QUEUE_NUMBER_COUNT;
-                queueNumber++) {
+        // Each kind has its own numbers. Otherwise a rule that outlives its reply queue could have its packets
+        // released.
+        int first = FIRST_QUEUE_NUMBER + (copiedBytes == 0 ? 0 : QUEUE_NUMBER_COUNT);
+        for (int queueNumber = first; queueNumber < first + QUEUE_NUMBER_COUNT; queueNumber++) {
             int errno = configure(queueNumber);
             if (errno == 0) {
                 return queueNumber;
@@ -115,22 +125,24 @@ final class PacketQueue implements AutoCloseable {
                 throw LinuxException.of("nfnetlink_queue", errno);
             }
         }
-        throw new IOException("could not create a packet queue: queue numbers " + FIRST_QUEUE_NUMBER + " to "
-                + (FIRST_QUEUE_NUMBER + QUEUE_NUMBER_COUNT - 1)
+        throw new IOException("could not create a packet queue: queue numbers " + first + " to "
+                + (first + QUEUE_NUMBER_COUNT - 1)
                 + " are in use by other programs, or this process lacks CAP_NET_ADMIN");
     }
 
     /** Binds and configures the queue with the given number. Returns the errno(3) value; 0 on success. */
     private int configure(int queueNumber) throws IOException {
+        int flags = copiedBytes == 0 ? GSO : GSO | FAIL_OPEN;
         byte[] request = Netlink.message(
                 CONFIG,
                 REQUEST_ACK,
                 Netlink.netfilterHeader(0, queueNumber),
                 Netlink.attribute(1, new byte[] {BIND, 0, 0, 0}),
-                Netlink.attribute(2, new byte[] {0, 0, 0, 0, COPY_META}),
+                Netlink.attribute(
+                        2, Netlink.bigEndian(copiedBytes), new byte[] {copiedBytes == 0 ? COPY_META : COPY_PACKET}),
                 Netlink.attribute(3, Netlink.bigEndian(MAX_PACKETS)),
-                Netlink.attribute(4, Netlink.bigEndian(GSO)),
-                Netlink.attribute(5, Netlink.bigEndian(GSO)));
+                Netlink.attribute(4, Netlink.bigEndian(flags)),
+                Netlink.attribute(5, Netlink.bigEndian(flags)));
         socket.write(arena.allocateFrom(ValueLayout.JAVA_BYTE, request));
         MemorySegment reply = arena.allocate(1024);
         int length = socket.read(reply)

@@ -53,7 +53,12 @@ public final class ReplyQueue implements AutoCloseable {
     private ReplyQueue(Path changelog, long nextVersion) throws IOException {
         this.queue = PacketQueue.open();
         try {
-            OPEN.call(state, queue.socket(), queue.number(), arena.allocateFrom(changelog.toString()), nextVersion);
+            OPEN.call(
+                    state,
+                    queue.socket().number(),
+                    queue.number(),
+                    arena.allocateFrom(changelog.toString()),
+                    nextVersion);
         } catch (LinuxException e) {
             queue.close();
             throw new IOException("could not read changelog " + changelog + ": " + e.getMessage(), e);

@@ -39,6 +39,8 @@ public final class RecoveryPolicy {
     private final Set<Long> resolvedCreates = new HashSet<>();
     private boolean handingOver;
     private long registeredTotal;
+    private OptionalLong lastRequestAt = OptionalLong.empty();
+    private long fullSpeedUntil;
 
     /**
      * Creates the policy. Call this when the master starts listening.
@@ -50,6 +52,7 @@ public final class RecoveryPolicy {
     public RecoveryPolicy(InheritedState inherited, boolean changelogComplete, Duration outage, long now) {
         this.inherited = inherited;
         this.startedAt = now;
+        this.fullSpeedUntil = now;
         this.versionRepair = new VersionRepair(inherited);
         this.missedInvalidations = new MissedInvalidations(inherited);
         this.sessions = new Sessions(outage, now);
@@ -175,6 +178,13 @@ public final class RecoveryPolicy {
     /** Applies timeouts and the latest registration progress, and forwards the requests that need not wait any longer. */
     public void tick(Registration.Progress progress, long now) {
         scheduler.updateRegistration(progress, now);
+        if (scheduler.awaitsRegistration()) {
+            fullSpeedUntil = now + RequestScheduler.MAX_RETRY_INTERVAL; // Also while its next attempt is in flight.
+        }
+        if (!progress.writable() && scheduler.delayedRequests() > 0) {
+            // These wait for the remaining chunkservers, of which mfsmaster accepts one in each iteration of its loop.
+            lastRequestAt = OptionalLong.of(now);
+        }
         locks.expire(now);
         bufferedWrites.expire(now);
         scheduler.forwardDelayed(now);
@@ -236,6 +246,16 @@ public final class RecoveryPolicy {
         handingOver = true;
     }
 
+    /** Sets the current {@link RegistrationPacer#turn}; empty while registration is not paced. */
+    public void updatePacing(OptionalLong turn) {
+        scheduler.updatePacing(turn);
+    }
+
+    /** Returns the input of {@link RegistrationPacer}. Monitoring tools have no session, and do not count as clients. */
+    public RegistrationPacer.Demand demand(long now) {
+        return new RegistrationPacer.Demand(lastRequestAt, now - fullSpeedUntil < 0);
+    }
+
     /** Returns the number of requests that are currently delayed in the proxy. */
     public int delayedRequests() {
         return scheduler.delayedRequests();
@@ -275,6 +295,7 @@ public final class RecoveryPolicy {
         // A mount with the option mfstimeout abandons a request that times out and reuses its id.
         client.request(request.id).ifPresent(previous -> forget(previous, now));
         client.add(request);
+        lastRequestAt = OptionalLong.of(now);
         return request;
     }
 

@@ -33,6 +33,15 @@ final class Request {
 
     long retryAt;
 
+    /** The time of the first of those replies. */
+    long refusedAt;
+
+    /** While registration is paced, the first turn in which a retry can succeed. */
+    long retryTurn;
+
+    /** Whether it did not help to register the chunk first, for example because the chunk has lost a copy. */
+    boolean awaitsRegistration;
+
     /** Whether registration had finished when the request was last forwarded. Its reply is then final. */
     boolean finalAttempt;
 

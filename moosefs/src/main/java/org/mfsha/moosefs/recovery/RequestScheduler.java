@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.mfsha.moosefs.recovery.Messages.Slot;
@@ -25,6 +26,12 @@ final class RequestScheduler {
 
     /** A CHECK changes nothing, and an operator needs it to investigate a slow registration. */
     private static final long CHECK_TIMEOUT = Duration.ofMinutes(1).toNanos();
+
+    /** A chunk that is registered first follows the packet that its chunkserver has already sent. */
+    private static final int REGISTER_FIRST_TURNS = 2;
+
+    /** A chunk that has not arrived after this time is not being registered first. */
+    private static final long REGISTER_FIRST_TIMEOUT = Duration.ofSeconds(1).toNanos();
 
     /** mfsmount has 250 write workers (writedata.c, MAX_WORKERS), some of which may be busy with granted writes. */
     private static final int MANY_WRITE_WORKERS = 150;
@@ -49,6 +56,7 @@ final class RequestScheduler {
     private final Set<Long> releasedByTimeout = new LinkedHashSet<>();
     private Registration.Progress registration = Registration.Progress.NONE;
     private long delayedTotal;
+    private OptionalLong pacingTurn = OptionalLong.empty();
     private Set<Long> carriedOver = Set.of();
 
     RequestScheduler(
@@ -84,8 +92,18 @@ final class RequestScheduler {
 
     /** Delays a request that got a premature reply, with exponential backoff. */
     void retryLater(Request request, long now) {
+        if (request.retries == 0) {
+            request.refusedAt = now;
+        }
+        request.awaitsRegistration = registration.writable() && now - request.refusedAt >= REGISTER_FIRST_TIMEOUT;
         request.retryAt = now + Math.min(MAX_RETRY_INTERVAL, MIN_RETRY_INTERVAL << Math.min(request.retries++, 8));
+        request.retryTurn = pacingTurn.orElse(0) + REGISTER_FIRST_TURNS;
         delay(request);
+    }
+
+    /** A retry before the chunk can have arrived would only make the master send another message to every chunkserver. */
+    void updatePacing(OptionalLong turn) {
+        pacingTurn = turn;
     }
 
     /** Queues a lock request that the proxy has interrupted. It does not count towards {@link #delayedTotal}. */
@@ -122,6 +140,14 @@ final class RequestScheduler {
         return delayed.size();
     }
 
+    /** Returns whether only the end of registration can help a delayed request. */
+    boolean awaitsRegistration() {
+        return delayed.stream()
+                .anyMatch(request -> request.awaitsRegistration
+                        || request.type == Messages.REPAIR
+                        || request.type == Messages.CHECK);
+    }
+
     long delayedTotal() {
         return delayedTotal;
     }
@@ -138,6 +164,9 @@ final class RequestScheduler {
 
     private boolean admits(Request request, long now) {
         if (!request.client.isForwarding() || now - request.retryAt < 0) {
+            return false;
+        }
+        if (request.retries > 0 && pacingTurn.orElse(Long.MAX_VALUE) < request.retryTurn) {
             return false;
         }
         if (request.changesData() && hasReconnectingOpener(Messages.inode(request.packet), now)) {

@@ -69,6 +69,11 @@ public record MooseVersion(int major, int middle, int minor) implements Comparab
         return (major << 16) | (middle << 8) | ((major >= 2 ? minor << 1 : minor) & 0xff);
     }
 
+    /** Returns whether a requested chunk is registered before the others (matocsserv.c, MATOCS_REGISTER_FIRST). */
+    public boolean registersRequestedChunksFirst() {
+        return compareTo(new MooseVersion(4, 30, 0)) >= 0;
+    }
+
     @Override
     public int compareTo(MooseVersion other) {
         return Integer.compare(toWire(), other.toWire());

@@ -28,6 +28,7 @@ import static org.mfsha.moosefs.recovery.Scenario.inherited;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
@@ -63,6 +64,38 @@ final class RecoveryPolicyTest {
             mount.assertMasterReceived(read(1, FILE));
             mount.assertDelivered(chunkLocationReply(READ, 1, CHUNK, 1));
             assertThat(scenario.policy.delayedRequests()).isZero();
+        }
+
+        @Test
+        void retriesAfterTwoTurnsOfPacedRegistrationOrWhenPacingEnds() {
+            scenario.policy.updatePacing(OptionalLong.of(7));
+            mount.assertForwarded(read(1, FILE));
+            for (OptionalLong turn : List.of(OptionalLong.of(9), OptionalLong.empty())) {
+                mount.masterSends(chunkLocationReply(READ, 1, CHUNK, 0));
+                scenario.advance(200);
+                mount.assertMasterReceived();
+                scenario.policy.updatePacing(turn);
+                scenario.advance(1);
+                mount.assertMasterReceived(read(1, FILE));
+            }
+        }
+
+        @Test
+        void demandsFullSpeedWhileRegisteringAChunkFirstDoesNotHelp() {
+            assertThat(scenario.policy.demand(scenario.now)).isEqualTo(RegistrationPacer.Demand.NONE);
+            OptionalLong sentAt = OptionalLong.of(scenario.now);
+            mount.assertForwarded(read(1, FILE));
+            for (int attempt = 0; attempt < 10; attempt++) {
+                mount.masterSends(chunkLocationReply(READ, 1, CHUNK, 0));
+                scenario.advance(160);
+                mount.assertMasterReceived(read(1, FILE));
+                assertThat(scenario.policy.demand(scenario.now))
+                        .isEqualTo(new RegistrationPacer.Demand(sentAt, attempt >= 7));
+            }
+            mount.assertDelivered(chunkLocationReply(READ, 1, CHUNK, 1));
+            scenario.advance(160);
+            assertThat(scenario.policy.demand(scenario.now).awaitsRegistration())
+                    .isFalse();
         }
 
         @Test

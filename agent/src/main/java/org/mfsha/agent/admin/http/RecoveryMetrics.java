@@ -35,6 +35,10 @@ final class RecoveryMetrics {
                     "Chunk copies that chunkservers have registered during the recovery.",
                     value(recovery -> (double) recovery.copiesRegistered())),
             gauges(
+                    "mfsha_recovery_paced",
+                    "Whether chunk registration is being slowed down so that clients are served first.",
+                    value(recovery -> recovery.paced() ? 1 : 0)),
+            gauges(
                     "mfsha_recovery_expected_copies",
                     "Chunk copies that the goals of all chunks require.",
                     value(recovery -> (double) recovery.copiesExpected())),

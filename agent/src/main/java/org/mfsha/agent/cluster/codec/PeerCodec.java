@@ -270,6 +270,7 @@ public final class PeerCodec {
             }
         }
         out.writeUTF(truncate(status.waitingFor().orElse("")));
+        out.writeBoolean(status.paced());
     }
 
     private static Optional<AppendOutcome> readAppends(DataInputStream in) throws IOException {
@@ -307,7 +308,8 @@ public final class PeerCodec {
                 in.readInt(),
                 Optional.of(in.readUTF()).filter(reason -> !reason.isEmpty()),
                 readAppends(in),
-                Optional.of(in.readUTF()).filter(event -> !event.isEmpty()));
+                Optional.of(in.readUTF()).filter(event -> !event.isEmpty()),
+                in.readBoolean());
     }
 
     private static void writeNotice(DataOutputStream out, PauseNotice notice) throws IOException {

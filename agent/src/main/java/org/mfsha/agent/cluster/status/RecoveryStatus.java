@@ -20,6 +20,7 @@ import java.util.Optional;
  * @param proxyFailure the reason why clients were not, or are no longer, proxied
  * @param appends the effect on appends so far; empty if the leader does not report it
  * @param waitingFor an event without which the recovery cannot end; completes the phrase "waiting for ..."
+ * @param paced whether chunk registration is being slowed down so that clients are served first
  */
 public record RecoveryStatus(
         boolean active,
@@ -38,7 +39,8 @@ public record RecoveryStatus(
         int resolvedCreates,
         Optional<String> proxyFailure,
         Optional<AppendOutcome> appends,
-        Optional<String> waitingFor) {
+        Optional<String> waitingFor,
+        boolean paced) {
     /** The phases of a recovery, in order. */
     public enum Phase {
         /** Chunkservers are reconnecting and registering their chunks. */

@@ -106,7 +106,8 @@ public final class StatusText {
                 + recovery.delayedRequests() + " now, " + recovery.delayedRequestsTotal() + " in total";
         return List.of(
                 "Recovery:   " + style.warning(phase) + ", "
-                        + copies(recovery.copiesRegistered(), recovery.copiesExpected()) + remaining,
+                        + copies(recovery.copiesRegistered(), recovery.copiesExpected()) + remaining
+                        + (recovery.paced() ? " (paced to serve clients first)" : ""),
                 INDENT + "chunkservers: " + recovery.chunkserversConnected() + " of " + recovery.chunkserversExpected()
                         + ", " + failure.orElse(proxy)
                         + recovery.waitingFor()

@@ -91,6 +91,7 @@ final class ProxyLoop {
     private final AcceptQueue accepted = new AcceptQueue(this::discard);
     private final CountDownLatch finished = new CountDownLatch(1);
     private final RecoveryPolicy policy;
+    private final PacingLoop pacing;
     private final Supplier<Registration.Progress> registration;
     private final SequencedSet<ProxyConnection> connections = new LinkedHashSet<>();
     private final Set<ProxyConnection> unflushed = new HashSet<>();
@@ -131,6 +132,7 @@ final class ProxyLoop {
             BooleanSupplier prepareMove,
             Supplier<CountDownLatch> movePort,
             RecoveryPolicy policy,
+            PacingLoop pacing,
             Supplier<Registration.Progress> registration,
             List<InetAddress> formerClients) {
         this.awaitedClients = new ArrayList<>(formerClients);
@@ -138,6 +140,7 @@ final class ProxyLoop {
         this.prepareMove = prepareMove;
         this.movePort = movePort;
         this.policy = policy;
+        this.pacing = pacing;
         this.registration = registration;
     }
 
@@ -253,6 +256,7 @@ final class ProxyLoop {
                 tick(selector, now);
                 ticks.release();
             }
+            pacing.setDemand(policy.demand(now));
             if (listening.isValid()) {
                 listening.interestOps(acceptPaused ? 0 : SelectionKey.OP_ACCEPT);
             }
@@ -350,6 +354,7 @@ final class ProxyLoop {
         } else {
             suspendedAt.ifPresent(since -> policy.resumed(Duration.ofNanos(now - since), now));
             suspendedAt = OptionalLong.empty();
+            policy.updatePacing(pacing.turn());
             policy.tick(registration.get(), now);
             awaitsResends = policy.awaitsResends(now);
             if (!handingOver

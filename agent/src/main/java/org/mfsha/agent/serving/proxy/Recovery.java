@@ -35,6 +35,7 @@ import org.mfsha.moosefs.files.Printable;
 import org.mfsha.moosefs.recovery.AppendRisks;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.Registration;
+import org.mfsha.moosefs.recovery.RegistrationPacer;
 import org.mfsha.moosefs.takeover.InheritedState;
 import org.mfsha.moosefs.wire.MasterProbe;
 
@@ -91,6 +92,8 @@ public final class Recovery implements AutoCloseable {
     private final List<ClientConnection> awaitedChunkservers;
     private final List<ClientConnection> formerClients;
     private final Registration.Expectation expectation;
+    private final int formerChunkservers;
+    private final PacingLoop pacing = new PacingLoop();
     private final long outageStartNanos;
     private final AbsentPeers absentPeers;
     private final Optional<ProxySockets> sockets;
@@ -105,6 +108,7 @@ public final class Recovery implements AutoCloseable {
 
     private Recovery(VirtualIp virtualIp, Predecessor predecessor, MasterConfig config) {
         this.virtualIp = virtualIp;
+        this.formerChunkservers = predecessor.chunkservers().size();
         this.formerClients = predecessor.clients();
         this.awaitedChunkservers = predecessor.chunkservers().stream()
                 .filter(connection -> !predecessor
@@ -219,11 +223,18 @@ public final class Recovery implements AutoCloseable {
                 move::prepare,
                 move::start,
                 policy,
+                pacing,
                 monitor::progress,
                 formerClients.stream()
                         .map(former -> former.client().getAddress())
                         .toList()));
-        Thread polling = Workers.start("registration", monitor::run);
+        Thread pacer = Workers.unstarted(
+                "registration-pacer",
+                () -> pacing.run(
+                        virtualIp,
+                        () -> RegistrationPacer.hasLostChunkserver(monitor.progress(), formerChunkservers),
+                        () -> closed.getCount() == 0 || monitor.progress().finished()));
+        Thread polling = Workers.start("registration", () -> monitor.run(pacer));
         Thread thread = Workers.unstarted("recovery-proxy", () -> run(loop, move, polling, now));
         running = Optional.of(new Running(now, monitor, loop, move, thread));
         thread.start();
@@ -360,7 +371,8 @@ public final class Recovery implements AutoCloseable {
                         .waitingFor()
                         .or(() -> current.loop().flatMap(ProxyLoop::waitingFor))
                         .or(current.move()::waitingFor)
-                        .filter(_ -> total.isEmpty()));
+                        .filter(_ -> total.isEmpty()),
+                pacing.turn().isPresent());
     }
 
     /**

@@ -10,8 +10,10 @@ import java.util.concurrent.TimeUnit;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.recovery.Registration;
+import org.mfsha.moosefs.recovery.RegistrationPacer;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.MasterProbe;
+import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.ProtocolException;
 
 /**
@@ -41,6 +43,7 @@ final class RegistrationMonitor {
     private volatile Optional<String> waitingFor = Optional.empty();
     private Optional<MasterProbe> probe = Optional.empty();
     private boolean replicating;
+    private Optional<MooseVersion> masterVersion = Optional.empty();
 
     /**
      * Creates the monitor; {@link #run} starts it.
@@ -77,8 +80,12 @@ final class RegistrationMonitor {
         return problem;
     }
 
-    /** Polls until replication is enabled and has settled, or until the node stops serving. */
-    void run() {
+    /**
+     * Polls until replication is enabled and has settled, or until the node stops serving.
+     *
+     * @param pacing started if the registration should be paced; it must end with the registration
+     */
+    void run(Thread pacing) {
         long startedAt = BootClock.nanos();
         var registration = new Registration(expectation, startedAt);
         try {
@@ -88,6 +95,11 @@ final class RegistrationMonitor {
                 }
                 progress = registration.progress(BootClock.nanos());
                 waitingFor = Optional.of(registration.waitingFor(BootClock.nanos()));
+                if (pacing.getState() == Thread.State.NEW
+                        && masterVersion.isPresent()
+                        && RegistrationPacer.isUseful(masterVersion.get(), progress.copiesExpected())) {
+                    pacing.start();
+                }
                 if (progress.finished() && duration.isEmpty()) {
                     finished(Duration.ofNanos(BootClock.nanos() - startedAt));
                 }
@@ -108,6 +120,7 @@ final class RegistrationMonitor {
         try {
             if (probe.isEmpty()) {
                 probe = Optional.of(virtualIp.probeMaster(REQUEST_TIMEOUT));
+                masterVersion = Optional.of(probe.get().version());
             }
             ChunkserverList chunkservers = probe.get().chunkservers();
             registration.observe(chunkservers, probe.get().chunkProgress(), BootClock.nanos());

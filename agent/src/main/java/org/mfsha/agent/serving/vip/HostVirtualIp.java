@@ -29,6 +29,7 @@ import org.mfsha.linux.net.HostedNetworks;
 import org.mfsha.linux.net.InterfaceAddresses;
 import org.mfsha.linux.net.Listeners;
 import org.mfsha.linux.net.ReplyQueue;
+import org.mfsha.linux.net.SegmentQueue;
 import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.linux.net.TcpTickle;
 import org.mfsha.linux.net.TransparentProxy;
@@ -297,6 +298,11 @@ final class HostVirtualIp implements VirtualIp {
     private synchronized void refuseOtherAddresses() throws IOException {
         rules.add(Firewall.Rule.REFUSE_OTHER_ADDRESSES);
         firewall.apply(rules);
+    }
+
+    @Override
+    public SegmentQueue queueChunkserverSegments() throws IOException {
+        return firewall.queueChunkserverSegments();
     }
 
     @Override

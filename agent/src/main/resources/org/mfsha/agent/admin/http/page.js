@@ -221,6 +221,7 @@ function renderRecovery(recovery) {
   $("#recovery progress").value = percent / 100;
   setText($("#registration"), formatCopies(recovery) + " · " + recovery.chunkserversConnected + " of "
     + formatCount(recovery.chunkserversExpected, "chunkserver")
+    + (recovery.paced ? " · paced to serve clients first" : "")
     + (recovery.waitingFor ? " · waiting for " + recovery.waitingFor : ""));
   setText($("#proxy"), recovery.proxyFailure ? "Proxy failed: " + recovery.proxyFailure
     : formatCount(recovery.proxiedClients, "proxied client") + " · " + formatCount(recovery.delayedRequests, "delayed request"));

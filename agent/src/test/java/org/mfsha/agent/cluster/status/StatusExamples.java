@@ -85,7 +85,8 @@ public final class StatusExamples {
                 1,
                 Optional.empty(),
                 Optional.empty(),
-                Optional.of("chunkservers to register their chunks"));
+                Optional.of("chunkservers to register their chunks"),
+                true);
     }
 
     /** Returns a recovery that completed after 31 s. */
@@ -112,6 +113,7 @@ public final class StatusExamples {
                 2,
                 proxyFailure,
                 appends,
-                Optional.empty());
+                Optional.empty(),
+                false);
     }
 }

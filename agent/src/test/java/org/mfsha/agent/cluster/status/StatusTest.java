@@ -202,7 +202,7 @@ final class StatusTest {
         Status status = StatusExamples.recovering(status(Optional.of("m1")), StatusExamples.registering(9_000));
 
         assertThat(StatusText.render(status)).contains("""
-                Recovery:   registering chunks, 8,400,000 of 20,000,000 copies (42%), about 15 s remaining
+                Recovery:   registering chunks, 8,400,000 of 20,000,000 copies (42%), about 15 s remaining (paced to serve clients first)
                             chunkservers: 3 of 4, proxied clients: 12, delayed requests: 5 now, 130 in total
                             waiting for chunkservers to register their chunks
                 """);

@@ -69,6 +69,7 @@ final class ProxyLoopTest implements ProxySockets {
                 () -> prepared,
                 () -> moved,
                 new RecoveryPolicy(inherited, true, Duration.ZERO, BootClock.nanos()),
+                new PacingLoop(),
                 () -> registration,
                 List.of());
         running = inBackground(loop::run);
