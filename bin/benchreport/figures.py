@@ -3,6 +3,7 @@ import json
 import re
 from statistics import median
 
+from . import registration
 from .cells import BadInput, NoData
 
 HEADLINE = "mfsha-host-loss-10m"
@@ -82,6 +83,16 @@ class Figures:
         """The same, for a text that compares it with the headline."""
         return self.stall(name) if self._data.is_comparable(self._data.cell(name)) else NOT_COMPARABLE
 
+    def first_stall(self, name):
+        """The median stall of a cell's first series, with its commit and its number of trials."""
+        trials = self._data.cell(name).first_series
+        stall = middle(max(trial["result"]["slowest_ms"].values()) for trial in trials)
+        return f"{seconds(stall)} s (commit {trials[0]['commit'][:8]}, {len(trials)} trials)"
+
+    def job_speed(self, name, variant):
+        """The speed of the sequential metadata job during registration."""
+        return f"{registration.median_speed(self._data.cell(name), variant):.0f} %"
+
     def trials(self, name):
         return str(len(self._data.cell(name).trials))
 
@@ -93,14 +104,10 @@ class Figures:
         return f"{seconds(middle(self._data.cell(name).values('registered_ms')))} s"
 
     def registration_rate(self, name):
-        """Chunk copies per second, from when the master listened until the last copy was registered."""
+        """Chunk copies per second without pacing, from the fault until the last copy was registered."""
         cell = self._data.cell(name)
-        ms = middle(r["registered_ms"] - r["listening_ms"] for r in cell.results if {"registered_ms", "listening_ms"} <= set(r))
+        ms = median(result["registered_ms"] for result in cell.values("unpaced"))
         return f"{CHUNK_COPIES * cell.parameters['files'] / ms / 1000:.1f} million"
-
-    def reply_time(self, name):
-        """The median time that mfsmaster took for a request during registration."""
-        return f"{middle(self._data.cell(name).values('median_master_reply_us')) / 1000:.1f} ms"
 
     def _loss_records(self, name):
         return [record for result in self._data.cell(name).results for record in result["records"]]

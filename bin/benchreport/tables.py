@@ -1,6 +1,7 @@
 """Generates the Markdown between each `<!-- NAME -->` and `<!-- end -->` of a document."""
 from statistics import median
 
+from . import registration
 from .cells import DEMO_EXCERPT, NoData
 from .figures import CHUNK_COPIES, Figures, seconds
 
@@ -14,7 +15,7 @@ def table(headers, rows):
 
 
 def misses_target(cell):
-    is_subject = cell.parameters["tool"] == "mfsha" and cell.parameters["files"] == TARGET_FILES
+    is_subject = cell.parameters.get("tool") == "mfsha" and cell.parameters["files"] == TARGET_FILES
     return is_subject and median(cell.stalls()) > TARGET_MS
 
 
@@ -46,6 +47,26 @@ def stalls(data):
         raise NoData
     headers = ["cell", "median stall", "range", "registered", "problems"]
     return "\n".join(f"On {environment}:\n\n{table(headers, rows)}" for environment, rows in groups.items())
+
+
+def converged(data):
+    return table(["cell", "median stall", "range", "problems"], [row[:3] + row[4:] for row in map(stall_row, data.of_kind("converged"))])
+
+
+def pacing(data):
+    rows = []
+    for cell in sorted(data.of_kind("registration"), key=lambda c: (c.parameters["activity"] == "idle", c.parameters["chunkservers"])):
+        for variant in registration.VARIANTS:
+            results, idle = cell.values(variant), cell.parameters["activity"] == "idle"
+            clients = ["-"] * 4 if idle else [
+                *(f"{registration.median_speed(cell, variant, job):.0f} %" for job in ("metadata", "small_files")),
+                seconds(median(max(result["slowest_ms"].values()) for result in results)),
+                sum(sum(result["errors"].values()) for result in results),
+            ]
+            registered = seconds(median(result["registered_ms"] for result in results))
+            ratio = f" ({registration.slowdown(cell):.2f} times)" * (variant == "paced")
+            rows.append([f"{cell.parameters['chunkservers']}{', idle clients' * idle}", variant, *clients, registered + ratio])
+    return table(["chunkservers", "registration", "metadata job", "small files", "stall", "errors", "registered"], rows)
 
 
 def overhead(data):
@@ -113,5 +134,5 @@ def demo_output(data):
 
 SECTIONS = {
     "stalls": stalls, "overhead": overhead, "resources": resources, "losses": losses, "cells": provenance,
-    "demo output": demo_output,
+    "pacing": pacing, "converged": converged, "demo output": demo_output,
 }
