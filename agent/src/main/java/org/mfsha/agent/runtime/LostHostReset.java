@@ -41,7 +41,7 @@ final class LostHostReset {
     private static final int PROBE_TIMEOUT_MILLIS = 100;
     private static final Duration MIN_SILENCE = Duration.ofSeconds(2);
 
-    /** By this time after the last heartbeat, no client is still told to use the chunkserver. */
+    /** By this time after the last heartbeat, mfsmaster no longer directs clients to the chunkserver. */
     private static final long WATCH_MILLIS = 30_000;
 
     /** The second retransmission follows the original segment after at least 0.6 s. */
