@@ -59,7 +59,6 @@ final class Cells {
             registration(40, Trial.Activity.JOBS, ""),
             registration(16, Trial.Activity.JOBS, ""),
             registration(4, Trial.Activity.JOBS, ""),
-            registration(40, Trial.Activity.IDLE, "-idle"),
             registration(16, Trial.Activity.IDLE, "-idle"));
 
     private static final List<Cell> CONVERGED = List.of(
