@@ -6,6 +6,9 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.mfsha.agent.cli.setup.HostNetwork;
@@ -28,9 +31,10 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "join",
         description =
-                "Set up this host as a node of an existing cluster. Reads the join token printed by `mfsha invite` on another node from standard input, for example: `ssh root@NODE mfsha invite | mfsha join`. It does not start any service or overwrite existing settings.")
+                "Set up this host as a node of an existing cluster. Reads the join token printed by `mfsha invite` on another node from standard input, for example: `ssh root@NODE mfsha invite | mfsha join`. A candidate also receives the MooseFS configuration files that it lacks. It does not start any service or overwrite existing settings.")
 final class JoinCommand implements Callable<Integer> {
-    private static final int MAX_BYTES = 64 * 1024;
+    /** Four files of at most 1 MiB each, in Base64. */
+    private static final int MAX_BYTES = 6 << 20;
 
     @Mixin
     private SetupOptions setupOptions;
@@ -56,11 +60,9 @@ final class JoinCommand implements Callable<Integer> {
         try {
             NewNode.requireUnconfigured(setupOptions.configFile());
             JoinToken token = JoinToken.parse(readToken());
-            NewNode node = NewNode.write(
-                    setupOptions.configFile(),
-                    NodeJoin.settings(HostNetwork.ofThisHost(), token, name, setupOptions.extraSettings()),
-                    keyFile -> readMatchingKey(keyFile, token),
-                    keyFile -> KeyFile.copy(keyFile, token.key()));
+            List<Path> created = new ArrayList<>();
+            NewNode node = write(token, created);
+            created.forEach(path -> out.println("Copied " + path + " from the cluster."));
             out.print(SetupReport.forJoinedNode(node, setupOptions.configFile()));
             out.flush();
             return ExitStatus.OK;
@@ -68,6 +70,23 @@ final class JoinCommand implements Callable<Integer> {
             throw new CommandException(ExitStatus.CONFIGURATION, e);
         } catch (SetupException | IOException e) {
             throw new CommandException(ExitStatus.FAILED, e);
+        }
+    }
+
+    private NewNode write(JoinToken token, List<Path> created) throws SetupException, ConfigException, KeyException, IOException {
+        Map<String, String> settings = NodeJoin.settings(HostNetwork.ofThisHost(), token, name, setupOptions.extraSettings());
+        try {
+            NodeJoin.createMooseFsFiles(token, settings, created);
+            return NewNode.write(
+                    setupOptions.configFile(),
+                    settings,
+                    keyFile -> readMatchingKey(keyFile, token),
+                    keyFile -> KeyFile.copy(keyFile, token.key()));
+        } catch (SetupException | ConfigException | KeyException | IOException e) {
+            for (Path path : created) {
+                Files.delete(path);
+            }
+            throw e;
         }
     }
 

@@ -4,6 +4,7 @@ import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -13,6 +14,8 @@ import org.mfsha.core.NodeKind;
 
 /** Validates configuration values against each other and against this host's files and network interfaces. */
 final class ConfigChecks {
+    private static final String AS_ROOT = "run this command as root";
+
     /** The size of sun_path is 108 bytes, including the terminating NUL (unix(7)). */
     static final int MAX_SOCKET_PATH_BYTES = 107;
 
@@ -192,12 +195,17 @@ final class ConfigChecks {
                     key, message, "set CONTROL_SOCKET to a path of at most " + MAX_SOCKET_PATH_BYTES + " bytes");
         }
         if (!host.isReadable(local.keyFile())) {
-            String remedy = "create it once with `mfsha keygen " + local.keyFile() + "` and copy it to every node";
+            String remedy = isHidden(local.keyFile()) ? AS_ROOT : "create it once with `mfsha keygen " + local.keyFile() + "` and copy it to every node";
             settings.report(Key.KEY_FILE, "could not read the key file " + local.keyFile(), remedy);
         } else if (host.isAccessibleToOthers(local.keyFile())) {
             String message = "the key file " + local.keyFile() + " is accessible to group or others";
             settings.report(Key.KEY_FILE, message, "run `chmod 600 " + local.keyFile() + "`");
         }
+    }
+
+    /** Returns whether an unreadable file exists, or may exist. */
+    private static boolean isHidden(Path file) {
+        return !Files.notExists(file);
     }
 
     private void checkMaster(MasterConfig master, LocalConfig local) {
@@ -206,7 +214,8 @@ final class ConfigChecks {
             settings.report(Key.MASTER_PROGRAM, message, "install the moosefs-master package");
         }
         if (!host.isReadable(master.cfg())) {
-            String remedy = "create it by copying " + master.cfg().getFileName() + ".dist or .sample";
+            String remedy = isHidden(master.cfg()) ? AS_ROOT
+                    : "join with a token from a candidate, or copy the example that comes with MooseFS (on Debian, from /usr/share/doc/moosefs-master/examples)";
             settings.report(Key.MASTER_CFG, "could not read MASTER_CFG " + master.cfg(), remedy);
         }
         if (!host.isExecutable(local.guardProgram())) {

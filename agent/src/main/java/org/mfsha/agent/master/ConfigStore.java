@@ -159,7 +159,7 @@ public final class ConfigStore {
     }
 
     /** Replaces a file atomically, because mfsmaster may be reloading it. Only root and mfsmaster's group can read it. */
-    static void writeForMaster(Path file, String text, Ownership ownership) throws IOException {
+    public static void writeForMaster(Path file, String text, Ownership ownership) throws IOException {
         if (Files.exists(file)
                 && Files.readString(file, StandardCharsets.ISO_8859_1).equals(text)) {
             ownership.grantRead(file);

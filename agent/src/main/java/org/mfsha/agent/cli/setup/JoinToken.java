@@ -1,7 +1,11 @@
 package org.mfsha.agent.cli.setup;
 
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Base64;
+import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,19 +17,22 @@ import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.ConfigTemplate;
 import org.mfsha.agent.config.Node;
+import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.moosefs.config.MasterConfigFile;
 
 /**
  * A join token: the settings that all nodes share and the cluster key, which a node needs to join the cluster. The
  * token is secret, because anyone who has it can impersonate any node.
  *
- * <p>The text form consists of comments, a header, {@code KEY = VALUE} lines, and the two lines of the key file. The
+ * <p>The text form consists of comments, a header, {@code KEY = VALUE} lines, MooseFS's files in Base64, and the two lines of the key file. The
  * key comes last, so that a truncated token is rejected.
  *
  * @param settings the shared settings by key
+ * @param files the MooseFS configuration of the inviting node, decoded as ISO 8859-1; empty if that is a witness
  * @param key the cluster key as returned by {@link KeyFile#export}
  */
-public record JoinToken(Map<String, String> settings, String key) {
+public record JoinToken(Map<String, String> settings, Map<SettingsFile, String> files, String key) {
     private static final String HEADER = "mfsha-join-token-v1";
     /**
      * The node-specific keys, which are left out of the token. INTERFACE is kept if it is the loopback interface, which
@@ -36,17 +43,26 @@ public record JoinToken(Map<String, String> settings, String key) {
 
     public JoinToken {
         settings = new LinkedHashMap<>(settings);
+        files = Map.copyOf(files);
     }
 
     /** Creates a join token for the cluster of the given configuration file. */
-    public static JoinToken from(Path configuration) throws ConfigException, KeyException {
+    public static JoinToken from(Path configuration) throws ConfigException, KeyException, IOException {
         var reader = new ConfigReader();
         Config config = reader.read(configuration);
         Path keyFile = config.local().keyFile();
         Map<String, String> shared = new LinkedHashMap<>(reader.readExplicitSettings(configuration));
         boolean isRouted = config.virtualIp().filter(VirtualIpConfig::isRouted).isPresent();
         shared.keySet().removeIf(name -> NODE_LOCAL_KEYS.contains(name) && !(isRouted && name.equals("INTERFACE")));
-        return new JoinToken(shared, KeyFile.export(keyFile));
+        Map<SettingsFile, String> files = new EnumMap<>(SettingsFile.class);
+        if (config.cluster().self().kind().hasReplica()) {
+            for (SettingsFile file : SettingsFile.values()) {
+                file.read(config.master().cfg()).ifPresent(text -> files.put(file, text));
+            }
+        }
+        files.computeIfPresent(SettingsFile.MASTER,
+                (_, text) -> MasterConfigFile.parse(text).without(name -> name.endsWith("_LISTEN_HOST")).text());
+        return new JoinToken(shared, files, KeyFile.export(keyFile));
     }
 
     /** Returns a copy whose membership includes the given node, for a host that is being added to the cluster. */
@@ -56,7 +72,7 @@ public record JoinToken(Map<String, String> settings, String key) {
         if (ConfigReader.nodes(settings).stream().noneMatch(node::equals)) {
             extended.merge(key, node.toString(), (present, added) -> present + ", " + added);
         }
-        return new JoinToken(extended, this.key);
+        return new JoinToken(extended, files, this.key);
     }
 
     /**
@@ -75,10 +91,16 @@ public record JoinToken(Map<String, String> settings, String key) {
                             : "the join token is invalid or truncated: create one with `mfsha invite` on a node of the cluster");
         }
         try {
-            Map<String, String> settings =
-                    ConfigTemplate.parse(Path.of("join token"), lines.subList(headerIndex + 1, keyIndex));
-            return new JoinToken(settings, String.join("\n", lines.subList(keyIndex, keyIndex + 2)) + "\n");
-        } catch (ConfigException e) {
+            Map<SettingsFile, String> files = new EnumMap<>(SettingsFile.class);
+            List<String> others = new ArrayList<>();
+            for (String line : lines.subList(headerIndex + 1, keyIndex)) {
+                String[] fields = (line + " ").split(" ", -1);
+                SettingsFile.byName(fields[0]).ifPresentOrElse(
+                        file -> files.put(file, new String(Base64.getDecoder().decode(fields[1]), StandardCharsets.ISO_8859_1)),
+                        () -> others.add(line));
+            }
+            return new JoinToken(ConfigTemplate.parse(Path.of("join token"), others), files, String.join("\n", lines.subList(keyIndex, keyIndex + 2)) + "\n");
+        } catch (ConfigException | IllegalArgumentException e) {
             throw new SetupException(
                     e.getMessage() + "\ncheck that the same version of mfsha is installed on both nodes", e);
         }
@@ -90,10 +112,12 @@ public record JoinToken(Map<String, String> settings, String key) {
                 "# Join token for an mfsha cluster; pass it to `mfsha join`. It contains the cluster key, so delete it after use.",
                 HEADER));
         settings.forEach((name, value) -> lines.add(name + " = " + value));
+        files.forEach((file, text) -> lines.add(
+                file.defaultName() + " " + Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.ISO_8859_1))));
         return String.join("\n", lines) + "\n" + key;
     }
 
-    /** Omits the cluster key. */
+    /** Omits the cluster key, and the files, which may contain passwords. */
     @Override
     public String toString() {
         return "JoinToken" + settings;

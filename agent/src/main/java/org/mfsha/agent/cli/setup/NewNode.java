@@ -98,9 +98,13 @@ public record NewNode(Config config, String fingerprint) {
                         + " already exists and will not be overwritten: this host is already set up as a node (check it with `mfsha doctor`). To start over, first move this file and the key file elsewhere");
     }
 
+    static Path masterCfg(Map<String, String> settings) {
+        return Path.of(settings.getOrDefault(MASTER_CFG, "/etc/mfs/mfsmaster.cfg"));
+    }
+
     /** Returns the {@code DATA_PATH} that is set in mfsmaster.cfg, or empty if mfsmaster uses its default. */
     private static Optional<String> masterDataPath(Map<String, String> settings) {
-        Path cfg = Path.of(settings.getOrDefault(MASTER_CFG, "/etc/mfs/mfsmaster.cfg"));
+        Path cfg = masterCfg(settings);
         try {
             return Files.exists(cfg) ? MasterConfigFile.read(cfg).value(MasterConfigFile.DATA_PATH) : Optional.empty();
         } catch (IOException _) {

@@ -1,11 +1,22 @@
 package org.mfsha.agent.cli.setup;
 
+import static java.util.Objects.requireNonNull;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.Node;
+import org.mfsha.agent.config.SettingsFile;
+import org.mfsha.agent.master.ConfigStore;
+import org.mfsha.agent.storage.Ownership;
+import org.mfsha.moosefs.config.MasterConfigFile;
+import org.mfsha.moosefs.config.MasterUser;
 
 /** Derives the settings of a joining node from a join token and from this host's addresses, for {@code mfsha join}. */
 public final class NodeJoin {
@@ -31,6 +42,32 @@ public final class NodeJoin {
                 .interfaceOf(self, ConfigReader.virtualIp(settings))
                 .ifPresent(device -> settings.putIfAbsent("INTERFACE", device));
         return settings;
+    }
+
+    /**
+     * Creates those of the token's MooseFS configuration files that this host lacks. Does nothing for a witness.
+     *
+     * @param created receives each new file, so that the caller can delete it after a failure
+     */
+    public static void createMooseFsFiles(JoinToken token, Map<String, String> settings, List<Path> created)
+            throws IOException, SetupException {
+        Node self = findByName(ConfigReader.nodes(settings), settings.getOrDefault("NODE_NAME", ""));
+        String masterText = token.files().get(SettingsFile.MASTER);
+        if (!self.kind().hasReplica() || masterText == null) {
+            return;
+        }
+        Path masterCfg = NewNode.masterCfg(settings);
+        // mfsmaster.cfg comes first, because it has the paths of the others.
+        for (SettingsFile file : List.of(SettingsFile.values()).reversed()) {
+            Path target = file.path(masterCfg);
+            String text = token.files().get(file);
+            if (text != null && Files.notExists(target, LinkOption.NOFOLLOW_LINKS)) {
+                MasterConfigFile master = file == SettingsFile.MASTER ? MasterConfigFile.parse(masterText) : MasterConfigFile.read(masterCfg);
+                Files.createDirectories(requireNonNull(target.toAbsolutePath().getParent()));
+                ConfigStore.writeForMaster(target, text, Ownership.of(MasterUser.of(master)));
+                created.add(target);
+            }
+        }
     }
 
     private static Node findByName(List<Node> nodes, String name) throws SetupException {

@@ -3,10 +3,15 @@ package org.mfsha.agent.cli.setup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
@@ -16,6 +21,7 @@ import org.mfsha.agent.cluster.crypto.KeyFile;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.Node;
+import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.core.NodeKind;
 
 /** Tests how a joining node creates its configuration and key file from the join token of the first node. */
@@ -33,7 +39,10 @@ final class NodeJoinTest {
     void createToken() throws Exception {
         key = directory.resolve("first.key");
         KeyFile.create(key, new SecureRandom());
-        token = new JoinToken(SETTINGS, KeyFile.export(key));
+        PosixFileAttributes owner = Files.readAttributes(directory, PosixFileAttributes.class);
+        String masterCfg = "WORKING_USER = %s\nWORKING_GROUP = %s\nEXPORTS_FILENAME = %s\nTOPOLOGY_FILENAME = %s\n".formatted(
+                owner.owner().getName(), owner.group().getName(), directory.resolve("exports"), directory.resolve("topology"));
+        token = new JoinToken(SETTINGS, Map.of(SettingsFile.MASTER, masterCfg, SettingsFile.EXPORTS, "* / rw,password=\u00e4\n", SettingsFile.TOPOLOGY, ""), KeyFile.export(key));
     }
 
     private NewNode write(Path file, Map<String, String> settings) throws Exception {
@@ -55,6 +64,23 @@ final class NodeJoinTest {
     void joinTokenRoundTripsAndToStringHidesKey() throws Exception {
         assertThat(JoinToken.parse(token.text())).isEqualTo(token);
         assertThat(token.toString()).doesNotContain(token.key().lines().toList().get(1));
+    }
+
+    @Test
+    void candidateReceivesOnlyTheMooseFsFilesThatItLacks() throws Exception {
+        Path own = Files.writeString(directory.resolve("topology"), "own");
+        Map<String, String> settings = witnessSettings();
+        settings.put("MASTER_CFG", directory.resolve("master").toString());
+        List<Path> created = new ArrayList<>();
+        NodeJoin.createMooseFsFiles(token, settings, created);
+        assertThat(created).isEmpty();
+
+        settings.put("NODE_NAME", "m2");
+        NodeJoin.createMooseFsFiles(token, settings, created);
+        assertThat(created).containsExactly(directory.resolve("master"), directory.resolve("exports"));
+        assertThat(Files.readString(created.getLast(), StandardCharsets.ISO_8859_1)).isEqualTo(token.files().get(SettingsFile.EXPORTS));
+        assertThat(Files.getPosixFilePermissions(created.getLast())).doesNotContain(PosixFilePermission.OTHERS_READ);
+        assertThat(own).hasContent("own");
     }
 
     @Test
