@@ -243,6 +243,8 @@ static void resume(struct guard *guard, int64_t lease) {
 
 static void kill_child(struct guard *guard) {
     child_signal(&guard->child, SIGKILL);
+    /* mfsmaster's idle changelog writer would log an error. The group's ID is valid until the child is reaped. */
+    kill(-guard->child.pid, SIGKILL);
     arm_lease(guard, 0);
     release_address(guard);
 }

@@ -18,6 +18,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 public final class FileDescriptor implements AutoCloseable {
     private static final NativeFunction OPEN = NativeFunction.bind("open", INT, POINTER, INT);
+    private static final NativeFunction MKFIFO = NativeFunction.bind("mkfifo", INT, POINTER, INT);
     private static final NativeFunction READ = NativeFunction.bind("read", LONG, INT, POINTER, LONG);
     private static final NativeFunction WRITE = NativeFunction.bind("write", LONG, INT, POINTER, LONG);
     private static final NativeFunction CLOSE = NativeFunction.bind("close", INT, INT);
@@ -51,6 +52,13 @@ public final class FileDescriptor implements AutoCloseable {
         try (Arena arena = Arena.ofConfined()) {
             return owning(
                     OPEN.call(arena.allocateFrom(file.toString()), O_WRONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC));
+        }
+    }
+
+    /** Creates a named pipe that only its owner can open (mkfifo(3)). */
+    public static void createPipe(Path file) throws LinuxException {
+        try (Arena arena = Arena.ofConfined()) {
+            MKFIFO.call(arena.allocateFrom(file.toString()), 0600);
         }
     }
 

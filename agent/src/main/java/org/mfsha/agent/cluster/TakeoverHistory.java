@@ -120,14 +120,17 @@ public final class TakeoverHistory {
      * committed history.
      */
     public void recordLoss(long epoch, List<LostChange> changes) {
+        boolean harmless = of(epoch).filter(TakeoverRecord::hasAllAcked).isPresent();
         LOG.log(
-                Level.ERROR,
-                "{0} changelog entries were lost in the takeover of epoch {1}; `mfsha history --lost {1}` lists them:",
+                harmless ? Level.INFO : Level.ERROR,
+                harmless
+                        ? "discarded {0} changelog entries that were never acknowledged to clients; `mfsha history --lost {1}` lists them"
+                        : "{0} changelog entries were lost in the takeover of epoch {1}; `mfsha history --lost {1}` lists them:",
                 changes.size(),
                 String.valueOf(epoch)); // MessageFormat would print a number as 1,234.
         List<String> descriptions =
                 changes.stream().limit(MAX_LOGGED).map(LostChange::format).toList();
-        descriptions.forEach(change -> LOG.log(Level.ERROR, "lost changelog entry: {0}", change));
+        descriptions.forEach(change -> LOG.log(harmless ? Level.DEBUG : Level.ERROR, "lost changelog entry: {0}", change));
         addLost(epoch, descriptions, persistLoss(epoch, changes));
     }
 

@@ -11,18 +11,22 @@ import java.util.regex.Pattern;
 import org.mfsha.agent.config.SharedConfig;
 import org.mfsha.agent.storage.FileTrees;
 import org.mfsha.agent.storage.Ownership;
+import org.mfsha.linux.Errno;
+import org.mfsha.linux.FileDescriptor;
+import org.mfsha.linux.LinuxException;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterUser;
 
 /**
  * Validates a configuration with this host's own mfsmaster, users and groups.
  *
- * <p>mfsmaster is started on an empty data directory. It parses its files, fails to find metadata, and exits before it opens a port
- * (init.h, 3.0.117 to 4.59.2). It does not report unknown keys of mfsmaster.cfg, nor values that it reads only after the metadata.
+ * <p>mfsmaster is started with a named pipe as its metadata. It parses its files, and is killed when it opens that pipe, before it
+ * opens a port (init.h, 3.0.117 to 4.59.2). Missing metadata would put dangerous advice into the system log. It does not report unknown keys of mfsmaster.cfg, nor values that it reads only after the metadata.
  * Thread-safe.
  */
 public final class ConfigValidator {
     private static final long TIMEOUT_SECONDS = 20;
+    private static final long POLL_MILLIS = 10;
 
     /**
      * Matches warnings from exports.c, topology.c, csipmap.c, multilan.c, cfg.c, main.c and chunks.c. In most cases,
@@ -32,8 +36,6 @@ public final class ConfigValidator {
             "^mfs(exports|topology|\\w*ipmap)[:/]|^bad definition|^config: |^no exports|DANGEROUS|parse error"
                     + "|^error parsing|^wrong value for");
 
-    private static final Pattern PARSING_COMPLETE =
-            Pattern.compile("^can't (find|open) metadata|^init: metadata manager failed");
 
     /** Matches the invalid text that some warnings quote. It is removed because it may contain a password. */
     private static final Pattern QUOTED_TEXT =
@@ -75,36 +77,58 @@ public final class ConfigValidator {
                             "mfsha-validation"));
             Path cfg = directory.resolve("mfsmaster.cfg");
             ConfigStore.writeForMaster(cfg, settings.text(), ownership);
-            return warningsIn(run(cfg));
+            Path pipe = data.resolve("metadata.mfs");
+            FileDescriptor.createPipe(pipe);
+            ownership.apply(pipe);
+            return run(cfg, pipe);
         } finally {
             FileTrees.delete(directory);
         }
     }
 
-    private List<String> run(Path cfg) throws IOException, InterruptedException {
+    private List<String> run(Path cfg, Path pipe) throws IOException, InterruptedException {
         Path log = directory.resolve("output");
         Process process = MasterProgram.processBuilder(List.of(program.toString(), "-f", "-c", cfg.toString(), "start"))
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+        boolean complete = false;
         try {
-            if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+            while (!process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS) && System.nanoTime() - deadline < 0) {
+                complete = complete || killIfWaiting(process, pipe);
+            }
+            if (process.isAlive()) {
                 throw new IOException(program + " did not finish the validation within " + TIMEOUT_SECONDS + " s");
             }
         } finally {
             process.destroyForcibly();
         }
-        return Files.readAllLines(log, StandardCharsets.ISO_8859_1);
+        return warningsIn(Files.readAllLines(log, StandardCharsets.ISO_8859_1), complete);
     }
 
-    static List<String> warningsIn(List<String> output) throws IOException {
+    /** Returns whether mfsmaster has opened the pipe; it is then killed. */
+    private static boolean killIfWaiting(Process process, Path pipe) throws IOException {
+        try (var _ = FileDescriptor.openForWriting(pipe)) {
+            process.children().forEach(ProcessHandle::destroyForcibly); // First, or they would log an error.
+            process.destroyForcibly();
+            return true;
+        } catch (LinuxException e) {
+            if (e.errno() != Errno.ENXIO) {
+                throw e;
+            }
+            return false;
+        }
+    }
+
+    private static List<String> warningsIn(List<String> output, boolean complete) throws IOException {
         List<String> messages = output.stream().map(MasterOutput::message).toList();
         List<String> warnings = messages.stream()
                 .filter(message -> WARNING.matcher(message).find() && !message.contains("is deprecated"))
                 .map(message -> QUOTED_TEXT.matcher(message).replaceAll(""))
                 .distinct()
                 .toList();
-        if (warnings.isEmpty() && messages.stream().noneMatch(PARSING_COMPLETE.asPredicate())) {
+        if (warnings.isEmpty() && !complete) {
             var failure = new MasterOutput();
             output.forEach(failure::accept);
             throw new IOException("mfsmaster exited before it had read the configuration: " + failure.cause(true));

@@ -168,7 +168,7 @@ public final class ReplicaController
             return "This node's replica will be moved to " + store.archiveDirectory() + " and downloaded again from "
                     + leader + ".\nUntil the new replica is loaded, this node cannot take over.";
         }
-        standbyController.quarantine(standby, "reinit", "the operator ran `mfsha reinit`");
+        standbyController.quarantine(standby, ReplicaDirStore.REINIT, "the operator ran `mfsha reinit`");
         standbyController.reconcile();
         return "downloading the metadata from " + leader + "; `mfsha status` shows the progress";
     }

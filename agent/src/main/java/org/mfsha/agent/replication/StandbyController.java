@@ -250,7 +250,7 @@ final class StandbyController {
         standby.close();
         Path quarantinePath = store.archive(standby.replica().directory(), label);
         LOG.log(
-                Level.ERROR,
+                label.equals(ReplicaDirStore.REINIT) ? Level.INFO : Level.ERROR,
                 "quarantined replica {0} as {1}: {2}",
                 standby.replica().directory(),
                 quarantinePath,

@@ -133,8 +133,8 @@ final class VirtualIpMonitor {
             previousClaimant = claimant;
             if (confirmed.isPresent() && !confirmed.equals(conflictingHost)) {
                 LOG.log(
-                        Level.ERROR,
-                        "virtual IP {0} is in use by {1}, which is not the leader",
+                        peers.reachable().isEmpty() ? Level.WARNING : Level.ERROR,
+                        "virtual IP {0} is in use by {1}, which is not known to be the leader",
                         claimed.cidr(),
                         claimant.get());
             }
@@ -264,7 +264,9 @@ final class VirtualIpMonitor {
                 conflictingHost
                         .filter(host -> nodeWith(host).isEmpty())
                         .map(host -> "the virtual IP " + claimed.cidr() + " is in use by " + host
-                                + ", which is not a node of this cluster: remove the address from that host"));
+                                + (peers.reachable().isEmpty()
+   ? ", which may be the leader, because no other node responds: if `mfsha member list` on another node omits this one, run `mfsha leave` here"
+   : ", which is not a node of this cluster: remove the address from that host")));
         Reason.NO_LINK.addTo(found, linkProblem);
         Reason.NO_SECONDARY_LINK.addTo(found, secondaryLinkProblem);
         Reason.PORTS_IN_USE.addTo(found, portsInUse);

@@ -3,8 +3,12 @@ package org.mfsha.agent.serving;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.LongSupplier;
+import java.util.regex.Pattern;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.master.standby.ChangelogStream;
@@ -26,6 +30,7 @@ import org.mfsha.moosefs.wire.AppendReservations;
  */
 public final class Adoption {
     private static final Logger LOG = System.getLogger(Adoption.class.getName());
+    private static final Pattern UNIT = Pattern.compile("(?m)/(moosefs-master(@[^/\\s]+)?\\.service)$");
     private static final Duration DRAIN_TIMEOUT = Duration.ofMillis(1_500);
     /** The kernel can take seconds to free the memory of a large process. Must be shorter than the takeover timeout. */
     private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(20);
@@ -108,6 +113,7 @@ public final class Adoption {
     private Result drainAndKill(Standby standby, long epoch, LongSupplier lease, PhaseTimer phases)
             throws IOException, InterruptedException {
         master.prepareKill();
+        Optional<String> unit = masterUnit();
         long blockedUntil = BootClock.nanos() + Firewall.BLOCK_TIMEOUT.toNanos();
         boolean killed = false;
         AppendReservations reservations;
@@ -140,7 +146,7 @@ public final class Adoption {
         phases.endPhase("kill-unmanaged-master");
         LOG.log(Level.INFO, "killed the unmanaged mfsmaster (pid {0}) to take over from it", master.pid());
         // Use a platform thread: waiting for a process would pin the carrier of a virtual thread.
-        Workers.start("unmanaged-master-exit", this::awaitExit);
+        Workers.start("unmanaged-master-exit", () -> awaitExit(unit));
         return blockedThroughout ? new Result(true, reservations) : Result.NOT_DRAINED;
     }
 
@@ -164,9 +170,37 @@ public final class Adoption {
         }
     }
 
-    private void awaitExit() {
+    /** Returns MooseFS's systemd unit if mfsmaster runs in it (cgroups(7)). */
+    private Optional<String> masterUnit() {
+        try {
+            return UNIT.matcher(Files.readString(Path.of("/proc/" + master.pid() + "/cgroup"))).results().map(match -> match.group(1)).findFirst();
+        } catch (IOException _) {
+            return Optional.empty(); // The process has exited, or the kernel has no control groups.
+        }
+    }
+
+    /** Stopping the unit waits until systemd has noticed the kill, which it records as a failure. */
+    private static void clearFailure(String unit) {
+        try {
+            Process systemctl = new ProcessBuilder("sh", "-c", "systemctl stop \"$0\"; ! systemctl is-failed \"$0\" || systemctl reset-failed \"$0\"", unit)
+                    .redirectErrorStream(true)
+                    .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                    .start();
+            if (!systemctl.waitFor(EXIT_TIMEOUT) || systemctl.exitValue() != 0) {
+                systemctl.destroyForcibly();
+                throw new IOException("systemctl did not succeed");
+            }
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not clear the state of {0}; run `systemctl reset-failed`: {1}", unit, e.getMessage());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void awaitExit(Optional<String> unit) {
         try {
             master.awaitExit(EXIT_TIMEOUT);
+            unit.ifPresent(Adoption::clearFailure);
         } catch (IOException e) {
             LOG.log(Level.WARNING, "the unmanaged mfsmaster was killed but has not exited: {0}", e.getMessage());
         }

@@ -1,8 +1,6 @@
 package org.mfsha.linux.gate;
 
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
-import static org.mfsha.linux.NativeFunction.INT;
-import static org.mfsha.linux.NativeFunction.POINTER;
 
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -30,7 +28,6 @@ import java.util.function.LongSupplier;
 import org.mfsha.linux.Errno;
 import org.mfsha.linux.FileDescriptor;
 import org.mfsha.linux.LinuxException;
-import org.mfsha.linux.NativeFunction;
 import org.mfsha.linux.ProcessState;
 
 /** Implements the {@link Gate} with a named pipe (fifo(7)). The package documentation explains the steps. */
@@ -66,7 +63,6 @@ public final class PipeGate implements Gate {
     /** The default capacity of a pipe (pipe(7)). */
     private static final int BUFFER_BYTES = 64 * 1024;
 
-    private static final NativeFunction MKFIFO = NativeFunction.bind("mkfifo", INT, POINTER, INT);
 
     private enum Step {
         FIRST_PROBE,
@@ -168,9 +164,7 @@ public final class PipeGate implements Gate {
     }
 
     private void createPipe(String name) throws IOException {
-        try (Arena arena = Arena.ofConfined()) {
-            MKFIFO.call(arena.allocateFrom(directory.resolve(name).toString()), 0600);
-        }
+        FileDescriptor.createPipe(directory.resolve(name));
         // Unlike makeReadable, this does not open the pipe, which would block.
         Files.setPosixFilePermissions(directory.resolve(name), PosixFilePermissions.fromString("rw-r--r--"));
     }

@@ -5,6 +5,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.net.BindException;
 import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -205,6 +206,9 @@ public final class ClientPathMonitor {
             if (endpoint.getPort() == virtualIp.ports().clients()) {
                 MasterProbe.over(socket, QUERY_TIMEOUT).version();
             }
+            return true;
+        } catch (BindException e) {
+            LOG.log(Level.DEBUG, "could not bind the port for queries, which says nothing about the leader: {0}", e.getMessage());
             return true;
         } catch (IOException e) {
             LOG.log(Level.DEBUG, "could not query {0}: {1}", endpoint, e);

@@ -210,10 +210,14 @@ public final class StreamServer implements AutoCloseable {
             String failure = request.text() + ": " + e;
             boolean repeated = failure.equals(lastFailure); // A failure may repeat many times per second.
             lastFailure = failure;
-            LOG.log(
-                    repeated ? System.Logger.Level.DEBUG : System.Logger.Level.WARNING,
-                    "could not handle request " + request.text() + " from another agent",
-                    e);
+            // An I/O error is a refusal, which the requester reports, or a requester that has gone.
+            var level = repeated ? System.Logger.Level.DEBUG : System.Logger.Level.WARNING;
+            String message = "could not handle request " + request.text() + " from another agent";
+            if (e instanceof IOException) {
+                LOG.log(level, "{0}: {1}", message, Failures.message(e));
+            } else {
+                LOG.log(level, message, e);
+            }
             channel.write(RecordType.ERROR, Failures.message(e), EncryptedChannel.MAX_ERROR_CHARS);
         }
         channel.flush();
