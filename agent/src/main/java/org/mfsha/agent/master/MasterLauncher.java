@@ -3,6 +3,8 @@ package org.mfsha.agent.master;
 import static java.util.Objects.requireNonNull;
 
 import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.net.Inet4Address;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,6 +61,8 @@ import org.mfsha.moosefs.wire.MooseVersion;
  * </ul>
  */
 public final class MasterLauncher {
+    private static final Logger LOG = System.getLogger(MasterLauncher.class.getName());
+
 
     private static final String NEVER_SECONDS = "1000000000";
     private static final long GUARD_TIMEOUT_SECONDS = 5;
@@ -75,6 +79,7 @@ public final class MasterLauncher {
     private final MasterProgram program;
     private final ConfigStore configStore;
     private final ConfigValidator validator;
+    private final Charts charts;
     private final AtomicLong revision = new AtomicLong();
 
     /**
@@ -134,6 +139,7 @@ public final class MasterLauncher {
         this.unmanagedMasterServing = unmanagedMasterServing;
         this.program = new MasterProgram(config.master().program());
         this.configStore = new ConfigStore(config.master().cfg(), runDirectory.resolveSibling("moosefs-config"));
+        this.charts = new Charts(config.local().dataPath());
         this.validator =
                 new ConfigValidator(config.master().program(), configStore, runDirectory.resolve("validation"));
     }
@@ -146,6 +152,11 @@ public final class MasterLauncher {
     /** Returns the validator that checks configurations with this node's mfsmaster. */
     public ConfigValidator validator() {
         return validator;
+    }
+
+    /** Returns this node's copy of MooseFS's chart data, which every new standby receives. */
+    public Charts charts() {
+        return charts;
     }
 
     /**
@@ -215,6 +226,11 @@ public final class MasterLauncher {
         Path cfg = files.configuration(replicaDir);
         revisionsRead.keySet().removeIf(Files::notExists);
         version = program.version();
+        try {
+            charts.installInto(replicaDir, ownership());
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not copy the data of the MooseFS charts to the new standby: {0}", e.getMessage());
+        }
         writeConfiguration(replicaDir);
         List<String> command = new ArrayList<>();
         command.add(config.local().guardProgram().toString());

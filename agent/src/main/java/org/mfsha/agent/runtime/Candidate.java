@@ -45,6 +45,7 @@ import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.master.MasterLauncher;
+import org.mfsha.agent.replication.ChartsSync;
 import org.mfsha.agent.replication.ReplicaController;
 import org.mfsha.agent.replication.UnmanagedMaster;
 import org.mfsha.agent.serving.vip.VirtualIp;
@@ -73,6 +74,7 @@ final class Candidate implements LocalNode {
     private final Maintenance maintenance;
     private final ReplicaController replica;
     private final ConfigSync configSync;
+    private final ChartsSync charts;
     private final VerificationLog verifications;
     private final VerifyService verifyService;
     private final ArchiveService archiveService;
@@ -119,6 +121,7 @@ final class Candidate implements LocalNode {
         this.replica = new ReplicaController(
                 config, store, launcher, virtualIp, connections, unmanagedMaster, cluster, this::conditions);
         this.configSync = new ConfigSync(cluster, readiness.settings(), launcher, replica::reloadMaster);
+        this.charts = new ChartsSync(cluster, launcher, replica, unmanagedMaster);
         this.verifications = VerificationLog.open(dataPath.resolve("verifications.jsonl"));
         var progress = new Progress();
         var verifier = new Verifier(store, launcher, progress, replica.downloadLimit());
@@ -184,6 +187,7 @@ final class Candidate implements LocalNode {
 
     @Override
     public void start(StreamHandler operations) throws IOException {
+        charts.update(); // Before the first standby, which may take over at once.
         replica.start();
         verifyService.start();
         archiveService.start();
@@ -197,6 +201,9 @@ final class Candidate implements LocalNode {
         if (request.equals(ClientPathProbe.REQUEST)) {
             return (_, _, response) -> clientPaths.respondToProbe(response);
         }
+        if (request.equals(ChartsSync.REQUEST)) {
+            return charts::handle;
+        }
         if (replica.canHandle(request)) {
             return replica::handle;
         }
@@ -206,6 +213,7 @@ final class Candidate implements LocalNode {
     @Override
     public void startBackgroundTasks() {
         hooks.start();
+        Workers.start("charts", Workers.Priority.NORMAL, charts::run);
         readiness.start(Optional.of(configSync));
         readiness.watch(clientPaths);
         Workers.start("virtual-ip-monitor", this::monitorVirtualIp);

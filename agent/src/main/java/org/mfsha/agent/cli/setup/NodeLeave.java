@@ -26,6 +26,7 @@ import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.agent.master.Charts;
 import org.mfsha.agent.master.ImportPermit;
 import org.mfsha.agent.master.InstallationFiles;
 import org.mfsha.agent.master.MasterLauncher;
@@ -228,6 +229,7 @@ public final class NodeLeave {
         Files.copy(metadata, temporary, StandardCopyOption.REPLACE_EXISTING, LinkOption.NOFOLLOW_LINKS);
         ownership.apply(temporary);
         DurableFile.fsync(temporary);
+        new Charts(data).installInto(installation, ownership);
         archiveInstallation();
         Files.move(temporary, installation.resolve("metadata.mfs"), StandardCopyOption.ATOMIC_MOVE);
         DurableFile.fsync(installation);

@@ -1,0 +1,107 @@
+package org.mfsha.agent.master;
+
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
+import java.util.Optional;
+import org.mfsha.agent.storage.Ownership;
+
+/**
+ * Keeps this node's copy of the data behind MooseFS's charts. mfsmaster saves it once per hour, and reads it after the
+ * changelog (chartsdata.c, init.h; 3.0.117 and 4.59.2), so it can be replaced while a standby waits. mfsmaster ignores a
+ * damaged file. The modification time identifies a version. Thread-safe.
+ */
+public final class Charts {
+    private static final String NAME = "stats.mfs";
+
+    /** Several times the size that MooseFS 4.59.2 writes. */
+    private static final long MAX_BYTES = 64 << 20;
+
+    /** mfsmaster rewrites the file in place, so a more recent one may be incomplete. */
+    private static final long WRITE_MILLIS = 2_000;
+
+    private final Path file;
+
+    /** @param dataPath mfsha's {@code DATA_PATH} */
+    public Charts(Path dataPath) {
+        this.file = dataPath.resolve(NAME);
+    }
+
+    /** Returns the version of this node's copy; 0 if it has none. */
+    public long version() throws IOException {
+        return versionOf(file);
+    }
+
+    private static long versionOf(Path path) throws IOException {
+        return Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)
+                ? Files.getLastModifiedTime(path, LinkOption.NOFOLLOW_LINKS).toMillis()
+                : 0;
+    }
+
+    /** Copies the file that an mfsmaster has saved in its data directory, if that is another version. */
+    public void collectFrom(Path directory) throws IOException {
+        Path saved = directory.resolve(NAME);
+        long version = versionOf(saved);
+        if (version != 0 && version != version() && Math.abs(System.currentTimeMillis() - version) > WRITE_MILLIS) {
+            try (InputStream in = Files.newInputStream(saved, LinkOption.NOFOLLOW_LINKS)) {
+                write(in, version, file, Optional.empty());
+            }
+        }
+    }
+
+    /** Puts this node's copy, if there is one, into the data directory of an mfsmaster that is not serving yet. */
+    public void installInto(Path directory, Ownership ownership) throws IOException {
+        long version = version();
+        if (version != 0 && version != versionOf(directory.resolve(NAME))) {
+            try (InputStream in = Files.newInputStream(file)) {
+                write(in, version, directory.resolve(NAME), Optional.of(ownership));
+            }
+        }
+    }
+
+    /** Writes the input of another node's {@link #receive}. It has no data if that node has the same version. */
+    public void send(long peerVersion, OutputStream out) throws IOException {
+        long version = version();
+        new DataOutputStream(out).writeLong(version == peerVersion ? 0 : version);
+        if (version != 0 && version != peerVersion) {
+            Files.copy(file, out);
+        }
+    }
+
+    /** Replaces this node's copy with the output of {@link #send}. */
+    public void receive(InputStream in) throws IOException {
+        long version = new DataInputStream(in).readLong();
+        if (version != 0) {
+            write(in, version, file, Optional.empty());
+        }
+    }
+
+    /** The temporary file is outside the reach of mfsmaster's user. */
+    private void write(InputStream in, long version, Path target, Optional<Ownership> owner) throws IOException {
+        // One name for each thread, so that a slow download does not delay the start of a standby.
+        Path temporary = file.resolveSibling(NAME + "." + Thread.currentThread().getName());
+        Files.deleteIfExists(temporary);
+        try (FileChannel out = FileChannel.open(temporary, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+            if (out.transferFrom(Channels.newChannel(in), 0, MAX_BYTES) == MAX_BYTES || in.read() >= 0) {
+                throw new IOException(NAME + " could not be copied completely, or exceeds " + MAX_BYTES + " bytes");
+            }
+            Files.setLastModifiedTime(temporary, FileTime.fromMillis(version));
+            if (owner.isPresent()) {
+                owner.get().apply(temporary);
+            }
+            Files.move(temporary, target, StandardCopyOption.REPLACE_EXISTING);
+        } finally {
+            Files.deleteIfExists(temporary);
+        }
+    }
+}

@@ -1,0 +1,53 @@
+package org.mfsha.agent.master;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.time.Instant;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.storage.Ownership;
+
+/** Tests the path of {@link Charts} from a serving mfsmaster's directory to that of another node's standby. */
+final class ChartsTest {
+    @TempDir
+    private Path serving;
+
+    @TempDir
+    private Path data;
+
+    @Test
+    void reachesAStandbyOnceAndOnlyAfterMfsmasterHasWrittenIt(@TempDir Path otherData, @TempDir Path replica) throws IOException {
+        var leader = new Charts(data);
+        var standby = new Charts(otherData);
+        Path saved = Files.writeString(serving.resolve("stats.mfs"), "charts");
+        Files.setLastModifiedTime(saved, FileTime.from(Instant.now().plusMillis(1_900)));
+        leader.collectFrom(serving);
+        assertThat(leader.version()).isZero();
+
+        Files.setLastModifiedTime(saved, FileTime.fromMillis(7_000));
+        leader.collectFrom(serving);
+        for (int expectedBytes : new int[] {14, 8}) {
+            var wire = new ByteArrayOutputStream();
+            leader.send(standby.version(), wire);
+            assertThat(wire.size()).isEqualTo(expectedBytes);
+            standby.receive(new ByteArrayInputStream(wire.toByteArray()));
+        }
+        PosixFileAttributes owner = Files.readAttributes(replica, PosixFileAttributes.class);
+        standby.installInto(replica, new Ownership(owner.owner(), owner.group(), owner.owner()));
+        assertThat(replica.resolve("stats.mfs")).hasContent("charts");
+    }
+
+    @Test
+    void doesNotFollowALinkThatMfsmastersUserHasCreated() throws IOException {
+        Files.createSymbolicLink(serving.resolve("stats.mfs"), Path.of("/etc/passwd"));
+        new Charts(data).collectFrom(serving);
+        assertThat(data).isEmptyDirectory();
+    }
+}
