@@ -17,6 +17,7 @@ import java.util.stream.Collectors;
 import org.mfsha.agent.admin.doctor.DoctorReport;
 import org.mfsha.agent.admin.doctor.Finding;
 import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.status.ProgramVersion;
 import org.mfsha.agent.cluster.status.StatusText;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
@@ -108,7 +109,7 @@ final class SupportBundleCommand implements Callable<Integer> {
     }
 
     private static String versions() {
-        return "mfsha " + VersionCommand.version() + ", Java " + Runtime.version() + ", Linux "
+        return "mfsha " + ProgramVersion.get() + ", Java " + Runtime.version() + ", Linux "
                 + System.getProperty("os.version") + " on " + System.getProperty("os.arch") + ", at " + Instant.now();
     }
 

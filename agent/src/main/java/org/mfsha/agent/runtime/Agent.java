@@ -143,7 +143,7 @@ public final class Agent implements AutoCloseable {
         this.systemd = new SystemdNotifier(
                 ServiceManager.fromEnvironment(System.getenv()),
                 () -> members.cluster().self().kind());
-        var takeoverTimer = new TakeoverTimer();
+        var takeoverTimer = new TakeoverTimer(Duration.ofMillis(config.timing().detectionMillis()));
         ElectionStateMachine voter = VoterTable.isBlankVoter(members.cluster(), voterState)
                 ? new BlankVoterFilter(
                         stateMachine, self(), () -> dispatcher.voters().isNew(members.cluster()))

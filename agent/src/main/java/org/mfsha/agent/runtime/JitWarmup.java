@@ -3,6 +3,7 @@ package org.mfsha.agent.runtime;
 import static java.util.Objects.requireNonNull;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -35,7 +36,7 @@ final class JitWarmup {
     private static final int STEPS_PER_ELECTION = 400;
 
     private final Map<NodeId, Coordinator> nodes = new HashMap<>();
-    private final TakeoverTimer takeoverTimer = new TakeoverTimer();
+    private final TakeoverTimer takeoverTimer = new TakeoverTimer(Duration.ZERO);
     private final Queue<InFlightMessage> network = new ArrayDeque<>();
     private long now;
 

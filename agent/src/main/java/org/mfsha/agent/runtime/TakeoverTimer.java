@@ -1,7 +1,9 @@
 package org.mfsha.agent.runtime;
 
+import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.mfsha.agent.serving.PhaseTimer;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.linux.BootClock;
@@ -12,9 +14,23 @@ final class TakeoverTimer {
     private boolean isLeader;
     private long startedAtMillis;
     private PhaseTimer phases = new PhaseTimer();
+    private final Duration detectionTime;
+    private boolean following;
+    private OptionalLong leaderLostAt = OptionalLong.empty();
+
+    /** @param detectionTime how long this node follows a silent leader */
+    TakeoverTimer(Duration detectionTime) {
+        this.detectionTime = detectionTime;
+    }
 
     /** Records stage transitions. Called after the core has handled an event. */
     void observe(Coordinator.View view) {
+        if (following && view.leader().isEmpty()) {
+            leaderLostAt = OptionalLong.of(BootClock.nanos());
+        } else if (view.leader().isPresent()) {
+            leaderLostAt = OptionalLong.empty();
+        }
+        following = view.leader().isPresent() && view.leading().isEmpty();
         // With external election, a promotion that does not have to wait has no campaign stages.
         if (view.leading().isPresent() && !isLeader && stage.isEmpty()) {
             start();
@@ -33,6 +49,7 @@ final class TakeoverTimer {
     private void start() {
         startedAtMillis = System.currentTimeMillis();
         phases = new PhaseTimer(BootClock.nanos());
+        leaderLostAt.ifPresent(lostAt -> phases.detectedAfter(detectionTime.plusNanos(BootClock.nanos() - lostAt)));
     }
 
     /** Returns the wall-clock time at which the campaign started, in milliseconds since 1970. */

@@ -1,7 +1,10 @@
 package org.mfsha.agent.serving;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.mfsha.agent.cluster.status.TakeoverRecord.Phase;
 import org.mfsha.linux.BootClock;
 
@@ -9,6 +12,7 @@ import org.mfsha.linux.BootClock;
 public final class PhaseTimer {
     private final List<Phase> phases = new ArrayList<>();
     private long lastEndNanos;
+    private Optional<Phase> detection = Optional.empty();
     private volatile long progressAtNanos = BootClock.nanos();
 
     /** Starts the first phase now. */
@@ -46,5 +50,15 @@ public final class PhaseTimer {
     /** Returns the phases completed so far. */
     public List<Phase> phases() {
         return List.copyOf(phases);
+    }
+
+    /** Records the time from the previous leader's last message until the first phase. */
+    public void detectedAfter(Duration silence) {
+        detection = Optional.of(new Phase("detection", silence.toNanos() / 1_000));
+    }
+
+    /** Returns the completed phases, preceded by the detection of the leader's loss if that is known. */
+    public List<Phase> phasesSinceLoss() {
+        return Stream.concat(detection.stream(), phases.stream()).toList();
     }
 }

@@ -144,7 +144,7 @@ public record TakeoverRequest(
                         : isRollback(lineage) ? TakeoverRecord.ROLLBACK : RecordJson.label(reason()),
                 Instant.ofEpochMilli(startedAtMillis),
                 Optional.of(listeningAt),
-                phases.phases(),
+                reason() == EpochRecord.Reason.LEASE_LOST ? phases.phasesSinceLoss() : phases.phases(),
                 List.of(),
                 0,
                 // A first start cannot know whether the metadata that it found is the latest.

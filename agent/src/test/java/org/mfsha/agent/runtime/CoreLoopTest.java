@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
@@ -236,7 +237,7 @@ final class CoreLoopTest {
                 stateFile::save,
                 (to, message) -> sent.add(new SentMessage(to, message, promised(stateFile))),
                 Optional.empty(),
-                new TakeoverTimer(),
+                new TakeoverTimer(Duration.ZERO),
                 _ -> {});
         var events = new EventQueue();
         var loop = new CoreLoop(

@@ -2,13 +2,14 @@ package org.mfsha.agent.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.Views;
 import org.mfsha.agent.cluster.status.TakeoverRecord.Phase;
 import org.mfsha.core.election.Coordinator.LeaderStage;
 
 final class TakeoverTimerTest {
-    private final TakeoverTimer timer = new TakeoverTimer();
+    private final TakeoverTimer timer = new TakeoverTimer(Duration.ZERO);
 
     @Test
     void recordsEachCampaignStageAsPhaseInOrder() {

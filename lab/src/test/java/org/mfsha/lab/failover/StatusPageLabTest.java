@@ -77,7 +77,11 @@ class StatusPageLabTest extends SharedClusterTests {
         awaitText("h1", standby + " is the leader.");
         awaitText("#notice", "is not responding");
         awaitText("#problems", "There is no hot standby");
-        awaitText("#takeovers", standby);
+        awaitText("#problems", "no-hot-standby");
+        awaitText("#risk", "No hot standby");
+        assertThat(browser.run("return document.title").toString()).contains("No hot standby");
+        awaitText("#takeovers", standby + ": " + leader + " became unreachable");
+        assertThat(cluster.lab().takeoverSince(epoch).orElseThrow().phaseMicros()).containsKey("detection");
         browser.saveScreenshot(SCREENSHOTS.resolve("trouble.png"), 1200, false, "light");
 
         cluster.restoreSteadyState();
@@ -135,6 +139,9 @@ class StatusPageLabTest extends SharedClusterTests {
         awaitText("h1", standby + " is the leader.");
         awaitText("#source", standby);
         awaitText("#candidates", "hot standby");
+        awaitText("#candidates", cluster.lab().host(standby).address());
+        awaitText("#candidates", "MooseFS");
+        Await.until("a title without a warning", Cluster.TIMEOUT, () -> browser.run("return document.title").toString().startsWith(standby));
         browser.saveScreenshot(SCREENSHOTS.resolve("light.png"), 1200, false, "light");
         browser.saveScreenshot(SCREENSHOTS.resolve("dark.png"), 1200, false, "dark");
         browser.saveScreenshot(SCREENSHOTS.resolve("phone.png"), 390, true, "light");

@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.PauseStatus;
 import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.ProgramVersion;
 import org.mfsha.agent.cluster.status.SynchronousStatus;
 
 /**
@@ -24,7 +25,7 @@ final class ClusterMetrics {
                     snapshot -> List.of(Sample.of(1)
                             .withLabel("node", snapshot.status().node())
                             .withLabel("kind", snapshot.self().kind())
-                            .withLabel("version", version()))),
+                            .withLabel("version", ProgramVersion.get()))),
             gauge(
                     "mfsha_leader",
                     "1 if this node is the leader and its mfsmaster is serving, otherwise 0.",
@@ -123,8 +124,4 @@ final class ClusterMetrics {
                 .toList();
     }
 
-    private static String version() {
-        return Optional.ofNullable(ClusterMetrics.class.getPackage().getImplementationVersion())
-                .orElse("development");
-    }
 }

@@ -3,6 +3,7 @@ package org.mfsha.agent.admin.http;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
+import org.mfsha.agent.cluster.status.ProgramVersion;
 import org.mfsha.agent.cluster.status.RecordJson;
 
 /**
@@ -27,6 +28,7 @@ record Overview(StatusHistory statusHistory, long leaseDurationMillis, Map<Strin
         map.put(
                 "points",
                 statusHistory.after(after).stream().map(Overview::toMap).toList());
+        map.put("version", ProgramVersion.get());
         map.put("agents", agents);
         return map;
     }

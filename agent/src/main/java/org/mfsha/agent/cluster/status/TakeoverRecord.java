@@ -13,7 +13,7 @@ import java.util.Optional;
  * @param reason the reason as a keyword, such as {@code lease-lost}
  * @param startedAt the time at which the new leader started its campaign, by its wall clock
  * @param listeningAt the time at which its mfsmaster started listening; empty if it never did
- * @param phases the phases of the takeover, in order
+ * @param phases the phases of the takeover, in order; a phase {@code detection} precedes {@code startedAt}
  * @param lost descriptions of the previous leader's changes that the new leader does not have; only the first ones if
  *     there are many
  * @param lostCount the total number of lost changes

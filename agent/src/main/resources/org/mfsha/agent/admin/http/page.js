@@ -172,13 +172,15 @@ const withCommands = text => text.split("`").map((part, index) => index % 2 ? el
 function render(baseUrl) {
   const { status } = latest;
   const hasLeader = status.leader !== undefined;
+  const risk = hasLeader ? redundancyWarning(status) : "";
   const headline = hasLeader ? status.leader + " is the leader" : "No leader";
-  document.documentElement.classList.toggle("alarm", !hasLeader);
   document.body.classList.remove("stale");
-  document.title = headline + " · mfsha";
+  renderHealth(!hasLeader ? "alarm" : risk ? "warning" : "", (risk && risk + " · ") + headline);
   setText($("#headline"), headline + ".");
+  $("#risk").hidden = !risk;
+  setText($("#risk"), risk + ".");
   setText($("#subline"), clusterSummary(status));
-  setText($("#source"), "reported by " + status.node);
+  setText($("#source"), "reported by " + status.node + " · version " + latest.version);
   renderNotice(baseUrl === "" ? "" : "The agent that served this page is not responding. Until it responds again, "
     + "the page shows the status reported by " + status.node + ".");
   renderRecovery(status.recovery);
@@ -188,7 +190,26 @@ function render(baseUrl) {
   renderTakeovers();
 }
 
+/** Names the most serious reason why the cluster may not survive another failure, or returns "". */
+function redundancyWarning(status) {
+  const lost = status.nodes.filter(node => !node.reachable);
+  if (status.pause) return "Failover is paused";
+  if (!status.nodes.some(node => node.hot && node.name !== status.leader)) return "No hot standby";
+  if (lost.length) return formatCount(lost.length, "node is", "nodes are") + " unreachable";
+  return status.problems.length ? formatCount(status.problems.length, "problem") : "";
+}
+
+/** Sets the colours of the page, and the title and icon of its tab. The level is "", "warning" or "alarm". */
+function renderHealth(level, title) {
+  document.documentElement.className = level;
+  document.title = (level && "⚠ ") + title + " · mfsha";
+  const icon = $("link[rel=icon]");
+  const href = icon.href.replace(/%23\w{6}/g, "%23" + { "": "14805e", warning: "d97706", alarm: "d1242f" }[level]);
+  if (icon.href !== href) icon.href = href;
+}
+
 function renderDisconnected() {
+  renderHealth("alarm", "No agent responds");
   document.body.classList.add("stale");
   setText($("#source"), "no response");
   renderNotice((lastResponseAt
@@ -237,7 +258,7 @@ function recoveryOutcome(recovery) {
 function renderProblems(problems) {
   $("#problems").hidden = !problems.length;
   updateChildren($("#problems ul"), problems, all => all.map(({ id, message }) =>
-    element("li", { title: id }, ...withCommands(toSentence(message)))));
+    element("li", {}, element("b", {}, id), " ", ...withCommands(toSentence(message)))));
 }
 
 // ---------------------------------------------------------------- Cluster diagram
@@ -260,10 +281,14 @@ function renderCluster(status) {
 }
 
 const createCard = name => element("li", { className: "node" },
-  element("h3", {}, name), element("p", { className: "role" }), element("p", { className: "detail" }));
+  element("h3", {}, name), element("p", { className: "role" }), element("p", { className: "detail" }),
+  element("p", { className: "facts" }));
 
 function updateCard(card, node, status) {
-  card.className = "node " + node.kind + (node.name === status.leader ? " leader" : "") + (node.reachable ? "" : " unreachable");
+  card.className = "node " + node.kind + (node.name === status.leader ? " leader" : "") +
+    (!node.reachable ? " unreachable" : node.notReadyReason || node.degradations?.length ? " impaired" : "");
+  const facts = [agents[node.name] && new URL(agents[node.name]).hostname, node.moosefsVersion && "MooseFS " + node.moosefsVersion];
+  setText(card.querySelector(".facts"), facts.filter(Boolean).join(" · "));
   setText(card.querySelector(".role"), ROLE_LABELS[node.role] || node.role);
   setText(card.querySelector(".detail"), nodeDetail(node, status));
 }
@@ -431,9 +456,9 @@ function splitAtGaps(series) {
 }
 
 // ---------------------------------------------------------------- Takeover history
-/** Maps each phase to its entry in the legend (CSS classes s0 to s3). Other phases belong to entry 1. */
+/** Maps each phase to its entry in the legend (CSS classes s0 to s4). Other phases belong to entry 1. */
 const PHASE_GROUPS = {
-  prevote: 0, vote: 0, catchup: 0, accept: 0, settling: 0,
+  detection: 4, prevote: 0, vote: 0, catchup: 0, accept: 0, settling: 0,
   "enter-epoch": 1, "add-virtual-ip": 1, "append-takeover-entries": 1,
   "open-gate-to-listening": 2, announce: 3
 };
