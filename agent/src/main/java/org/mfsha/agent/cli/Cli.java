@@ -2,6 +2,7 @@ package org.mfsha.agent.cli;
 
 import java.io.PrintWriter;
 import java.util.List;
+import java.util.stream.Stream;
 import org.mfsha.agent.workers.Failures;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -12,7 +13,7 @@ import picocli.CommandLine.Command;
         mixinStandardHelpOptions = false,
         synopsisSubcommandLabel = "COMMAND",
         description = {"Automatic master failover for MooseFS.", ""},
-        commandListHeading = "Commands:%n",
+        commandListHeading = "",
         exitCodeListHeading = "%nExit status:%n",
         exitCodeList = {
             "0:success",
@@ -35,7 +36,7 @@ import picocli.CommandLine.Command;
             "  demote          stop being the leader; call when it loses the virtual IP",
             "  external-check  fail if the virtual IP should move to another host",
             "",
-            "Run mfsha COMMAND --help for details about a command."
+            "Run mfsha help COMMAND for details about a command."
         })
 public final class Cli {
     @SuppressWarnings("UnusedVariable") // picocli sets and reads it
@@ -46,6 +47,10 @@ public final class Cli {
             description = "show this help")
     private boolean help;
 
+    @SuppressWarnings("UnusedVariable") // picocli sets and reads it
+    @CommandLine.Option(names = {"-V", "--version"}, versionHelp = true, description = "print the version")
+    private boolean version;
+
     private Cli() {}
 
     /**
@@ -54,6 +59,9 @@ public final class Cli {
      * @return the exit status, see {@link ExitStatus}
      */
     public static int run(Daemon daemon, PrintWriter out, PrintWriter err, String... arguments) {
+        if (arguments.length > 0 && arguments[0].equals("help")) {
+            return run(daemon, out, err, Stream.concat(Stream.of(arguments).skip(1), Stream.of("--help")).toArray(String[]::new));
+        }
         List<Object> commands = commands(daemon);
         List<Object> selected = commands.stream()
                 .filter(command -> arguments.length > 0 && name(command).equals(arguments[0]))
@@ -63,6 +71,8 @@ public final class Cli {
                 .setOut(out)
                 .setErr(err)
                 .setExecutionExceptionHandler((e, command, _) -> reportFailure(e, command));
+        commandLine.getHelpSectionMap().put(CommandLine.Model.UsageMessageSpec.SECTION_KEY_COMMAND_LIST, _ -> commandList(daemon));
+        commandLine.getCommandSpec().version(VersionCommand.text());
         return commandLine.execute(arguments);
     }
 
@@ -81,38 +91,57 @@ public final class Cli {
         return commandLine;
     }
 
-    private static List<Object> commands(Daemon daemon) {
+    /** A command with its heading and summary in the top-level help. */
+    private record Entry(String group, Object command, String summary) {}
+
+    private static List<Entry> entries(Daemon daemon) {
         return List.of(
-                new InitCommand(),
-                new InviteCommand(),
-                new JoinCommand(),
-                new DoctorCommand(),
-                new SupportBundleCommand(),
-                new ApplyCommand(),
-                new RunCommand(daemon),
-                new StatusCommand(),
-                new AdoptCommand(),
-                new SwitchoverCommand(),
-                new StepDownCommand(),
-                new FailoverCommand(),
-                new ForceNewClusterCommand(),
-                new SkipEntryCommand(),
-                new MaintenanceCommand(),
-                new MemberCommand(),
-                new PauseCommand(),
-                new ResumeCommand(),
-                new ReloadCommand(),
-                new HistoryCommand(),
-                new VerifyCommand(),
-                new ArchiveCommand(),
-                new RestoreCommand(),
-                new RollbackCommand(),
-                new ReinitCommand(),
-                new LeaveCommand(),
-                new KeygenCommand(),
-                new RotateKeyCommand(),
-                new VersionCommand(),
-                new WarmUpCommand(daemon));
+new Entry("Setup", new InitCommand(), "set up the first node of a cluster"),
+new Entry("Setup", new InviteCommand(), "print a token with which another host joins"),
+new Entry("Setup", new JoinCommand(), "set up a node from a join token"),
+new Entry("Setup", new RunCommand(daemon), "run the agent"),
+new Entry("Setup", new AdoptCommand(), "take over from a running mfsmaster"),
+new Entry("Setup", new LeaveCommand(), "remove this node, or return to plain MooseFS"),
+new Entry("Monitoring", new StatusCommand(), "show the leader, the nodes and all problems"),
+new Entry("Monitoring", new DoctorCommand(), "check this host and the cluster"),
+new Entry("Monitoring", new HistoryCommand(), "list the takeovers"),
+new Entry("Monitoring", new VerifyCommand(), "compare a standby's metadata with the leader's"),
+new Entry("Monitoring", new SupportBundleCommand(), "collect information for a bug report"),
+new Entry("Monitoring", new VersionCommand(), "print the version"),
+new Entry("Maintenance", new SwitchoverCommand(), "move the master to another node"),
+new Entry("Maintenance", new StepDownCommand(), "prepare this node for a restart"),
+new Entry("Maintenance", new MaintenanceCommand(), "keep a node from becoming the leader"),
+new Entry("Maintenance", new PauseCommand(), "disable automatic failover for a time"),
+new Entry("Maintenance", new ResumeCommand(), "enable automatic failover again"),
+new Entry("Maintenance", new MemberCommand(), "list, add, remove or prefer nodes"),
+new Entry("Maintenance", new ApplyCommand(), "distribute this node's configuration"),
+new Entry("Maintenance", new ReloadCommand(), "reload this node's mfsha.cfg"),
+new Entry("Maintenance", new KeygenCommand(), "create a cluster key"),
+new Entry("Maintenance", new RotateKeyCommand(), "replace the cluster key"),
+new Entry("Recovery", new ArchiveCommand(), "list or verify the archived metadata"),
+new Entry("Recovery", new RestoreCommand(), "write earlier metadata to a directory"),
+new Entry("Recovery", new RollbackCommand(), "return the file system to an earlier time"),
+new Entry("Recovery", new ReinitCommand(), "rebuild this node's replica"),
+new Entry("Recovery", new SkipEntryCommand(), "skip a changelog entry that cannot be replayed"),
+new Entry("Recovery", new FailoverCommand(), "take over although changes will be lost"),
+new Entry("Recovery", new ForceNewClusterCommand(), "continue after the quorum is lost"));
+    }
+
+    private static List<Object> commands(Daemon daemon) {
+        return Stream.concat(entries(daemon).stream().map(Entry::command), Stream.of(new WarmUpCommand(daemon))).toList();
+    }
+
+    private static String commandList(Daemon daemon) {
+        var text = new StringBuilder();
+        String group = "";
+        for (Entry entry : entries(daemon)) {
+            if (!entry.group().equals(group)) {
+                group = entry.group();
+                text.append('\n').append(group).append(":\n");
+            }
+            text.append("  %-18s %s\n".formatted(name(entry.command()), entry.summary()));
+        }
+        return text.toString();
     }
 
     private static int reportFailure(Exception e, CommandLine command) {

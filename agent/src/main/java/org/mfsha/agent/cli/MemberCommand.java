@@ -1,7 +1,18 @@
 package org.mfsha.agent.cli;
 
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.agent.cluster.status.Role;
+import org.mfsha.agent.cluster.status.Status;
+import org.mfsha.agent.cluster.status.TextTable;
+import org.mfsha.agent.config.Addresses;
+import org.mfsha.agent.config.ConfigException;
+import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.Node;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -12,10 +23,50 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "member",
-        description = "Add, remove or prefer a node without interrupting the service.",
+        description = "List the nodes, or add, remove or prefer a node without interrupting the service.",
         synopsisSubcommandLabel = "COMMAND",
-        subcommands = {MemberCommand.Add.class, MemberCommand.Remove.class, MemberCommand.Prefer.class})
+        subcommands = {MemberCommand.ListNodes.class, MemberCommand.Add.class, MemberCommand.Remove.class, MemberCommand.Prefer.class})
 final class MemberCommand {
+    /**
+     * One node of the cluster.
+     *
+     * @param kind {@code candidate}, {@code witness} or {@code remote}
+     * @param addresses its IP addresses, as in {@code mfsha.cfg}
+     */
+    record Member(String name, String kind, List<String> addresses, Role role) {}
+
+    @Command(name = "list", description = "List the nodes with their addresses and roles.")
+    static final class ListNodes implements Callable<Integer> {
+        @Mixin
+        private AgentOptions agent;
+
+        @Option(names = "--json", description = "print the output as JSON")
+        private boolean json;
+
+        @Spec
+        private CommandSpec spec;
+
+        @Override
+        public Integer call() throws CommandException {
+            Status status = agent.request(Api.STATUS, Api.EMPTY, Duration.ofSeconds(10));
+            Map<String, List<String>> addresses = new HashMap<>();
+            try {
+                ConfigReader.nodes(new ConfigReader().readExplicitSettings(agent.configFile()))
+                        .forEach(node -> addresses.put(node.name(), node.addresses().all().stream().map(Addresses::format).toList()));
+            } catch (ConfigException e) {
+                throw new CommandException(ExitStatus.CONFIGURATION, e);
+            }
+            List<Member> members = status.nodes().stream()
+                    .map(node -> new Member(node.name(), node.kind(), addresses.getOrDefault(node.name(), List.of()), node.role()))
+                    .toList();
+            var table = new TextTable("Node", "Kind", "Addresses", "Role");
+            members.forEach(member -> table.add(member.name(), member.kind(), String.join("+", member.addresses()), RecordJson.label(member.role())));
+            spec.commandLine().getOut().println(json ? RecordJson.pretty(members) : String.join("\n", table.lines()));
+            spec.commandLine().getOut().flush();
+            return ExitStatus.OK;
+        }
+    }
+
     @Command(
             name = "add",
             description =

@@ -17,7 +17,6 @@ import java.util.stream.Collectors;
 import org.mfsha.agent.admin.doctor.DoctorReport;
 import org.mfsha.agent.admin.doctor.Finding;
 import org.mfsha.agent.cluster.rpc.Api;
-import org.mfsha.agent.cluster.status.ProgramVersion;
 import org.mfsha.agent.cluster.status.StatusText;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
@@ -109,7 +108,7 @@ final class SupportBundleCommand implements Callable<Integer> {
     }
 
     private static String versions() {
-        return "mfsha " + ProgramVersion.get() + ", Java " + Runtime.version() + ", Linux "
+        return VersionCommand.text() + ", Linux "
                 + System.getProperty("os.version") + " on " + System.getProperty("os.arch") + ", at " + Instant.now();
     }
 
@@ -156,7 +155,7 @@ final class SupportBundleCommand implements Callable<Integer> {
                 process.destroyForcibly();
                 throw new IOException(command.getFirst() + " did not finish within " + TIMEOUT.toSeconds() + " s");
             }
-            return new String(Files.readAllBytes(output), StandardCharsets.UTF_8);
+            return Redaction.withoutMasterMessages(new String(Files.readAllBytes(output), StandardCharsets.UTF_8));
         } finally {
             Files.delete(output);
         }

@@ -13,9 +13,13 @@ final class VersionCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        spec.commandLine().getOut().println("mfsha " + ProgramVersion.get() + ", Java " + Runtime.version());
+        spec.commandLine().getOut().println(text());
         spec.commandLine().getOut().flush();
         return ExitStatus.OK;
     }
 
+
+    static String text() {
+        return "mfsha " + ProgramVersion.get() + ", Java " + Runtime.version();
+    }
 }

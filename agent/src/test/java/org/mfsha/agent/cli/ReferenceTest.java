@@ -41,6 +41,7 @@ final class ReferenceTest {
         CommandsPage.describe(Cli.withAllCommands(_ -> ExitStatus.OK).getCommandSpec(), page);
         ConfigPage.describe(Files.readString(ROOT.resolve("packaging/mfsha.cfg.dist")), page);
 
+        new JsonReference().describe(page);
         page.section("Hooks")
                 .paragraph(
                         "Hooks are programs that you install in `HOOKS_PATH/DIRECTORY`. The agent on a candidate runs them with one argument."
@@ -77,7 +78,7 @@ final class ReferenceTest {
 
                 This file is generated from the program, like the manual pages `mfsha(8)` and `mfsha.cfg(5)`. Do not edit it: `ReferenceTest` regenerates it.
 
-                [Commands](#commands), [exit status](#exit-status), [files](#files), [configuration](#configuration), [hooks](#hooks),
+                [Commands](#commands), [exit status](#exit-status), [files](#files), [configuration](#configuration), [JSON output](#json-output), [hooks](#hooks),
                 [metrics](#metrics), [doctor findings](#doctor-findings)
 
                 """ + page;

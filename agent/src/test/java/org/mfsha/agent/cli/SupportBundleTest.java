@@ -68,4 +68,10 @@ final class SupportBundleTest {
                 .contains("10.0.0.100/24; could not reach /10.0.0.2:9419", "|CREATE(", "data/replicas/000001");
         assertThat(Files.getPosixFilePermissions(bundle)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
     }
+
+    @Test
+    void countsMfsmastersMessagesInsteadOfListingThem() {
+        assertThat(Redaction.withoutMasterMessages("12:00 m1 mfsmaster[7]: SECRET\n12:01 m1 mfsha[6]: INFO started"))
+                .startsWith("12:01 m1 mfsha[6]: INFO started\n1 messages of mfsmaster");
+    }
 }

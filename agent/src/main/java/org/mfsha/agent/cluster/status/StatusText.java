@@ -176,6 +176,9 @@ public final class StatusText {
         }
         boolean ready = node.hot()
                 || (node.role() == Role.REMOTE && node.notReadyReason().isEmpty());
+        if (node.notReadyId().equals(Optional.of("awaiting-adoption"))) {
+            return style.warning("to adopt");
+        }
         return ready ? style.ok("yes") : node.notReadyReason().isPresent() ? style.error("NO") : "-";
     }
 
