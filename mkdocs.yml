@@ -8,6 +8,7 @@ theme:
   name: readthedocs
   highlightjs: false  # It would be loaded from another site.
 markdown_extensions:
+  - pymdownx.superfences
   - toc: {permalink: true}
 nav:
   - Home: README.md

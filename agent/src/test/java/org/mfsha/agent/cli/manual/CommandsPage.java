@@ -64,7 +64,7 @@ public final class CommandsPage {
                 .item("/etc/mfs/mfsha.d", "hooks installed by the operator")
                 .item(
                         "/usr/share/mfsha",
-                        "hooks shipped with mfsha, for the MooseFS web monitor, ucarp and keepalived, and the Ansible role")
+                        "hooks shipped with mfsha, for the MooseFS web monitor, ucarp and keepalived, the Ansible role, Prometheus alerts and a Grafana dashboard")
                 .item(
                         "/var/lib/mfsha",
                         "`DATA_PATH`, which contains all state that mfsha writes; it is valid only for this node and only in its current state, so do not copy it to another node or restore it from a backup or snapshot")
