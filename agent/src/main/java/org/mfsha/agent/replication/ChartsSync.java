@@ -22,7 +22,7 @@ public final class ChartsSync {
     public static final String REQUEST = "fetch-charts";
 
     private static final Logger LOG = System.getLogger(ChartsSync.class.getName());
-    private static final long INTERVAL_SECONDS = 10;
+    private static final long INTERVAL_SECONDS = 60;
 
     private final Cluster cluster;
     private final MasterLauncher launcher;
@@ -40,8 +40,13 @@ public final class ChartsSync {
     /** Runs until the agent fails. */
     public void run() {
         try {
-            while (!cluster.failed().await(INTERVAL_SECONDS, TimeUnit.SECONDS)) {
-                update();
+            Optional<Path> updated = Optional.empty();
+            for (long second = 1; !cluster.failed().await(1, TimeUnit.SECONDS); second++) {
+                Optional<Path> current = replica.activeFiles().map(ActiveFiles::replicaDir);
+                if (second % INTERVAL_SECONDS == 0 || !current.equals(updated)) {
+                    update();
+                    updated = current;
+                }
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -38,7 +38,7 @@ import org.mfsha.lab.system.Commands;
  */
 @Tag("long")
 @RequiresLab
-@Timeout(600)
+@Timeout(1200)
 class GuideLabTest {
     /**
      * The documents of the guide. Each starts from the state that the previous one leaves, and the last ends with mfsha
@@ -58,7 +58,22 @@ class GuideLabTest {
 
     /** Read-only commands. They are retried until the output matches, as an operator who waits for a state would do. */
     private static final Pattern READ_ONLY_COMMANDS = Pattern.compile(
-            "(?:mfsha (?:status|doctor|history|archive list|switchover --dry-run)|systemctl status|curl)\\b.*");
+            "(?:mfsha (?:status|doctor|history|archive list|member list|switchover --dry-run)|systemctl status|curl)\\b.*");
+
+    private static final String LIST_ALARMS = """
+            systemctl --failed --no-legend
+            curl -sS localhost:9431/status | tr -d ' \\n' | grep -q '"problems":\\[]' || mfsha status
+            mfsha doctor --json | grep -q '"worst" *: "none"' || mfsha doctor
+            [ ! -d /var/lib/mfsha/replicas ] || mfsha archive verify | grep -v ' 0 corrupt$'
+            true
+            """;
+
+    /** The journal cannot assign the message of a process that has already exited to a unit, so none is selected. */
+    private static final String LIST_NEW_ERRORS = """
+            journalctl --quiet --cursor-file=/root/cursor -t mfsha -t mfsmaster -t mfsha-validation \
+                | grep -E ' ERROR |\\[error]|Exception' | grep -vFf /root/unmanaged
+            true
+            """;
 
     private static final ZoneId ZONE = ZoneId.of("Europe/Berlin");
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss", Locale.ROOT);
@@ -68,6 +83,9 @@ class GuideLabTest {
 
     private final List<String> failures = new ArrayList<>();
     private Hosts hosts;
+
+    /** Whether a command may have changed the cluster since the last check. */
+    private boolean changed;
 
     @BeforeEach
     void boot(@TempDir Path directory) throws Exception {
@@ -85,11 +103,18 @@ class GuideLabTest {
 
     @Test
     void everyCommandInGuideProducesDocumentedOutput() throws Exception {
-        hosts.startUnmanagedMaster();
+        hosts.startPlainMooseFs();
+        for (String host : Hosts.NAMES) {
+            // An adoption lets the unmanaged master's changelog writer finish, which then reports the loss of its parent.
+            hosts.machine(host).run("sh", "-c", "journalctl --cursor-file=/root/cursor; pgrep mfsmaster | sed 's/.*/mfsmaster[&]/' >/root/unmanaged");
+        }
+        String chapter = "";
         for (GuideDocument document : GUIDE) {
-            String chapter = "";
             for (CodeBlock block : document.blocks()) {
                 if (!block.chapter().equals(chapter)) {
+                    if (changed) {
+                        checkForFalseAlarms(chapter);
+                    }
                     chapter = block.chapter();
                     prepare(chapter);
                 }
@@ -105,10 +130,33 @@ class GuideLabTest {
         assertThat(hosts.machine("w1").run("ls", "/mnt/mfs")).isEqualTo("projects");
     }
 
+    /** Records everything that would worry the operator of a healthy cluster. A state may take a moment to clear. */
+    private void checkForFalseAlarms(String chapter) throws Exception {
+        changed = false;
+        hosts.awaitSteadyState();
+        long deadline = System.nanoTime() + RETRY_TIMEOUT.toNanos();
+        for (String host : Hosts.NAMES) {
+            String alarms;
+            do {
+                alarms = hosts.machine(host).run("bash", "-c", LIST_ALARMS);
+            } while (!alarms.isEmpty() && System.nanoTime() - deadline < 0);
+            alarms += hosts.machine(host).run("bash", "-c", LIST_NEW_ERRORS);
+            if (!alarms.isEmpty()) {
+                failures.add(host + " after \"" + chapter + "\":\n" + alarms);
+            }
+        }
+    }
+
     /** Sets up the situation that the given chapter assumes. */
     private void prepare(String chapter) throws Exception {
         switch (chapter) {
-            case "Start with an empty file system" -> hosts.resetToFreshInstall();
+            case "Start with an empty file system" -> {
+                assertThat(hosts.machine("w1").run("cat", "/mnt/mfs/existing")).isEqualTo("existing");
+                for (String leader : List.of("m1", "m2")) {
+                    assertThat(hosts.machine(leader).run("journalctl", "--unit=mfsha")).contains("stats file has been loaded");
+                }
+                hosts.resetToFreshInstall();
+            }
             case "Check the cluster status" -> hosts.machine("m2").run("systemctl", "stop", "mfsha");
             case "Files were deleted by mistake" -> {
                 hosts.machine("m2").run("systemctl", "start", "mfsha");
@@ -144,6 +192,7 @@ class GuideLabTest {
     private void runStep(GuideDocument document, Step step) throws Exception {
         if (!READ_ONLY_COMMANDS.matcher(step.command()).matches()) {
             hosts.awaitSteadyState();
+            changed = true;
         }
         try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
             List<Future<Optional<String>>> outcomes = step.hosts().stream()
@@ -152,6 +201,9 @@ class GuideLabTest {
             for (Future<Optional<String>> outcome : outcomes) {
                 outcome.get().ifPresent(failures::add);
             }
+        }
+        if (step.command().endsWith("systemctl reboot")) {
+            hosts.awaitReboot(step.hosts().getFirst());
         }
     }
 

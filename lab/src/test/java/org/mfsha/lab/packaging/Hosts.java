@@ -23,8 +23,20 @@ final class Hosts implements AutoCloseable {
 
     private static final List<String> ADDRESSES = List.of("10.77.0.11", "10.77.0.12", "10.77.0.21");
     private static final String VIRTUAL_IP = "10.77.0.100";
+    private static final String COPY_EXAMPLES = "cd /usr/share/doc/moosefs-master/examples && cp mfsmaster.cfg mfsexports.cfg /etc/mfs/";
     private static final String AWAIT_MASTER =
             "; for i in $(seq 1200); do if ss -ltn | grep -q :9421; then exit; fi; sleep 0.05; done; exit 1";
+
+    /** Stands in for ifupdown. The cable is plugged in while the machine boots. */
+    private static final String NETWORK_UNIT = """
+            [Unit]
+            Before=network-online.target
+            [Service]
+            Type=oneshot
+            TimeoutStartSec=60
+            ExecStart=sh -c 'until ip link set eth0 up; do sleep 0.1; done; ip address flush dev eth0'
+            ExecStart=sh -c 'sed -n "s/^ *address //p" /etc/network/interfaces | xargs ip address add dev eth0'
+            """;
 
     private final Map<String, Machine> machines = new LinkedHashMap<>();
 
@@ -81,8 +93,9 @@ final class Hosts implements AutoCloseable {
             Machine machine = machines.get(NAMES.get(i));
             Files.writeString(machine.file("/etc/hosts"), names);
             machine.run("hostname", NAMES.get(i));
-            machine.run("ip", "address", "add", ADDRESSES.get(i) + "/24", "dev", "eth0");
-            machine.run("ip", "link", "set", "eth0", "up");
+            machine.run("sh", "-c", "hostname >/etc/hostname; mkdir -p /etc/network");
+            enable(machine, "lab-network", NETWORK_UNIT);
+            setAddress(machine, ADDRESSES.get(i));
             machine.run("rm", "-rf", "/usr/lib/jvm", "/usr/local/lib/jvm", "/opt/java");
         }
     }
@@ -101,29 +114,65 @@ final class Hosts implements AutoCloseable {
                         UserKnownHostsFile /dev/null
                         LogLevel ERROR
                     """);
-            machine.run("systemd-run", "--quiet", "--unit=ssh-server", "dropbear", "-F", "-E", "-R");
+            enable(machine, "ssh-server", "[Service]\nExecStart=dropbear -F -E -R\n");
+            machine.run("systemctl", "start", "ssh-server");
         }
     }
 
+    private static void enable(Machine machine, String name, String unit) throws IOException, InterruptedException {
+        Files.writeString(machine.file("/etc/systemd/system/" + name + ".service"), unit + "[Install]\nWantedBy=multi-user.target\n");
+        machine.run("systemctl", "enable", name);
+    }
+
+    private static void setAddress(Machine machine, String address) throws IOException, InterruptedException {
+        Files.writeString(machine.file("/etc/network/interfaces"), "iface eth0 inet static\n    address " + address + "/24\n");
+        machine.run("systemctl", "restart", "lab-network");
+    }
+
+    /** Waits until a candidate that was told to reboot has started its services again. */
+    void awaitReboot(String name) throws IOException, InterruptedException, TimeoutException {
+        machine(name).bootAfterShutdown();
+        machine("w1").connect(machine(name));
+        machine(name).run("systemctl", "start", "multi-user.target");
+    }
+
+    /**
+     * Sets up what a new user has: a master with one address on m1, the freshly installed package on m2, and a chunkserver
+     * and a mount on w1. All have MooseFS's default settings.
+     */
+    void startPlainMooseFs() throws IOException, InterruptedException {
+        setAddress(machine("m1"), VIRTUAL_IP);
+        startMaster();
+        machine("m1").run("systemctl", "enable", "moosefs-master");
+        machine("m2").attempt("systemctl", "enable", "--now", "moosefs-master"); // As the package does; it cannot start.
+        machine("w1").run("sh", "-ec", """
+                cp /usr/share/doc/moosefs-chunkserver/examples/mfschunkserver.cfg /etc/mfs/
+                install -d -o mfs -g mfs /srv/chunks /mnt/mfs
+                echo /srv/chunks >/etc/mfs/mfshdd.cfg
+                systemctl enable --now moosefs-chunkserver
+                mfsmount /mnt/mfs >/dev/null 2>&1
+                echo existing >/mnt/mfs/existing
+                """);
+    }
+
+    private void startMaster() throws IOException, InterruptedException {
+        Machine first = machine("m1");
+        first.run("sh", "-c", COPY_EXAMPLES);
+        first.run("install", "-o", "mfs", "-g", "mfs", "/var/lib/mfs/metadata.mfs.empty", "/var/lib/mfs/metadata.mfs");
+        first.run("sh", "-c", "systemctl start moosefs-master" + AWAIT_MASTER);
+        first.run("sh", "-c", "systemctl restart moosefs-master" + AWAIT_MASTER); // The restart saves the metadata once.
+    }
+
+    /** Returns the machine of a host or node. A node that was added again has a letter appended to its host's name. */
     Machine machine(String name) {
-        return machines.get(name);
+        return machines.get(name.substring(0, 2));
     }
 
     /** Starts an unmanaged mfsmaster on m1, and leaves outdated configuration and metadata on m2. */
     void startUnmanagedMaster() throws IOException, InterruptedException {
-        for (String name : List.of("m1", "m2")) {
-            machine(name)
-                    .run(
-                            "sh",
-                            "-c",
-                            "cd /usr/share/doc/moosefs-master/examples && cp mfsmaster.cfg mfsexports.cfg /etc/mfs/");
-        }
-        Machine first = machine("m1");
-        first.run("ip", "address", "add", VIRTUAL_IP + "/24", "dev", "eth0");
-        first.run("install", "-o", "mfs", "-g", "mfs", "/var/lib/mfs/metadata.mfs.empty", "/var/lib/mfs/metadata.mfs");
-        first.run("sh", "-c", "systemctl start moosefs-master" + AWAIT_MASTER);
-        first.run(
-                "sh", "-c", "systemctl restart moosefs-master" + AWAIT_MASTER); // The restart saves the metadata once.
+        machine("m1").run("ip", "address", "add", VIRTUAL_IP + "/24", "dev", "eth0");
+        startMaster();
+        machine("m2").run("sh", "-c", COPY_EXAMPLES);
         Files.writeString(machine("m2").file("/etc/mfs/mfsexports.cfg"), "* / ro\n");
         Files.writeString(machine("m2").file("/var/lib/mfs/metadata.mfs.back"), "MFSM 2.0 of years ago");
     }
@@ -139,11 +188,12 @@ final class Hosts implements AutoCloseable {
 
     /** Resets all hosts to a fresh installation of MooseFS and mfsha. */
     void resetToFreshInstall() throws IOException, InterruptedException {
+        machine("w1").run("sh", "-c", "umount /mnt/mfs && rmdir /mnt/mfs && systemctl disable --now moosefs-chunkserver");
         for (Machine machine : machines.values()) {
             machine.run(
                     "sh",
                     "-c",
-                    "systemctl disable --now mfsha && rm -rf /var/lib/mfsha /var/lib/mfs/* /etc/mfs/mfsha.cfg /etc/mfs/mfsha.key");
+                    "systemctl disable --now mfsha && rm -rf /var/lib/mfsha /var/lib/mfs/* /etc/mfs/*.cfg /etc/mfs/mfsha.key");
         }
     }
 

@@ -1,17 +1,18 @@
 package org.mfsha.lab.packaging;
 
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.control.AgentClient;
 import org.mfsha.lab.control.AgentStatus;
+import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 import org.opentest4j.TestAbortedException;
 
@@ -23,7 +24,7 @@ final class Machine implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     private final Process script;
-    private final String initPid;
+    private volatile String initPid;
 
     private Machine(Process script, String initPid) {
         this.script = script;
@@ -42,7 +43,7 @@ final class Machine implements AutoCloseable {
         Process script = new ProcessBuilder(program.toString(), directory.toString())
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
-        var reader = new BufferedReader(new InputStreamReader(script.getInputStream(), StandardCharsets.US_ASCII));
+        var reader = script.inputReader(StandardCharsets.US_ASCII);
         String initPid = Optional.ofNullable(reader.readLine())
                 .orElseThrow(
                         () -> new TestAbortedException("could not boot a test machine in namespaces on this host"));
@@ -54,6 +55,15 @@ final class Machine implements AutoCloseable {
                     "systemd did not start successfully in the test machine: " + booted.output());
         }
         return machine;
+    }
+
+    /** Waits until the machine has shut down, and boots it with its files but without a network. */
+    void bootAfterShutdown() throws IOException, InterruptedException, TimeoutException {
+        Await.until("the machine to shut down", TIMEOUT, () -> Files.notExists(Path.of("/proc", initPid)));
+        script.getOutputStream().write('\n');
+        script.getOutputStream().flush();
+        initPid = Optional.ofNullable(script.inputReader(StandardCharsets.US_ASCII).readLine())
+                .orElseThrow(() -> new IOException("the machine did not boot again"));
     }
 
     /** Connects another machine to this machine's bridge, {@code eth0}, with a veth pair. */
