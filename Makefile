@@ -22,13 +22,13 @@ LAB        = bin/moosefs $(MOOSEFS) "$$JAVA_HOME/bin/java" --enable-native-acces
              -Dmfsha.root="$(CURDIR)" -cp '$(HOME_DIR)/lib/*'
 
 .PHONY: unit check host debian lint sanitize fuzz-parsers docs release
-.PHONY: help build deb packages containers demo demo-arm64 demo-debian11 test test-all bench apps search chaos fuzz simulate clean setup guard FORCE
+.PHONY: help build deb packages containers demo demo-arm64 demo-debian11 test test-all bench apps search chaos fuzz simulate clean setup native FORCE
 
 help: ## List the available targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-build: setup guard $(HOME_DIR)/mfsha.aot ## Build everything into build/ (only what changed)
-	@ln -sfn ../guard/mfsha-guard ../guard/mfsha-hook-client ../guard/libmfsha-synchronous.so $(HOME_DIR)/
+build: setup native $(HOME_DIR)/mfsha.aot ## Build everything into build/ (only what changed)
+	@ln -sfn ../native/mfsha-guard ../native/mfsha-hook-client ../native/libmfsha-synchronous.so $(HOME_DIR)/
 
 deb: build $(DEB) ## Build a Debian package with its own Java runtime: build/packages/mfsha_*.deb
 
@@ -47,7 +47,7 @@ demo-debian11: build ## Run takeovers under load on the kernel and nftables of D
 	@bin/setup --debian11
 	@bin/emulate debian11
 
-unit: guard ## Run the tests that need neither root nor MooseFS; needs a JDK 25, Maven, gcc and Python, and installs nothing
+unit: native ## Run the tests that need neither root nor MooseFS; needs a JDK 25, Maven, gcc and Python, and installs nothing
 	@bin/test unit
 
 test: debian host build ## Run the unit tests, the simulation and the cluster tests (root)
@@ -70,11 +70,11 @@ lint: ## Format the code, and check it with Error Prone, NullAway and shellcheck
 
 sanitize: ## Test the replication library with AddressSanitizer, ThreadSanitizer and UndefinedBehaviorSanitizer
 	@bin/setup --analysis
-	@$(MAKE) --no-print-directory -s -j 2 -C guard check
+	@$(MAKE) --no-print-directory -s -j 2 -C native check
 
 fuzz-parsers: build ## Fuzz all parsers briefly, or for longer with FUZZ_ARGS='--seconds 1200 --save'
 	@bin/setup --analysis
-	@$(MAKE) --no-print-directory -s -j 2 -C guard fuzzers
+	@$(MAKE) --no-print-directory -s -j 2 -C native fuzzers
 	@$(JAVA_ENV) $(MVN) -pl agent -am test-compile dependency:copy@fuzzers >build/fuzzers/build.log 2>&1 \
 	    || { grep ERROR build/fuzzers/build.log | head -40 >&2; exit 1; }
 	@bin/fuzz $(FUZZ_ARGS)
@@ -87,7 +87,7 @@ release: setup ## Build the packages of the current commit from scratch, with ch
 	@[ -z "$$(git status --porcelain)" ] || { echo "make release: commit or remove all changes first" >&2; exit 1; }
 	@[ ! -d "$$(bin/find-jdk)/system-libraries" ] || { echo "make release: this JDK needs bundled system libraries," \
 	    "which receive no security updates; set JAVA_HOME to Temurin" >&2; exit 1; }
-	@rm -rf $(HOME_DIR) build/guard $(MODULES:%=%/target)
+	@rm -rf $(HOME_DIR) build/native $(MODULES:%=%/target)
 	@$(MAKE) --no-print-directory packages COMPRESSION=xz
 	@$(JAVA_ENV) $(MVN) -pl agent -am package cyclonedx:makeBom -Dmaven.test.skip=true >build/sbom.log 2>&1 \
 	    || { grep ERROR build/sbom.log | head -40 >&2; exit 1; }
@@ -147,8 +147,8 @@ debian:
 	@command -v apt-get >/dev/null || { echo "make: the tests use Debian's packages of several MooseFS versions;" \
 	    "run them in a container or virtual machine with Debian 12 or 13" >&2; exit 1; }
 
-guard:
-	@$(MAKE) --no-print-directory -s -C guard
+native:
+	@$(MAKE) --no-print-directory -s -C native
 
 # The list of sources is itself an input, so that deleting a file also triggers a build.
 build/sources: FORCE
@@ -173,7 +173,7 @@ $(HOME_DIR)/mfsha.aot: $(HOME_DIR)/classpath bin/mfsha
 	@MFSHA_JAVA_OPTIONS="-XX:AOTCacheOutput=$(CURDIR)/$@" bin/mfsha warm-up >build/aot.log 2>&1 \
 	    || { cat build/aot.log >&2; echo "make: could not create the AOT cache; mfsha will start more slowly" >&2; }
 
-$(DEB): $(HOME_DIR)/classpath bin/mfsha $(wildcard guard/*.* guard/*/*) $(wildcard *.md) $(shell find docs packaging -type f) \
+$(DEB): $(HOME_DIR)/classpath bin/mfsha $(wildcard native/*/*) $(wildcard *.md) $(shell find docs packaging -type f) \
         $(wildcard agent/src/test/java/org/mfsha/agent/cli/manual/*)
 	@echo "make: packaging"
 	@COMPRESSION=$(COMPRESSION) packaging/build deb

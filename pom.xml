@@ -240,7 +240,7 @@
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>
             <mfsha.root>${mfsha.root}</mfsha.root>
-            <mfsha.synchronous>${mfsha.root}/build/guard/libmfsha-synchronous.so</mfsha.synchronous>
+            <mfsha.synchronous>${mfsha.root}/build/native/libmfsha-synchronous.so</mfsha.synchronous>
           </systemPropertyVariables>
         </configuration>
       </plugin>

@@ -44,7 +44,7 @@ public final class HostFaults {
     static List<String> environment(Host host) {
         return Files.exists(file(host))
                 ? List.of(
-                        "LD_PRELOAD=" + LabNames.root().resolve("build/guard/liblab-faults.so"),
+                        "LD_PRELOAD=" + LabNames.root().resolve("build/native/liblab-faults.so"),
                         "MFSHA_LAB_FAULTS=" + file(host))
                 : List.of();
     }

@@ -6,7 +6,7 @@ import java.lang.foreign.SymbolLookup;
 import java.nio.file.Path;
 
 /**
- * Loads the C library built from {@code guard/synchronous}, which implements the latency-critical parts of synchronous
+ * Loads the C library built from {@code native/replication}, which implements the latency-critical parts of synchronous
  * replication.
  */
 public final class SynchronousLibrary {

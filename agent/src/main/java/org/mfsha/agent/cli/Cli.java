@@ -28,7 +28,7 @@ import picocli.CommandLine.Command;
             "9:doctor only: warnings were found",
             "10:doctor only: critical problems were found"
         },
-        // These are not subcommands: bin/mfsha passes them to a native program (guard/hook-client) that needs no JVM.
+        // These are not subcommands: bin/mfsha passes them to a native program (native/hook-client) that needs no JVM.
         footer = {
             "",
             "Commands for ucarp or keepalived hooks (ELECTION = external):",

@@ -27,7 +27,7 @@ import org.mfsha.moosefs.takeover.RejectedEntry;
 /**
  * Controls an mfsmaster process through its guard. Thread-safe. Commands take microseconds and never wait for a reply.
  *
- * <p>The guard's line protocol is described in {@code guard/README.md}.
+ * <p>The guard's line protocol is described in {@code native/README.md}.
  */
 public final class GuardedMaster implements AutoCloseable {
     private static final Logger LOG = System.getLogger(GuardedMaster.class.getName());

@@ -15,7 +15,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
 
 /**
- * Simulates a guard and its mfsmaster inside the test process; see {@code guard/README.md} for the protocol. A command
+ * Simulates a guard and its mfsmaster inside the test process; see {@code native/README.md} for the protocol. A command
  * is recorded on the thread that sends it. Thread-safe.
  */
 final class FakeGuard extends Process {

@@ -34,7 +34,7 @@ import org.mfsha.linux.ProcessState;
 public final class PipeGate implements Gate {
     private static final System.Logger LOG = System.getLogger(PipeGate.class.getName());
 
-    /** The gate's directory as mfsmaster reaches it; see {@code GATE_DIRECTORY_FD} in {@code guard/guard.h}. */
+    /** The gate's directory as mfsmaster reaches it; see {@code GATE_DIRECTORY_FD} in {@code native/guard/guard.h}. */
     private static final Path INHERITED_DIRECTORY = Path.of("/proc/self/fd/100");
 
     /** The names of the links in the data directory, and of their targets. mfsmaster accepts them as changelogs. */

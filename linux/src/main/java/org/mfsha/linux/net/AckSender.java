@@ -13,7 +13,7 @@ import org.mfsha.linux.SynchronousLibrary;
 
 /**
  * Acknowledges changelog entries to the leader as soon as they arrive on this host
- * ({@code guard/synchronous/receiver.c}). An acknowledgement covers the entries that the agent has stored, and the
+ * ({@code native/replication/receiver.c}). An acknowledgement covers the entries that the agent has stored, and the
  * directly following entries that a {@link ChangelogReceiver} has buffered. Thread-safe.
  */
 public final class AckSender {

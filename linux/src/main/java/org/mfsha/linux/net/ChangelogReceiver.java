@@ -18,7 +18,7 @@ import org.mfsha.linux.NativeFunction;
 import org.mfsha.linux.SynchronousLibrary;
 
 /**
- * A metalogger connection to an mfsmaster, with a dedicated receiving thread ({@code guard/synchronous/receiver.c}).
+ * A metalogger connection to an mfsmaster, with a dedicated receiving thread ({@code native/replication/receiver.c}).
  * Changelog entries are detected and acknowledged when they arrive, before the agent reads them. Only one thread may
  * call {@link #read}; all other methods are thread-safe.
  */

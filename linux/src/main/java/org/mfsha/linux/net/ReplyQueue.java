@@ -20,7 +20,7 @@ import org.mfsha.linux.SynchronousLibrary;
 
 /**
  * Holds mfsmaster's outgoing packets in a kernel queue until the synchronous standbys have acknowledged all changelog
- * entries written before each packet was sent. The logic is in {@code guard/synchronous/reply_queue.c} and runs on a
+ * entries written before each packet was sent. The logic is in {@code native/replication/reply_queue.c} and runs on a
  * dedicated thread. No packet is released until a release condition has been set through {@link Lock}. Thread-safe.
  * Requires CAP_NET_ADMIN.
  */

@@ -55,7 +55,7 @@ public final class Api {
     public static final OperationType<Empty, RollbackState> ROLLBACK_STATE =
             ofRecord("rollback-state", Empty.class, RollbackState.class);
 
-    // Requested by guard/hook-client, which sends no arguments and accepts only text as a result.
+    // Requested by native/hook-client, which sends no arguments and accepts only text as a result.
 
     public static final OperationType<Empty, String> PROMOTE = ofText("promote", Empty.class);
     public static final OperationType<Empty, String> DEMOTE = ofText("demote", Empty.class);

@@ -16,7 +16,7 @@
  * {@code "progress":true}. A forwarded request also has the member {@code origin}, and the lines of its reply may start
  * with spaces, which keep the stream alive.
  *
- * <p>There are two other clients: the lab's {@code AgentClient}, and {@code guard/hook-client}, which is written in C
+ * <p>There are two other clients: the lab's {@code AgentClient}, and {@code native/hook-client}, which is written in C
  * and requires the members of a reply in the order above, without whitespace.
  */
 package org.mfsha.agent.cluster.rpc;

@@ -240,7 +240,7 @@ public final class PrivateHost implements AutoCloseable {
 
     private Config config(Path program) throws IOException {
         var self = new Node("a", Addresses.parse("10.0.0.1"), NodeKind.CANDIDATE);
-        Path guard = Path.of(System.getProperty("mfsha.root"), "build", "guard", "mfsha-guard");
+        Path guard = Path.of(System.getProperty("mfsha.root"), "build", "native", "mfsha-guard");
         if (!Files.isExecutable(guard)) {
             throw new IOException(guard + " is missing: run make build");
         }

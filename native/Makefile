@@ -4,15 +4,15 @@ CC ?= gcc
 CFLAGS ?= -O2 -g
 CFLAGS += -std=gnu11 -ffile-prefix-map=$(CURDIR)=. -pthread -Wall -Wextra -Werror -Wconversion -fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2
 LDFLAGS ?= -static -Wl,-z,relro,-z,now
-OUT := ../build/guard
+OUT := ../build/native
 
 all: $(OUT)/mfsha-guard $(OUT)/mfsha-hook-client $(OUT)/libmfsha-synchronous.so $(OUT)/liblab-faults.so
 
-$(OUT)/mfsha-guard: main.c deadline_thread.c child.c address.c options.c guard.h
+$(OUT)/mfsha-guard: $(addprefix guard/,main.c deadline_thread.c child.c address.c options.c guard.h)
 $(OUT)/mfsha-hook-client: hook-client/main.c hook-client/config.c hook-client/control.c hook-client/hook_client.h
 
 # Loaded by the agent.
-$(OUT)/libmfsha-synchronous.so: synchronous/reply_queue.c synchronous/receiver.c synchronous/synchronous.h
+$(OUT)/libmfsha-synchronous.so: replication/reply_queue.c replication/receiver.c replication/synchronous.h
 $(OUT)/libmfsha-synchronous.so: LDFLAGS = -fPIC -shared -Wl,-z,relro,-z,now
 
 # Used only by the lab.
@@ -27,7 +27,7 @@ $(OUT)/%: Makefile
 CLANG := clang-19
 SANITIZED_CFLAGS = $(filter-out -D_FORTIFY_SOURCE=%,$(CFLAGS)) -fno-sanitize-recover=all
 FUZZERS := $(patsubst test/%.c,../build/fuzzers/%,$(wildcard test/*_fuzzer.c))
-SOURCES := $(wildcard *.[ch] */*.[ch]) Makefile
+SOURCES := $(wildcard */*.[ch]) Makefile
 
 fuzzers: $(FUZZERS)
 

@@ -2,10 +2,10 @@
  * Runs both sides of libmfsha-synchronous in one process, with the threads that the agent uses. It exists because
  * ThreadSanitizer cannot run in a JVM. A socket pair stands for the kernel's queue, so no privileges are needed.
  */
-#include "../synchronous/reply_queue.c"
+#include "../replication/reply_queue.c"
 #undef _GNU_SOURCE
 #undef HEAD_BYTES
-#include "../synchronous/receiver.c"
+#include "../replication/receiver.c"
 #include "check.h"
 
 /* The entries fill the receiver's ring buffer several times. */

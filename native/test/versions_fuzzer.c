@@ -1,5 +1,5 @@
 /* Fuzzes the leader's changelog scanner. Its result must not depend on how the file is split into reads. */
-#include "../synchronous/reply_queue.c"
+#include "../replication/reply_queue.c"
 #include "check.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *input, size_t length) {

@@ -1,5 +1,5 @@
 /* Fuzzes the standby's packet scanner. Its result must not depend on how the stream is split into reads. */
-#include "../synchronous/receiver.c"
+#include "../replication/receiver.c"
 #include "check.h"
 
 #include <stddef.h>
