@@ -14,11 +14,11 @@ MODULES   := core moosefs linux agent lab
 SOURCES   := $(shell find $(MODULES) -path '*/src/main/*' -type f 2>/dev/null) \
              pom.xml $(MODULES:%=%/pom.xml) packaging/mfsha.cfg.dist
 # Evaluated when a recipe runs, because the setup target may have installed the JDK in the same invocation.
-JAVA_ENV   = export JAVA_HOME="$$(bin/find-jdk)";
+JAVA_ENV   = export JAVA_HOME="$$(scripts/find-jdk)";
 
-# The MooseFS version for lab clusters; see bin/moosefs --help.
+# The MooseFS version for lab clusters; see scripts/moosefs --help.
 MOOSEFS   ?= newest
-LAB        = bin/moosefs $(MOOSEFS) "$$JAVA_HOME/bin/java" --enable-native-access=ALL-UNNAMED \
+LAB        = scripts/moosefs $(MOOSEFS) "$$JAVA_HOME/bin/java" --enable-native-access=ALL-UNNAMED \
              -Dmfsha.root="$(CURDIR)" -cp '$(HOME_DIR)/lib/*'
 
 .PHONY: unit check host debian lint sanitize fuzz-parsers docs release
@@ -33,59 +33,59 @@ build: setup native $(HOME_DIR)/mfsha.aot ## Build everything into build/ (only 
 deb: build $(DEB) ## Build a Debian package with its own Java runtime: build/packages/mfsha_*.deb
 
 packages: build ## Build the Debian package, an RPM for RHEL 9 and newer, and a tarball for any other Linux with systemd
-	@bin/setup --packages
+	@scripts/setup --packages
 	@packaging/build deb rpm tar
 
 demo: host build ## Demonstrate a failover in a MooseFS cluster on this machine (MOOSEFS=3, root)
 	@$(JAVA_ENV) $(LAB) org.mfsha.lab.experiment.Demo $(DEMO_ARGS)
 
 demo-arm64: build ## Run the demo in an emulated arm64 machine (half an hour, root)
-	@bin/setup --arm64
-	@bin/emulate arm64
+	@scripts/setup --arm64
+	@scripts/emulate arm64
 
 demo-debian11: build ## Run takeovers under load on the kernel and nftables of Debian 11, emulated (root)
-	@bin/setup --debian11
-	@bin/emulate debian11
+	@scripts/setup --debian11
+	@scripts/emulate debian11
 
 unit: native ## Run the tests that need neither root nor MooseFS; needs a JDK 25, Maven, gcc and Python, and installs nothing
-	@bin/test unit
+	@scripts/test unit
 
 test: debian host build ## Run the unit tests, the simulation and the cluster tests (root)
-	@bin/setup --tests
-	@bin/test regular
+	@scripts/setup --tests
+	@scripts/test regular
 
 check: debian host build ## Run the linters, sanitizers and short fuzz runs, and repeat tests with MooseFS 3 (root)
-	@bin/setup --analysis
-	@bin/test check
+	@scripts/setup --analysis
+	@scripts/test check
 
 test-all: debian host ## Run the long tests, or only some parts of ten minutes (PART='NAME...', see .ci/test-parts; root)
-	@bin/setup --tests
-	@bin/test parts $(PART) >/dev/null
+	@scripts/setup --tests
+	@scripts/test parts $(PART) >/dev/null
 	@$(MAKE) --no-print-directory build
-	@bin/test long $(PART)
+	@scripts/test long $(PART)
 
 lint: ## Format the code, and check it with Error Prone, NullAway and shellcheck
-	@bin/setup --analysis
-	@bin/lint
+	@scripts/setup --analysis
+	@scripts/lint
 
 sanitize: ## Test the replication library with AddressSanitizer, ThreadSanitizer and UndefinedBehaviorSanitizer
-	@bin/setup --analysis
+	@scripts/setup --analysis
 	@$(MAKE) --no-print-directory -s -j 2 -C native check
 
 fuzz-parsers: build ## Fuzz all parsers briefly, or for longer with FUZZ_ARGS='--seconds 1200 --save'
-	@bin/setup --analysis
+	@scripts/setup --analysis
 	@$(MAKE) --no-print-directory -s -j 2 -C native fuzzers
 	@$(JAVA_ENV) $(MVN) -pl agent -am test-compile dependency:copy@fuzzers >build/fuzzers/build.log 2>&1 \
 	    || { grep ERROR build/fuzzers/build.log | head -40 >&2; exit 1; }
-	@bin/fuzz $(FUZZ_ARGS)
+	@scripts/fuzz $(FUZZ_ARGS)
 
 docs: ## Build a searchable site from the documentation: build/site/index.html
-	@bin/setup --docs
-	@bin/docs
+	@scripts/setup --docs
+	@scripts/docs
 
 release: setup ## Build the packages of the current commit from scratch, with checksums and an SBOM: build/release
 	@[ -z "$$(git status --porcelain)" ] || { echo "make release: commit or remove all changes first" >&2; exit 1; }
-	@[ ! -d "$$(bin/find-jdk)/system-libraries" ] || { echo "make release: this JDK needs bundled system libraries," \
+	@[ ! -d "$$(scripts/find-jdk)/system-libraries" ] || { echo "make release: this JDK needs bundled system libraries," \
 	    "which receive no security updates; set JAVA_HOME to Temurin" >&2; exit 1; }
 	@rm -rf $(HOME_DIR) build/native $(MODULES:%=%/target)
 	@$(MAKE) --no-print-directory packages COMPRESSION=xz
@@ -97,16 +97,16 @@ release: setup ## Build the packages of the current commit from scratch, with ch
 STARTED   := $(shell date +%s)
 
 bench: host build ## Run missing benchmark trials for at most ten minutes, then update the documents (CELLS=optional, NEW=1, root)
-	@bin/setup --bench
+	@scripts/setup --bench
 	@$(JAVA_ENV) $(LAB) org.mfsha.lab.bench.Bench --cells '$(or $(CELLS),default)' $(if $(filter-out 0,$(NEW)),--new) \
 	    --spent $$(( $$(date +%s) - $(STARTED) ))
 
 containers: host deb ## Test takeovers in Docker, with the compose file, and in unprivileged LXC (ten minutes, root)
-	@bin/setup --containers
-	@bin/test containers
+	@scripts/setup --containers
+	@scripts/test containers
 
 apps: host build ## Run PostgreSQL, SQLite, git, fio and rsync through takeovers (TAKEOVERS=12 SYNCHRONOUS=on APPS=git,fio, root)
-	@bin/setup --apps
+	@scripts/setup --apps
 	@$(JAVA_ENV) $(LAB) org.mfsha.lab.experiment.Apps --takeovers $(or $(TAKEOVERS),12) \
 	    --synchronous $(or $(SYNCHRONOUS),on) $(if $(APPS),--only $(APPS)) $(APPS_ARGS)
 
@@ -118,7 +118,7 @@ search: build ## Explore all states of a three-node cluster, much deeper than th
 	    grep -E 'FAIL|ERROR|Tests run:.*[0-9]$$' build/search.log | head -20 || true; exit $$r
 
 chaos: host build ## Inject random faults and check the invariants (MINUTES=5, SEED=, root)
-	@bin/setup --profiles
+	@scripts/setup --profiles
 	@$(JAVA_ENV) $(LAB) org.mfsha.lab.experiment.Chaos --minutes $(or $(MINUTES),5) \
 	    $(if $(SEED),--seed $(SEED)) $(CHAOS_ARGS)
 
@@ -137,11 +137,11 @@ clean: ## Delete all build output
 	@rm -rf build target $(MODULES:%=%/target)
 
 setup:
-	@bin/setup
+	@scripts/setup
 
 # Reports a missing requirement of the lab before anything is installed or built.
 host:
-	@bin/check-host && bin/setup && bin/check-host
+	@scripts/check-host && scripts/setup && scripts/check-host
 
 debian:
 	@command -v apt-get >/dev/null || { echo "make: the tests use Debian's packages of several MooseFS versions;" \
@@ -164,7 +164,7 @@ $(HOME_DIR)/classpath: $(SOURCES) build/sources
 	    echo "make build: failed; Maven's full output is in build/build.log" >&2; exit 1; \
 	fi
 	@cp --preserve=timestamps $(MODULES:%=%/target/mfsha-*.jar) $(HOME_DIR)/lib/
-	@bin/find-jdk >$(HOME_DIR)/java-home
+	@scripts/find-jdk >$(HOME_DIR)/java-home
 	@cd $(HOME_DIR)/lib && LC_ALL=C ls | grep -v '^mfsha-lab-' >../classpath
 
 # The AOT cache (JEP 483, 514) holds loaded, linked and profiled classes, so the agent and all commands start faster.

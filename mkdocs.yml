@@ -1,4 +1,4 @@
-# `make docs` builds the site. bin/docs collects its sources.
+# `make docs` builds the site. scripts/docs collects its sources.
 site_name: mfsha
 site_description: Automatic master failover for MooseFS Community Edition
 docs_dir: build/site-source

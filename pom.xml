@@ -156,7 +156,7 @@
           <artifactId>maven-dependency-plugin</artifactId>
           <version>3.11.0</version>
           <executions>
-            <!-- Provides the libraries for bin/fuzz. -->
+            <!-- Provides the libraries for scripts/fuzz. -->
             <execution>
               <id>fuzzers</id>
               <configuration>
@@ -248,7 +248,7 @@
   </build>
 
   <profiles>
-    <!-- Used by bin/lint. The output is separate, so that classes from another build are not taken as checked. -->
+    <!-- Used by scripts/lint. The output is separate, so that classes from another build are not taken as checked. -->
     <profile>
       <id>lint</id>
       <build>

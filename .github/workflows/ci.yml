@@ -58,7 +58,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - id: list
-        run: python3 bin/test parts | jq --raw-input --null-input --raw-output '"names=\([inputs | split(" ")[0]])"' >>"$GITHUB_OUTPUT"
+        run: python3 scripts/test parts | jq --raw-input --null-input --raw-output '"names=\([inputs | split(" ")[0]])"' >>"$GITHUB_OUTPUT"
         shell: bash
 
   long:

@@ -18,9 +18,9 @@ public enum HostProfile {
     PROXMOX,
     /** NAT, masquerading of the whole network, and a reload that flushes the ruleset. */
     DOCKER,
-    /** Needs {@code bin/setup --profiles}. */
+    /** Needs {@code scripts/setup --profiles}. */
     UFW,
-    /** Needs {@code bin/setup --profiles}. */
+    /** Needs {@code scripts/setup --profiles}. */
     FIREWALLD,
     /** systemd-networkd, which deletes foreign addresses and routing rules when it is restarted. */
     NETWORKD,

@@ -9,11 +9,11 @@ import org.mfsha.moosefs.wire.MooseVersion;
 /**
  * Locates the programs of one MooseFS version.
  *
- * @param root {@code /} for the system-wide installation, or a directory created by {@code bin/moosefs}
+ * @param root {@code /} for the system-wide installation, or a directory created by {@code scripts/moosefs}
  */
 public record MooseFs(Path root) {
     /**
-     * Returns the version that {@code bin/moosefs VERSION COMMAND} selected for this process, or else the system-wide
+     * Returns the version that {@code scripts/moosefs VERSION COMMAND} selected for this process, or else the system-wide
      * installation.
      */
     public static MooseFs selected() {
@@ -23,11 +23,11 @@ public record MooseFs(Path root) {
     /**
      * Returns the given version, and downloads it on first use.
      *
-     * @param requested a version as accepted by {@code bin/moosefs}, such as {@code 3}, {@code 4.57} or {@code stable}
+     * @param requested a version as accepted by {@code scripts/moosefs}, such as {@code 3}, {@code 4.57} or {@code stable}
      * @throws IOException if the version is not available
      */
     public static MooseFs version(String requested) throws IOException, InterruptedException {
-        String tool = LabNames.root().resolve("bin").resolve("moosefs").toString();
+        String tool = LabNames.root().resolve("scripts/moosefs").toString();
         String output = Commands.run(tool, requested);
         return new MooseFs(Path.of(output.substring(output.lastIndexOf('\n') + 1)));
     }

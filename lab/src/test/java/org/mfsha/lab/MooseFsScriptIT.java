@@ -14,17 +14,17 @@ import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.Commands.Result;
 
 /**
- * Runs {@code bin/moosefs} with the real apt against a local mirror in which the index of Debian testing has expired.
+ * Runs {@code scripts/moosefs} with the real apt against a local mirror in which the index of Debian testing has expired.
  */
 class MooseFsScriptIT {
     /**
-     * A script that creates the mirror. Its arguments are the test directory and the path of {@code bin/moosefs}. It
+     * A script that creates the mirror. Its arguments are the test directory and the path of {@code scripts/moosefs}. It
      * uses fictitious versions, so none of them can be installed on this machine already.
      */
     private static final String CREATE_MIRROR = """
             set -eu
             cd "$1"
-            install -D -t bin "$2" "$(dirname "$2")/debian-functions"
+            install -D -t scripts "$2" "$(dirname "$2")/debian-functions"
             suite() {
                 mkdir -p -m 755 "$1/DEBIAN" "$1/usr/sbin" "$1/usr/bin" "mirror/$1" "mirror/dists/$1/main/binary-all"
                 printf '%s\\n' 'Package: moosefs-master' "Version: $2-1" 'Architecture: all' 'Maintainer: test' \\
@@ -54,7 +54,7 @@ class MooseFsScriptIT {
 
     @BeforeEach
     void createMirror() throws Exception {
-        Path script = Path.of(System.getProperty("mfsha.root", "")).resolve("bin/moosefs");
+        Path script = Path.of(System.getProperty("mfsha.root", "")).resolve("scripts/moosefs");
         Path setup = Files.writeString(root.resolve("create-mirror"), CREATE_MIRROR);
         Commands.run(
                 "bash",
@@ -105,6 +105,6 @@ class MooseFsScriptIT {
 
     private Result moosefs(String argument) throws IOException, InterruptedException {
         return Commands.tryRun(
-                List.of("env", "APT_CONFIG=" + root.resolve("apt.conf"), root + "/bin/moosefs", argument));
+                List.of("env", "APT_CONFIG=" + root.resolve("apt.conf"), root + "/scripts/moosefs", argument));
     }
 }

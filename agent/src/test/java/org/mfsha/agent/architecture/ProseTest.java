@@ -91,7 +91,7 @@ final class ProseTest {
                 return FileVisitResult.CONTINUE;
             }
         });
-        assertThat(files).contains(Path.of("bin/test"));
+        assertThat(files).contains(Path.of("scripts/test"));
         return files;
     }
 }

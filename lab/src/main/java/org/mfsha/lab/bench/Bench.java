@@ -107,7 +107,7 @@ public final class Bench implements Callable<Integer> {
             printRemaining(planner);
             boolean blocked = planner.remaining().stream()
                     .anyMatch(cell -> planner.obstacle(cell).isPresent());
-            int report = new ProcessBuilder(root.resolve("bin/bench-report").toString())
+            int report = new ProcessBuilder(root.resolve("scripts/bench-report").toString())
                     .inheritIO()
                     .start()
                     .waitFor();

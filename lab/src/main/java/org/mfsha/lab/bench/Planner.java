@@ -108,7 +108,7 @@ final class Planner {
                 : planned - byProduct.getOrDefault(origin.product(), 0L).intValue();
     }
 
-    /** Like bin/bench-report, this trusts the series' newest result, so both agree on whether it is complete. */
+    /** Like scripts/bench-report, this trusts the series' newest result, so both agree on whether it is complete. */
     private int planned(Cell cell, int series) {
         List<TrialRecord> results = results(cell, series);
         return results.isEmpty() ? cell.planned() : results.getLast().planned();

@@ -33,7 +33,7 @@ interface SystemUnderTest {
 
     /**
      * Creates the lab for a tool without starting it. A new tool needs a line here, a constant in {@link Tool}, and a colour in
-     * bin/bench-report.
+     * scripts/bench-report.
      *
      * @param spec two candidates and a witness; the witness is removed for tools that have no use for it
      */

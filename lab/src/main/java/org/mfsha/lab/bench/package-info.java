@@ -3,7 +3,7 @@
  *
  * <p>{@code Cells} lists the measurements. {@code CellFiles} stores their trials, and {@code Planner} derives the next
  * trial from these records alone. {@code Bench} is the command; it enforces the time limit by measuring in a separate
- * process, {@code TrialRunner}. {@code bin/bench-report} generates the documents from the files.
+ * process, {@code TrialRunner}. {@code scripts/bench-report} generates the documents from the files.
  *
  * <p>{@code RecoverySeries} provides and reuses clusters, and {@code RecoveryTrial} injects one fault under an open-loop
  * load on cold files. {@code OverheadTrial} and {@code Sizes} measure the resources that mfsha needs.

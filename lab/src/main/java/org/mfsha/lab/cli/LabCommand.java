@@ -123,7 +123,7 @@ public final class LabCommand implements Callable<Integer> {
                             paramLabel = "[HOST=]VERSION",
                             defaultValue = "",
                             description =
-                                    "MooseFS version for all hosts or for one host: --moosefs 4.59 --moosefs m2=3 (see bin/moosefs)")
+                                    "MooseFS version for all hosts or for one host: --moosefs 4.59 --moosefs m2=3 (see scripts/moosefs)")
                     List<String> versions)
             throws IOException, InterruptedException {
         LabSpec labSpec = LabSpec.named(name)

@@ -123,7 +123,7 @@ final class Application {
         String client = type.clients.getFirst();
         Phase phase = start("prepare", client, lab.mount(client));
         if (!awaitSuccess(phase)) {
-            throw new LabException(failureMessage(phase) + " (`bin/setup --apps` installs the applications)");
+            throw new LabException(failureMessage(phase) + " (`scripts/setup --apps` installs the applications)");
         }
     }
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests {@code bin/bench-report} with handwritten records, and checks the project's documents against their data. */
+/** Tests {@code scripts/bench-report} with handwritten records, and checks the project's documents against their data. */
 class ReportIT {
     private static final Path ROOT = Path.of(System.getProperty("mfsha.root", ""));
     private static final String MFSHA = "mfsha-host-loss-10m";
@@ -62,7 +62,7 @@ class ReportIT {
 
     private Run run(Path root, String... options) throws IOException, InterruptedException {
         List<String> command =
-                new ArrayList<>(List.of(ROOT.resolve("bin/bench-report").toString(), "--root", root.toString()));
+                new ArrayList<>(List.of(ROOT.resolve("scripts/bench-report").toString(), "--root", root.toString()));
         command.addAll(List.of(options));
         Path output = tree.resolve("output.txt");
         Process process = new ProcessBuilder(command)

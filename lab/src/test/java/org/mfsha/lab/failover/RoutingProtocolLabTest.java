@@ -36,7 +36,7 @@ class RoutingProtocolLabTest extends SharedClusterTests {
 
     @Override
     protected Cluster startCluster() throws Exception {
-        Assumptions.assumeTrue(Files.exists(BIRD), "BIRD is not installed: bin/setup --routing");
+        Assumptions.assumeTrue(Files.exists(BIRD), "BIRD is not installed: scripts/setup --routing");
         return Cluster.start(Cluster.spec(), this::setUpBgp);
     }
 

@@ -31,7 +31,7 @@ class StatusPageLabTest extends SharedClusterTests {
 
     @Override
     protected Cluster startCluster() throws Exception {
-        assumeTrue(Files.isExecutable(Browser.DRIVER), "bin/setup --browser installs " + Browser.DRIVER);
+        assumeTrue(Files.isExecutable(Browser.DRIVER), "scripts/setup --browser installs " + Browser.DRIVER);
         return super.startCluster();
     }
 
@@ -109,7 +109,7 @@ class StatusPageLabTest extends SharedClusterTests {
     /** Prometheus uses the scrape configuration from docs/how-to/operations.md. */
     @Test
     void everyDashboardPanelHasData() throws Exception {
-        assumeTrue(Files.isExecutable(Prometheus.PROGRAM), "bin/setup --tests installs " + Prometheus.PROGRAM);
+        assumeTrue(Files.isExecutable(Prometheus.PROGRAM), "scripts/setup --tests installs " + Prometheus.PROGRAM);
         Path root = Path.of(System.getProperty("mfsha.root", ""));
         String guide = Files.readString(root.resolve("docs/how-to/operations.md"));
         String scrape = guide.substring(guide.indexOf("scrape_configs:"));

@@ -93,7 +93,7 @@ class AnsibleLabTest {
     void boot(@TempDir Path directory, TestInfo test) throws Exception {
         assumeTrue(
                 Files.exists(Path.of("/usr/bin/ansible-playbook")) && Files.exists(Path.of("/usr/sbin/dropbear")),
-                "Ansible is not installed: run bin/setup --ansible");
+                "Ansible is not installed: run scripts/setup --ansible");
         hosts = Hosts.boot(directory, PackageFile.built(".deb"));
         onEveryHost("rm -rf /var/lib/apt/lists/*"); // The apt module would parse them in every task.
         playbook = new Playbook(

@@ -89,7 +89,7 @@ class GuideLabTest {
 
     @BeforeEach
     void boot(@TempDir Path directory) throws Exception {
-        assumeTrue(Files.isExecutable(Path.of("/usr/sbin/dropbear")), "dropbear is not installed: run bin/setup --ssh");
+        assumeTrue(Files.isExecutable(Path.of("/usr/sbin/dropbear")), "dropbear is not installed: run scripts/setup --ssh");
         hosts = Hosts.boot(directory, PackageFile.built(".deb"));
     }
 

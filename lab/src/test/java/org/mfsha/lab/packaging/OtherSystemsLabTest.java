@@ -28,13 +28,13 @@ class OtherSystemsLabTest {
     @ParameterizedTest
     @CsvSource({"bullseye, deb", "bullseye, rpm", "bullseye, tar.xz", "trixie, deb", "trixie, rpm", "trixie, tar.xz"})
     void witnessStartsAndCandidateBecomesLeader(String release, String format) throws Exception {
-        assumeTrue(isInstalled("debootstrap"), "debootstrap is not installed: run bin/setup --packages");
+        assumeTrue(isInstalled("debootstrap"), "debootstrap is not installed: run scripts/setup --packages");
         assumeTrue(
                 PackageFile.isBuilt(".tar.xz"),
                 "the packages for other systems have not been built: run make packages");
         String script = readResource("first-start");
         Process process = new ProcessBuilder(List.of(
-                        ROOT.resolve("bin/fresh-debian").toString(),
+                        ROOT.resolve("scripts/fresh-debian").toString(),
                         release,
                         "sh",
                         "-c",

@@ -35,7 +35,7 @@ final class PrometheusIT {
     private Path directory;
 
     private static void promtool(Path input, String... arguments) throws IOException, InterruptedException {
-        assumeTrue(Files.isExecutable(PROMTOOL), "bin/setup --tests installs " + PROMTOOL);
+        assumeTrue(Files.isExecutable(PROMTOOL), "scripts/setup --tests installs " + PROMTOOL);
         List<String> command = new ArrayList<>(List.of(PROMTOOL.toString()));
         command.addAll(List.of(arguments));
         Process process = new ProcessBuilder(command)

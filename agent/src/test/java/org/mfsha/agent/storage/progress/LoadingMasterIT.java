@@ -24,7 +24,7 @@ final class LoadingMasterIT {
 
     @Test
     void tracksReadOffsetOfMfsmaster(@TempDir Path directory) throws Exception {
-        assumeTrue(Files.isExecutable(MFSMASTER), "bin/setup installs " + MFSMASTER);
+        assumeTrue(Files.isExecutable(MFSMASTER), "scripts/setup installs " + MFSMASTER);
         Path data = Files.createDirectory(directory.resolve("data")).toRealPath();
         Files.writeString(data.resolve("metadata.mfs"), "MFSM NEW");
         Path changelog = data.resolve("changelog.0.mfs");

@@ -1,1 +1,0 @@
-"""Implements bin/bench-report: `cells` reads the raw data, and `figures`, `tables` and `chart` present it."""
