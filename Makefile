@@ -21,31 +21,19 @@ MOOSEFS   ?= newest
 LAB        = scripts/moosefs $(MOOSEFS) "$$JAVA_HOME/bin/java" --enable-native-access=ALL-UNNAMED \
              -Dmfsha.root="$(CURDIR)" -cp '$(HOME_DIR)/lib/*'
 
-.PHONY: unit check host debian lint sanitize fuzz-parsers docs release
-.PHONY: help build deb packages containers demo demo-arm64 demo-debian11 test test-all bench apps search chaos fuzz simulate clean setup native FORCE
+.PHONY: unit check host debian lint sanitize fuzz docs release
+.PHONY: help build deb packages containers demo demo-arm64 demo-debian11 test test-all bench apps search chaos replay simulate clean setup native FORCE
 
 help: ## List the available targets
-	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^##@/ { print substr($$0, 5) ":" } /^[a-z0-9-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+
+##@ Everyday
 
 build: setup native $(HOME_DIR)/mfsha.aot ## Build everything into build/ (only what changed)
 	@ln -sfn ../native/mfsha-guard ../native/mfsha-hook-client ../native/libmfsha-synchronous.so $(HOME_DIR)/
 
-deb: build $(DEB) ## Build a Debian package with its own Java runtime: build/packages/mfsha_*.deb
-
-packages: build ## Build the Debian package, an RPM for RHEL 9 and newer, and a tarball for any other Linux with systemd
-	@scripts/setup --packages
-	@packaging/build deb rpm tar
-
 demo: host build ## Demonstrate a failover in a MooseFS cluster on this machine (MOOSEFS=3, root)
 	@$(JAVA_ENV) $(LAB) org.mfsha.lab.experiment.Demo $(DEMO_ARGS)
-
-demo-arm64: build ## Run the demo in an emulated arm64 machine (half an hour, root)
-	@scripts/setup --arm64
-	@scripts/emulate arm64
-
-demo-debian11: build ## Run takeovers under load on the kernel and nftables of Debian 11, emulated (root)
-	@scripts/setup --debian11
-	@scripts/emulate debian11
 
 unit: native ## Run the tests that need neither root nor MooseFS; needs a JDK 25, Maven, gcc and Python, and installs nothing
 	@scripts/test unit
@@ -53,6 +41,15 @@ unit: native ## Run the tests that need neither root nor MooseFS; needs a JDK 25
 test: debian host build ## Run the unit tests, the simulation and the cluster tests (root)
 	@scripts/setup --tests
 	@scripts/test regular
+
+lint: ## Format the code, and check it with Error Prone, NullAway and shellcheck
+	@scripts/setup --analysis
+	@scripts/lint
+
+clean: ## Delete all build output
+	@rm -rf build target $(MODULES:%=%/target)
+
+##@ Verification
 
 check: debian host build ## Run the linters, sanitizers and short fuzz runs, and repeat tests with MooseFS 3 (root)
 	@scripts/setup --analysis
@@ -64,20 +61,72 @@ test-all: debian host ## Run the long tests, or only some parts of ten minutes (
 	@$(MAKE) --no-print-directory build
 	@scripts/test long $(PART)
 
-lint: ## Format the code, and check it with Error Prone, NullAway and shellcheck
-	@scripts/setup --analysis
-	@scripts/lint
-
 sanitize: ## Test the replication library with AddressSanitizer, ThreadSanitizer and UndefinedBehaviorSanitizer
 	@scripts/setup --analysis
 	@$(MAKE) --no-print-directory -s -j 2 -C native check
 
-fuzz-parsers: build ## Fuzz all parsers briefly, or for longer with FUZZ_ARGS='--seconds 1200 --save'
+fuzz: build ## Fuzz all parsers briefly, or for longer with FUZZ_ARGS='--seconds 1200 --save'
 	@scripts/setup --analysis
 	@$(MAKE) --no-print-directory -s -j 2 -C native fuzzers
 	@$(JAVA_ENV) $(MVN) -pl agent -am test-compile dependency:copy@fuzzers >build/fuzzers/build.log 2>&1 \
 	    || { grep ERROR build/fuzzers/build.log | head -40 >&2; exit 1; }
 	@scripts/fuzz $(FUZZ_ARGS)
+
+simulate: setup ## Simulate clusters under faults with new seeds (SECONDS=600), or replay one seed (SEED=n)
+	@mkdir -p build
+	@$(JAVA_ENV) $(MVN) -pl core test-compile \
+	    >build/simulate.log 2>&1 || { grep -E 'ERROR' build/simulate.log | head -40 >&2; exit 1; }
+	@$(JAVA_ENV) exec "$$JAVA_HOME/bin/java" -Xmx1g -Dmfsha.trace=$(or $(TRACE),100) \
+	    -cp core/target/classes:core/target/test-classes org.mfsha.core.simulation.Simulate $(or $(ELECTION),internal) \
+	    $(if $(SEED),seed $(SEED),seconds $(or $(SECONDS),600))
+
+search: build ## Explore all states of a three-node cluster, much deeper than the tests do (a few minutes)
+	@mkdir -p build
+	@$(JAVA_ENV) $(MVN) -pl core test -Dtest=ExhaustiveSearchTest -Dmfsha.search=deep \
+	    -Dmfsha.test.argLine="-Xmx$(or $(HEAP),5g) -XX:+UseSerialGC" >build/search.log 2>&1 \
+	    && r=0 || r=$$?; grep -A 1 'states,' build/search.log || true; \
+	    grep -E 'FAIL|ERROR|Tests run:.*[0-9]$$' build/search.log | head -20 || true; exit $$r
+
+chaos: host build ## Inject random faults and check the invariants (MINUTES=5, SEED=, root)
+	@scripts/setup --profiles
+	@$(JAVA_ENV) $(LAB) org.mfsha.lab.experiment.Chaos --minutes $(or $(MINUTES),5) \
+	    $(if $(SEED),--seed $(SEED)) $(CHAOS_ARGS)
+
+replay: host build ## Perform random client operations and compare the standby with the leader (MINUTES=5, SEED=, root)
+	@$(JAVA_ENV) $(LAB) org.mfsha.lab.replay.Replay --minutes $(or $(MINUTES),5) $(if $(SEED),--seed $(SEED)) $(REPLAY_ARGS)
+
+apps: host build ## Run PostgreSQL, SQLite, git, fio and rsync through takeovers (TAKEOVERS=12 SYNCHRONOUS=on APPS=git,fio, root)
+	@scripts/setup --apps
+	@$(JAVA_ENV) $(LAB) org.mfsha.lab.experiment.Apps --takeovers $(or $(TAKEOVERS),12) \
+	    --synchronous $(or $(SYNCHRONOUS),on) $(if $(APPS),--only $(APPS)) $(APPS_ARGS)
+
+containers: host deb ## Test takeovers in Docker, with the compose file, and in unprivileged LXC (ten minutes, root)
+	@scripts/setup --containers
+	@scripts/test containers
+
+demo-arm64: build ## Run the demo in an emulated arm64 machine (half an hour, root)
+	@scripts/setup --arm64
+	@scripts/emulate arm64
+
+demo-debian11: build ## Run takeovers under load on the kernel and nftables of Debian 11, emulated (root)
+	@scripts/setup --debian11
+	@scripts/emulate debian11
+
+# The ten minutes of `make bench` include the build.
+STARTED   := $(shell date +%s)
+
+bench: host build ## Run missing benchmark trials for at most ten minutes, then update the documents (CELLS=optional, NEW=1, root)
+	@scripts/setup --bench
+	@$(JAVA_ENV) $(LAB) org.mfsha.lab.bench.Bench --cells '$(or $(CELLS),default)' $(if $(filter-out 0,$(NEW)),--new) \
+	    --spent $$(( $$(date +%s) - $(STARTED) ))
+
+##@ Release
+
+deb: build $(DEB) ## Build a Debian package with its own Java runtime: build/packages/mfsha_*.deb
+
+packages: build ## Build the Debian package, an RPM for RHEL 9 and newer, and a tarball for any other Linux with systemd
+	@scripts/setup --packages
+	@packaging/build deb rpm tar
 
 docs: ## Build a searchable site from the documentation: build/site/index.html
 	@scripts/setup --docs
@@ -92,49 +141,6 @@ release: setup ## Build the packages of the current commit from scratch, with ch
 	@$(JAVA_ENV) $(MVN) -pl agent -am package cyclonedx:makeBom -Dmaven.test.skip=true >build/sbom.log 2>&1 \
 	    || { grep ERROR build/sbom.log | head -40 >&2; exit 1; }
 	@packaging/release
-
-# The ten minutes of `make bench` include the build.
-STARTED   := $(shell date +%s)
-
-bench: host build ## Run missing benchmark trials for at most ten minutes, then update the documents (CELLS=optional, NEW=1, root)
-	@scripts/setup --bench
-	@$(JAVA_ENV) $(LAB) org.mfsha.lab.bench.Bench --cells '$(or $(CELLS),default)' $(if $(filter-out 0,$(NEW)),--new) \
-	    --spent $$(( $$(date +%s) - $(STARTED) ))
-
-containers: host deb ## Test takeovers in Docker, with the compose file, and in unprivileged LXC (ten minutes, root)
-	@scripts/setup --containers
-	@scripts/test containers
-
-apps: host build ## Run PostgreSQL, SQLite, git, fio and rsync through takeovers (TAKEOVERS=12 SYNCHRONOUS=on APPS=git,fio, root)
-	@scripts/setup --apps
-	@$(JAVA_ENV) $(LAB) org.mfsha.lab.experiment.Apps --takeovers $(or $(TAKEOVERS),12) \
-	    --synchronous $(or $(SYNCHRONOUS),on) $(if $(APPS),--only $(APPS)) $(APPS_ARGS)
-
-search: build ## Explore all states of a three-node cluster, much deeper than the tests do (a few minutes)
-	@mkdir -p build
-	@$(JAVA_ENV) $(MVN) -pl core test -Dtest=ExhaustiveSearchTest -Dmfsha.search=deep \
-	    -Dmfsha.test.argLine="-Xmx$(or $(HEAP),5g) -XX:+UseSerialGC" >build/search.log 2>&1 \
-	    && r=0 || r=$$?; grep -A 1 'states,' build/search.log || true; \
-	    grep -E 'FAIL|ERROR|Tests run:.*[0-9]$$' build/search.log | head -20 || true; exit $$r
-
-chaos: host build ## Inject random faults and check the invariants (MINUTES=5, SEED=, root)
-	@scripts/setup --profiles
-	@$(JAVA_ENV) $(LAB) org.mfsha.lab.experiment.Chaos --minutes $(or $(MINUTES),5) \
-	    $(if $(SEED),--seed $(SEED)) $(CHAOS_ARGS)
-
-fuzz: host build ## Perform random client operations and compare the standby with the leader (MINUTES=5, SEED=, root)
-	@$(JAVA_ENV) $(LAB) org.mfsha.lab.fuzz.Fuzz --minutes $(or $(MINUTES),5) $(if $(SEED),--seed $(SEED)) $(FUZZ_ARGS)
-
-simulate: setup ## Simulate clusters under faults with new seeds (SECONDS=600), or replay one seed (SEED=n)
-	@mkdir -p build
-	@$(JAVA_ENV) $(MVN) -pl core test-compile \
-	    >build/simulate.log 2>&1 || { grep -E 'ERROR' build/simulate.log | head -40 >&2; exit 1; }
-	@$(JAVA_ENV) exec "$$JAVA_HOME/bin/java" -Xmx1g -Dmfsha.trace=$(or $(TRACE),100) \
-	    -cp core/target/classes:core/target/test-classes org.mfsha.core.simulation.Simulate $(or $(ELECTION),internal) \
-	    $(if $(SEED),seed $(SEED),seconds $(or $(SECONDS),600))
-
-clean: ## Delete all build output
-	@rm -rf build target $(MODULES:%=%/target)
 
 setup:
 	@scripts/setup

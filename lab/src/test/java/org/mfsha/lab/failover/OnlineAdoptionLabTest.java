@@ -20,10 +20,10 @@ import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.control.TakeoverInfo;
+import org.mfsha.lab.regression.AbsentAppender;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.Mounts;
-import org.mfsha.lab.traps.AbsentAppender;
 import org.mfsha.lab.watch.SplitBrainMonitor;
 
 /**

@@ -1,0 +1,200 @@
+package org.mfsha.lab.regression;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.mfsha.lab.MooseFs;
+import org.mfsha.lab.ProcessSelector;
+import org.mfsha.lab.failover.Cluster;
+import org.mfsha.lab.system.Await;
+import org.mfsha.lab.system.Commands;
+
+/**
+ * Tests that a takeover during a continuous stream of writes loses no data. A mount that keeps writing holds its chunk
+ * for more than a minute and communicates only with the chunkservers (writedata.c, 4.57.5), so it is unaware of the
+ * takeover.
+ *
+ * <p>A mount releases a chunk after 100 ms without data to send (WORKER_IDLE_TIMEOUT), so a thread that keeps writing
+ * cannot hold it on a busy machine. Instead, the whole stream is put into the mount's cache, and a slow link keeps the
+ * mount from running out of data.
+ */
+class InFlightWritesLabTest extends TwoMountsTests {
+    private static final int BLOCK_BYTES = 65_536;
+    private static final int UNITS_PER_BLOCK = BLOCK_BYTES / WriteHistory.UNIT_BYTES;
+
+    /** Two blocks a second, well within the 5 s after which a mount or a chunkserver gives up on a transfer. */
+    private static final String SLOW_LINK = "tbf rate 1mbit burst 16kb latency 100ms";
+
+    /** Lasts 67 s on the slow link, which is as long as a mount holds a chunk. */
+    private static final int STREAM_BLOCKS = 128;
+
+    /** The time after which the recovery proxy lets a second writer fence the first ({@code InheritedLocks}). */
+    private static final int FENCE_DELAY_SECONDS = 1;
+
+    private interface ConcurrentAction {
+        /** Starts the action and returns its result, which may not be available until the stream of writes ends. */
+        Future<?> start() throws Exception;
+    }
+
+    /**
+     * Writes a stream with a single fsync at the end. In the middle, kills the leader's mfsmaster and runs the given
+     * action. Then verifies the data on both mounts and all chunk copies.
+     */
+    private void assertStreamSurvivesTakeover(String name, WriteHistory history, ConcurrentAction afterTheTakeover)
+            throws Exception {
+        assertStreamSurvivesTakeover(name, history, () -> true, afterTheTakeover);
+    }
+
+    private void assertStreamSurvivesTakeover(
+            String name, WriteHistory history, Callable<?> beforeTheTakeover, ConcurrentAction afterTheTakeover)
+            throws Exception {
+        Path path = first.resolve(name);
+        Files.write(path, new byte[(STREAM_BLOCKS + 1) * BLOCK_BYTES]);
+        Object inode = Files.getAttribute(path, "unix:ino"); // During the stream, this call would flush it.
+        List<WriteHistory.Write> written = new ArrayList<>();
+        try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
+            Future<?> pending;
+            changeQueueOfFirstClient("add dev eth0 root " + SLOW_LINK);
+            try {
+                for (int block = 0; block < STREAM_BLOCKS; block++) {
+                    var write = history.startWrite(block * UNITS_PER_BLOCK, UNITS_PER_BLOCK);
+                    assertThat(file.write(write.bytes(), write.offset())).isEqualTo(BLOCK_BYTES);
+                    written.add(write);
+                }
+                Await.until("the mount to lock the chunk", Cluster.TIMEOUT, () -> holdsLock(inode));
+                beforeTheTakeover.call();
+                cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
+                assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
+                assertThat(holdsLock(inode))
+                        .as("a lock in the changelog with which the new leader started")
+                        .isTrue();
+                pending = afterTheTakeover.start();
+            } finally {
+                changeQueueOfFirstClient("delete dev eth0 root");
+            }
+            file.force(true);
+            written.forEach(WriteHistory.Write::markAcknowledged);
+            pending.get(Cluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        }
+        assertThat(history.violations(Files.readAllBytes(path))).isEmpty();
+        assertThat(history.violations(Files.readAllBytes(second.resolve(name)))).isEmpty();
+        var chunkCopies = new ChunkCopies(cluster.lab());
+        chunkCopies.await(2);
+        assertThat(chunkCopies.contentMismatches()).isEmpty();
+    }
+
+    private void changeQueueOfFirstClient(String arguments) throws IOException, InterruptedException {
+        assertThat(cluster.on("client1", ("tc qdisc " + arguments).split(" ", -1)))
+                .isEqualTo(new Commands.Result(0, ""));
+    }
+
+    /** Returns whether the standby's changelog ends in an unfinished write to the file, other than the one that created it. */
+    private boolean holdsLock(Object inode) throws IOException {
+        String write = "|WRITE(" + inode + ",";
+        String changelog = String.join("\n", changelog());
+        int last = changelog.lastIndexOf(write);
+        return last > changelog.indexOf(write) && last > changelog.lastIndexOf("|UNLOCK(");
+    }
+
+    /**
+     * Checks a MooseFS behavior: the new master increments the version of a chunk before it allows another mount to
+     * write.
+     */
+    @Test
+    void keepsStreamDataWhenAnotherMountWritesSameChunkAfterTakeover() throws Exception {
+        var history = new WriteHistory();
+
+        assertStreamSurvivesTakeover("written", history, () -> {
+            write(second.resolve("written"), history);
+            return CompletableFuture.completedFuture(true);
+        });
+    }
+
+    /**
+     * After the snapshot, a second writer that was not delayed would get a copy of the chunk, and the rest of the
+     * stream would be lost.
+     */
+    @Test
+    void snapshotDelaysOnlyTheNextWriterOfTheChunkAndLosesNoData() throws Exception {
+        var history = new WriteHistory();
+
+        assertStreamSurvivesTakeover("snapped", history, () -> {
+            String script = "cd \"$0\" && mfsmakesnapshot snapped copy";
+            assertThat(cluster.on("client2", "sh", "-c", script, second.toString()))
+                    .isEqualTo(new Commands.Result(0, ""));
+            var waiting = new FutureTask<>(() -> {
+                write(second.resolve("snapped"), history);
+                return true;
+            });
+            Thread.ofPlatform().daemon().name("second-writer").start(waiting);
+            Await.until(
+                    "a delayed request",
+                    Cluster.TIMEOUT,
+                    () -> cluster.recovery().delayedRequests() > 0);
+            for (Path mount : List.of(first, second)) {
+                assertThat(Files.writeString(Files.createTempFile(mount, "other", ""), "data"))
+                        .hasContent("data");
+            }
+            // Every second writer is delayed at first, but only that of a shared chunk for longer than the fence delay.
+            assertThatThrownBy(() -> waiting.get(2 * FENCE_DELAY_SECONDS, TimeUnit.SECONDS))
+                    .as("the wait for the second writer")
+                    .isInstanceOf(TimeoutException.class);
+            return waiting;
+        });
+    }
+
+    /** A request that has to wait for a chunk crashes an mfsmaster whose timers have not run yet. */
+    @Tag("moosefs")
+    @Test
+    void readerOfASnapshotDoesNotCrashTheNewMaster() throws Exception {
+        List<FileChannel> copy = new ArrayList<>();
+        Callable<?> openSnapshot = () -> {
+            assertThat(cluster.on("client2", "mfsmakesnapshot", second + "/read", second + "/read-copy")
+                            .exit())
+                    .isZero();
+            copy.add(FileChannel.open(second.resolve("read-copy")));
+            Thread.sleep(1_000 - System.currentTimeMillis() % 1_000); // The timers run on whole seconds.
+            return true;
+        };
+        assertStreamSurvivesTakeover("read", new WriteHistory(), openSnapshot, () -> {
+            Files.createDirectory(second.resolve("reconnected"));
+            var reader = new FutureTask<>(() -> {
+                try (FileChannel file = copy.getFirst()) {
+                    return file.read(ByteBuffer.allocate(1));
+                }
+            });
+            Thread.ofPlatform().daemon().name("reader").start(reader);
+            if (MooseFs.selected().version().middle() != 57) { // 4.57.5 serves this read despite the lock.
+                assertThatThrownBy(() -> reader.get(1, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
+            }
+            return reader;
+        });
+
+        assertThat(cluster.log(standby)).doesNotContain("signal 11");
+    }
+
+    private static void write(Path path, WriteHistory history) throws IOException {
+        try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
+            var write = history.startWrite(STREAM_BLOCKS * UNITS_PER_BLOCK, 8);
+            file.write(write.bytes(), write.offset());
+            file.force(true);
+            write.markAcknowledged();
+        }
+    }
+}
