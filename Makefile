@@ -163,7 +163,7 @@ build/sources: FORCE
 
 $(HOME_DIR)/classpath: $(SOURCES) build/sources
 	@echo "make: compiling$(if $(wildcard build/build.log),,; the first build downloads dependencies and takes a few minutes)"
-	@rm -rf $(HOME_DIR)/lib $(HOME_DIR)/mfsha.aot && mkdir -p $(HOME_DIR)/lib
+	@rm -rf $(HOME_DIR)/lib $(HOME_DIR)/mfsha.aot $(MODULES:%=%/target/mfsha-*.jar) && mkdir -p $(HOME_DIR)/lib
 	@$(JAVA_ENV) if ! $(MVN) package dependency:copy-dependencies -Dmaven.test.skip=true \
 	    -DincludeScope=runtime -DoutputDirectory="$(CURDIR)/$(HOME_DIR)/lib" >build/build.log 2>&1; then \
 	    grep -E 'WARNING.*\.java|ERROR' build/build.log | head -40 >&2; \
