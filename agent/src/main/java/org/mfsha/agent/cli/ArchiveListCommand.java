@@ -13,7 +13,6 @@ import org.mfsha.agent.backup.archive.Catalogue;
 import org.mfsha.agent.backup.archive.Segment;
 import org.mfsha.agent.backup.archive.Timeline;
 import org.mfsha.agent.backup.archive.Timestamps;
-import org.mfsha.agent.cluster.status.TextTable;
 import org.mfsha.agent.config.ByteSize;
 import org.mfsha.agent.storage.progress.FileReadTracker;
 import picocli.CommandLine.Command;

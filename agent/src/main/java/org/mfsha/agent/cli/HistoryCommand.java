@@ -8,7 +8,6 @@ import java.util.concurrent.Callable;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.status.LostChangeList;
 import org.mfsha.agent.cluster.status.RecordJson;
-import org.mfsha.agent.cluster.status.StatusText;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.cluster.status.Verification;
 import picocli.CommandLine.Command;
@@ -88,7 +87,7 @@ final class HistoryCommand implements Callable<Integer> {
             page = fetchLostChanges(epoch, all.changes().size());
             all = all.append(page.changes());
         }
-        out.print(json ? RecordJson.pretty(all) + "\n" : all.render());
+        out.print(json ? RecordJson.pretty(all) + "\n" : StatusText.render(all));
     }
 
     private LostChangeList fetchLostChanges(long epoch, long from) throws CommandException {

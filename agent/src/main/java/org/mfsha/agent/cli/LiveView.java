@@ -7,7 +7,6 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.mfsha.agent.cluster.status.AnsiStyle;
 import org.mfsha.linux.Terminal;
 
 /**

@@ -9,7 +9,6 @@ import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.Status;
-import org.mfsha.agent.cluster.status.TextTable;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;

@@ -17,7 +17,6 @@ import java.util.stream.Collectors;
 import org.mfsha.agent.admin.doctor.DoctorReport;
 import org.mfsha.agent.admin.doctor.Finding;
 import org.mfsha.agent.cluster.rpc.Api;
-import org.mfsha.agent.cluster.status.StatusText;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.MasterFiles;

@@ -22,7 +22,6 @@ import org.mfsha.agent.cluster.rpc.ControlServer;
 import org.mfsha.agent.cluster.rpc.OperationTable;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Status;
-import org.mfsha.agent.cluster.status.StatusText;
 import org.mfsha.agent.cluster.transport.DatagramTransport;
 import org.mfsha.agent.cluster.transport.Link;
 import org.mfsha.agent.cluster.transport.StreamClient;

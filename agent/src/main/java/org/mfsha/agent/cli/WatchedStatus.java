@@ -3,9 +3,7 @@ package org.mfsha.agent.cli;
 import java.time.LocalTime;
 import java.util.Optional;
 import java.util.function.Supplier;
-import org.mfsha.agent.cluster.status.AnsiStyle;
 import org.mfsha.agent.cluster.status.Status;
-import org.mfsha.agent.cluster.status.StatusText;
 
 /**
  * Renders the screen of {@code mfsha status --watch}. While the agent is unreachable, shows the error and the last

@@ -49,6 +49,7 @@ import org.mfsha.agent.replication.ChartsSync;
 import org.mfsha.agent.replication.ReplicaController;
 import org.mfsha.agent.replication.UnmanagedMaster;
 import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.serving.vip.VirtualIpMonitor;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.storage.progress.Progress;
 import org.mfsha.agent.workers.Failures;
@@ -117,7 +118,7 @@ final class Candidate implements LocalNode {
                 cluster.health(),
                 () -> leaseUntil(cluster),
                 Duration.ofMillis(config.timing().leaseMillis()),
-                unmanagedMaster);
+                unmanagedMaster::isRunning);
         this.replica = new ReplicaController(
                 config, store, launcher, virtualIp, connections, unmanagedMaster, cluster, this::conditions);
         this.configSync = new ConfigSync(cluster, readiness.settings(), launcher, replica::reloadMaster);

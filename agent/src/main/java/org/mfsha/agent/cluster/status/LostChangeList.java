@@ -57,25 +57,4 @@ public record LostChangeList(
         return new LostChangeList(epoch, leader, previousLeader, count, all);
     }
 
-    /** Formats the list as a table for the terminal. */
-    public String render() {
-        List<String> lines = new ArrayList<>();
-        lines.add(count + (count == 1 ? " change was" : " changes were") + " lost in the takeover of epoch " + epoch
-                + takeoverClause() + ":");
-        lines.add("");
-        TextTable table = new TextTable("Version", "Time", "Change");
-        changes.forEach(change -> table.add(
-                Long.toString(change.version()),
-                change.time().map(Instant::toString).orElse("-"),
-                change.description()));
-        lines.addAll(table.lines());
-        return String.join("\n", lines) + "\n";
-    }
-
-    private String takeoverClause() {
-        return leader.isEmpty()
-                ? ""
-                : ", when " + leader + " took over"
-                        + previousLeader.map(from -> " from " + from).orElse("");
-    }
 }

@@ -1,7 +1,7 @@
 /**
  * The cluster status that the agent reports to operators and monitoring tools.
  * {@link org.mfsha.agent.cluster.status.Status} is the model, {@link org.mfsha.agent.cluster.status.RecordJson}
- * converts it to and from JSON, and {@link org.mfsha.agent.cluster.status.StatusText} formats it for the terminal.
+ * converts it to and from JSON.
  *
  * <p>To report a new value, add a record component here and populate it in {@code runtime.StatusCollector}. The
  * component must be an {@link java.util.Optional}, because during an upgrade a new command may query an old agent that

@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.mfsha.agent.cli.AnsiStyle;
+import org.mfsha.agent.cli.StatusText;
 import org.mfsha.core.election.PauseView;
 import org.mfsha.core.history.Position;
 import tools.jackson.jr.ob.JSON;

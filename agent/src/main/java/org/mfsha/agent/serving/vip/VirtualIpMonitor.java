@@ -1,4 +1,4 @@
-package org.mfsha.agent.runtime;
+package org.mfsha.agent.serving.vip;
 
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -11,6 +11,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.HealthTable;
@@ -20,8 +21,6 @@ import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.VirtualIpConfig;
-import org.mfsha.agent.replication.UnmanagedMaster;
-import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.core.replica.Eligibility.Condition;
 import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.linux.BootClock;
@@ -41,7 +40,7 @@ import org.mfsha.moosefs.config.MasterPorts;
  * <p>Before each defence, a quorum must renew the leader's lease. The leader may be a virtual machine that was frozen
  * together with its clock, and another node may have taken over in the meantime.
  */
-final class VirtualIpMonitor {
+public final class VirtualIpMonitor {
     private static final Logger LOG = System.getLogger(VirtualIpMonitor.class.getName());
     private static final Duration PROBE_TIMEOUT = Duration.ofMillis(200);
 
@@ -67,7 +66,7 @@ final class VirtualIpMonitor {
     private final HealthTable health;
     private final LongSupplier leaseUntil;
     private final long leaseNanos;
-    private final UnmanagedMaster unmanagedMaster;
+    private final BooleanSupplier unmanagedMaster;
     /** The virtual IP that another host claimed last. */
     private volatile VirtualIpConfig claimed;
 
@@ -86,9 +85,9 @@ final class VirtualIpMonitor {
      * @param nodeAddress supplies this node's address, which must be on the host for the guard to let mfsmaster serve
      * @param leaseUntil supplies the expiry of this node's lease ({@code CLOCK_BOOTTIME}); 0 if it has no lease
      * @param lease the lease duration, counted from the time the renewal request is sent
-     * @param unmanagedMaster the unmanaged mfsmaster, which is allowed to listen on this node's ports
+     * @param unmanagedMaster whether an unmanaged mfsmaster is running; it is allowed to listen on this node's ports
      */
-    VirtualIpMonitor(
+    public VirtualIpMonitor(
             List<VirtualIpConfig> configs,
             VirtualIp virtualIp,
             Supplier<Inet4Address> nodeAddress,
@@ -96,7 +95,7 @@ final class VirtualIpMonitor {
             HealthTable health,
             LongSupplier leaseUntil,
             Duration lease,
-            UnmanagedMaster unmanagedMaster) {
+            BooleanSupplier unmanagedMaster) {
         this.configs = configs;
         this.config = configs.getFirst();
         this.claimed = config;
@@ -114,7 +113,7 @@ final class VirtualIpMonitor {
      * Probes each virtual IP once, which takes 200 ms per address. A conflict is reported only if two consecutive probes find it:
      * shortly after this agent starts or a node joins, the hardware address of a cluster node may still be unknown.
      */
-    void check(CountDownLatch stopped) throws InterruptedException {
+    public void check(CountDownLatch stopped) throws InterruptedException {
         try {
             virtualIp.restoreRules();
         } catch (IOException e) {
@@ -140,7 +139,7 @@ final class VirtualIpMonitor {
             }
             conflictingHost = confirmed;
             // On the leader, the ports are used by its own mfsmaster.
-            portsInUse = isAssigned() || unmanagedMaster.isRunning() ? Optional.empty() : virtualIp.portsInUse();
+            portsInUse = isAssigned() || unmanagedMaster.getAsBoolean() ? Optional.empty() : virtualIp.portsInUse();
         } catch (IOException e) {
             initialCheckDone = true; // A failed check does not prevent this node from becoming the leader.
             LOG.log(Level.WARNING, "could not check which host uses the virtual IP: {0}", e.getMessage());
@@ -166,7 +165,7 @@ final class VirtualIpMonitor {
      * Listens for ARP claims until the next check is due. While this node has the virtual IP, defends it immediately
      * against other hosts.
      */
-    void listen(Duration duration, CountDownLatch stopped) throws InterruptedException {
+    public void listen(Duration duration, CountDownLatch stopped) throws InterruptedException {
         long deadline = System.nanoTime() + duration.toNanos();
         for (long remainingNanos = duration.toNanos();
                 remainingNanos > 0 && stopped.getCount() > 0;
@@ -243,12 +242,12 @@ final class VirtualIpMonitor {
      * Returns the hardware addresses of all interfaces of this host that may answer ARP requests for the virtual IP.
      * The value is at most a few seconds old.
      */
-    List<String> hardwareAddresses() {
+    public List<String> hardwareAddresses() {
         return hardwareAddresses;
     }
 
     /** Returns a problem report if another cluster node has the virtual IP while this node is the leader. */
-    Optional<Problem> problem() {
+    public Optional<Problem> problem() {
         return conflictingHost
                 .flatMap(this::nodeWith)
                 .map(name -> name + " has the virtual IP " + claimed.cidr()
@@ -257,7 +256,7 @@ final class VirtualIpMonitor {
     }
 
     /** Returns the conditions that may keep this node from serving at the virtual IP. */
-    List<Condition> conditions() {
+    public List<Condition> conditions() {
         List<Condition> found = new ArrayList<>();
         Reason.ADDRESS_CONFLICT.addTo(
                 found,
@@ -310,7 +309,7 @@ final class VirtualIpMonitor {
      * Returns the hardware address of the interface for the virtual IP, as six hexadecimal bytes; empty if it has none.
      * The value is at most a few seconds old.
      */
-    String hardwareAddress() {
+    public String hardwareAddress() {
         return hardwareAddress;
     }
 
@@ -326,7 +325,7 @@ final class VirtualIpMonitor {
     }
 
     /** Returns whether the virtual IP is assigned to this node's interface. */
-    boolean isAssigned() {
+    public boolean isAssigned() {
         try {
             return InterfaceAddresses.has(config.interfaceName(), config.address());
         } catch (IOException _) {
@@ -335,7 +334,7 @@ final class VirtualIpMonitor {
     }
 
     /** Returns whether the virtual IP is assigned to this node's interface and the link is up. */
-    boolean isAssignedWithLink() {
+    public boolean isAssignedWithLink() {
         try {
             return InterfaceAddresses.hasWithLink(config.interfaceName(), config.address());
         } catch (IOException _) {

@@ -1,4 +1,4 @@
-package org.mfsha.agent.runtime;
+package org.mfsha.agent.serving.vip;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,10 +1,21 @@
-package org.mfsha.agent.cluster.status;
+package org.mfsha.agent.cli;
 
+import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import org.mfsha.agent.cluster.status.AppendOutcome;
+import org.mfsha.agent.cluster.status.LostChangeList;
+import org.mfsha.agent.cluster.status.NodeStatus;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.RecoveryRecord;
+import org.mfsha.agent.cluster.status.RecoveryStatus;
+import org.mfsha.agent.cluster.status.Role;
+import org.mfsha.agent.cluster.status.Status;
+import org.mfsha.agent.cluster.status.SynchronousStatus;
+import org.mfsha.agent.cluster.status.TakeoverRecord;
 
 /** Formats a {@link Status} or a takeover record as text for the terminal. */
 public final class StatusText {
@@ -249,5 +260,27 @@ public final class StatusText {
 
     private static String duration(long millis) {
         return millis < 10_000 ? millis + " ms" : millis / 1000 + " s";
+    }
+
+    /** Formats lost changes as a table. */
+    public static String render(LostChangeList list) {
+        List<String> lines = new ArrayList<>();
+        lines.add(list.count() + (list.count() == 1 ? " change was" : " changes were") + " lost in the takeover of epoch " + list.epoch()
+                + takeoverClause(list) + ":");
+        lines.add("");
+        TextTable table = new TextTable("Version", "Time", "Change");
+        list.changes().forEach(change -> table.add(
+                Long.toString(change.version()),
+                change.time().map(Instant::toString).orElse("-"),
+                change.description()));
+        lines.addAll(table.lines());
+        return String.join("\n", lines) + "\n";
+    }
+
+    private static String takeoverClause(LostChangeList list) {
+        return list.leader().isEmpty()
+                ? ""
+                : ", when " + list.leader() + " took over"
+                        + list.previousLeader().map(from -> " from " + from).orElse("");
     }
 }

@@ -1,4 +1,4 @@
-package org.mfsha.agent.cluster.status;
+package org.mfsha.agent.cli;
 
 import java.util.ArrayList;
 import java.util.Arrays;
