@@ -66,6 +66,11 @@ public final class KnownConnections {
         return current;
     }
 
+    /** Returns those of {@link #all} that are connected to one of mfsmaster's ports. */
+    public List<ClientConnection> to(int port) {
+        return all().stream().filter(connection -> connection.port() == port).toList();
+    }
+
     /**
      * Returns the time since a leader was last known to serve these connections without a stall, or empty if no leader
      * has reported any.

@@ -63,8 +63,7 @@ final class LostHostReset {
         try {
             while (!cluster.failed()
                     .await(lost.isEmpty() ? IDLE_INTERVAL_MILLIS : INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
-                known.all().stream()
-                        .filter(connection -> connection.port() == masterPort)
+                known.to(masterPort).stream()
                         .map(connection -> connection.client().getAddress())
                         .filter(cluster.members().cluster()::hasNodeAt)
                         .forEach(chunkservers::add);

@@ -27,6 +27,7 @@ final class HangDetector {
     private final long startedAt;
     private long lastReplyAt;
     private long lastProgressAt;
+    private Duration cpuTime = Duration.ZERO;
 
     /**
      * @param hangTimeout how long mfsmaster may fail to reply while it uses no CPU time
@@ -59,9 +60,12 @@ final class HangDetector {
         lastReplyAt = now;
     }
 
-    /** Records that the CPU time of mfsmaster has increased. */
-    void recordProgress(long now) {
-        lastProgressAt = now;
+    /** Records the CPU time that mfsmaster has used so far. An increase counts as progress. */
+    void recordCpuTime(Duration total, long now) {
+        if (total.compareTo(cpuTime) > 0) {
+            lastProgressAt = now;
+        }
+        cpuTime = total;
     }
 
     Duration timeSinceReply(long now) {

@@ -36,7 +36,6 @@ final class HealthCheck implements AutoCloseable {
     private final LongConsumer onVersion;
     private final Semaphore closed = new Semaphore(0);
     private final Thread thread;
-    private Duration lastCpuTime = Duration.ZERO;
     private volatile boolean suspended;
     private volatile boolean resetPending;
     private volatile boolean responsive = true;
@@ -124,11 +123,7 @@ final class HealthCheck implements AutoCloseable {
 
     private boolean isHung() {
         long now = BootClock.nanos();
-        Duration previousCpuTime = lastCpuTime;
-        lastCpuTime = cpuTime.get();
-        if (lastCpuTime.compareTo(previousCpuTime) > 0) {
-            hangDetector.recordProgress(now);
-        }
+        hangDetector.recordCpuTime(cpuTime.get(), now);
         if (suspended || resetPending || repliesHeld.getAsBoolean()) {
             resetPending = false;
             hangDetector.recordReply(now);

@@ -201,14 +201,9 @@ public final class Takeover {
      */
     private void awaitListening(Standby standby, PhaseTimer phases) throws IOException, InterruptedException {
         var detector = new HangDetector(startTimeout, 0, BootClock.nanos());
-        Duration cpuTime = Duration.ZERO;
         while (!standby.master().awaitInitialized(LISTEN_POLL_INTERVAL) && !isListening(standby)) {
             long now = BootClock.nanos();
-            Duration before = cpuTime;
-            cpuTime = standby.master().cpuTime();
-            if (cpuTime.compareTo(before) > 0) {
-                detector.recordProgress(now);
-            }
+            detector.recordCpuTime(standby.master().cpuTime(), now);
             if (detector.isHung(now)) {
                 throw new IOException("mfsmaster did not start listening within "
                         + detector.timeSinceReply(now).toMillis() + " ms, and appears to hang");

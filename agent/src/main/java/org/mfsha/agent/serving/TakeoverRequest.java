@@ -8,7 +8,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.KnownConnections;
-import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.config.ClusterConfig;
@@ -116,17 +115,12 @@ public record TakeoverRequest(
                 .map(InetAddress::getHostAddress)
                 .collect(Collectors.toSet());
         return new Recovery.Predecessor(
-                connectionsTo(known, ports.chunkservers()),
-                connectionsTo(known, ports.clients()),
+                known.to(ports.chunkservers()),
+                known.to(ports.clients()),
                 lostHost,
                 known.outage());
     }
 
-    private static List<ClientConnection> connectionsTo(KnownConnections known, int port) {
-        return known.all().stream()
-                .filter(connection -> connection.port() == port)
-                .toList();
-    }
 
     /**
      * Returns the history record for this takeover after it has succeeded.

@@ -13,7 +13,7 @@ class HangDetectorTest {
     void masterWithoutProgressIsHungAfterTimeout() {
         var detector = new HangDetector(TIMEOUT, 0, 0);
         detector.recordReply(seconds(10));
-        detector.recordProgress(seconds(10));
+        detector.recordCpuTime(Duration.ofNanos(seconds(10)), seconds(10));
 
         assertThat(detector.isHung(seconds(12))).isFalse();
         assertThat(detector.isHung(seconds(13))).isTrue();
@@ -23,11 +23,11 @@ class HangDetectorTest {
     void busyMasterIsHungOnlyAfterTenMinutes() {
         var detector = new HangDetector(TIMEOUT, 0, 0);
         for (int second = 1; second < 600; second++) {
-            detector.recordProgress(seconds(second));
+            detector.recordCpuTime(Duration.ofNanos(seconds(second)), seconds(second));
             assertThat(detector.isHung(seconds(second))).isFalse();
             assertThat(detector.isReplyOverdue(seconds(second))).isEqualTo(second >= 3);
         }
-        detector.recordProgress(seconds(600));
+        detector.recordCpuTime(Duration.ofNanos(seconds(600)), seconds(600));
         assertThat(detector.isHung(seconds(600)))
                 .as("a busy master is eventually considered hung")
                 .isTrue();
@@ -48,7 +48,7 @@ class HangDetectorTest {
     private static long secondsUntilHung(int failures, long uptimeSeconds) {
         var detector = new HangDetector(TIMEOUT, failures, 0);
         detector.recordReply(seconds(uptimeSeconds));
-        detector.recordProgress(seconds(uptimeSeconds));
+        detector.recordCpuTime(Duration.ofNanos(seconds(uptimeSeconds)), seconds(uptimeSeconds));
         long second = 0;
         while (!detector.isHung(seconds(uptimeSeconds + second))) {
             second++;

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
@@ -284,6 +285,14 @@ public final class Cluster implements AutoCloseable {
                     .allMatch(line -> expectedIncidents.stream().anyMatch(line::contains));
         } finally {
             lab.close();
+        }
+    }
+
+    /** Sets {@code SYNCHRONOUS} on all candidates, and reloads the given ones. */
+    public void setSynchronousMode(String mode, Collection<String> nodes) throws IOException, InterruptedException {
+        setOnCandidates("SYNCHRONOUS", mode);
+        for (String node : nodes) {
+            assertThat(mfsha(node, "reload")).returns(0, Commands.Result::exit);
         }
     }
 }

@@ -3,7 +3,6 @@ package org.mfsha.lab.failover;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -90,7 +89,7 @@ class SynchronousReplicationLabTest extends SharedClusterTests {
                 cluster.lab().kill(standby, ProcessSelector.MFSMASTER);
                 awaitSynchronousWithoutFirstStandby();
             }
-            case STRICT_MODE_ENABLED -> setSynchronousMode("strict", cluster.candidates());
+            case STRICT_MODE_ENABLED -> cluster.setSynchronousMode("strict", cluster.candidates());
         }
         workload.awaitProgress();
         awaitSynchronous(standbys);
@@ -99,15 +98,9 @@ class SynchronousReplicationLabTest extends SharedClusterTests {
         cluster.lab().powerOff(leader);
         assertThat(cluster.awaitLeaderAbove(epoch).node()).isIn(standbys);
         workload.assertNothingLostSince(fault);
-        setSynchronousMode("on", standbys);
+        cluster.setSynchronousMode("on", standbys);
     }
 
-    private void setSynchronousMode(String mode, Collection<String> nodes) throws Exception {
-        cluster.setOnCandidates("SYNCHRONOUS", mode);
-        for (String node : nodes) {
-            assertThat(cluster.mfsha(node, "reload")).returns(0, result -> result.exit());
-        }
-    }
 
     @Test
     void clientsDoNotWaitForFrozenStandby() throws Exception {
@@ -125,7 +118,7 @@ class SynchronousReplicationLabTest extends SharedClusterTests {
     void deliversAllRepliesWhileSynchronousModeIsChanged() throws Exception {
         long fault = System.nanoTime();
         for (String mode : new String[] {"off", "on", "strict", "on"}) {
-            setSynchronousMode(mode, List.of(leader));
+            cluster.setSynchronousMode(mode, List.of(leader));
             workload.awaitProgress();
         }
         awaitSynchronous(standbys);

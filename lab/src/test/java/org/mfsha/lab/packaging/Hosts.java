@@ -213,9 +213,7 @@ final class Hosts implements AutoCloseable {
 
     /** A standby that still reports the previous leader's log may be about to discard its replica. */
     private static boolean isSteady(AgentStatus.Node node, AgentStatus leader) {
-        boolean follows = leader.nodes().stream()
-                .filter(each -> each.name().equals(leader.node()))
-                .allMatch(each -> each.positionEpoch() == node.positionEpoch());
+        boolean follows = leader.node(leader.node()).orElseThrow().positionEpoch() == node.positionEpoch();
         return node.reachable()
                 && ((node.hot() && follows)
                         || List.of("leader", "witness", "maintenance").contains(node.role()));

@@ -262,10 +262,7 @@ class RecoveryLabTest extends RecoveryTests {
     }
 
     private void setSynchronous(String mode) throws Exception {
-        cluster.setOnCandidates("SYNCHRONOUS", mode);
-        for (String node : cluster.candidates()) {
-            assertThat(cluster.mfsha(node, "reload").exit()).isZero();
-        }
+        cluster.setSynchronousMode(mode, cluster.candidates());
         for (String node : cluster.candidates()) {
             cluster.awaitStatus(
                     node, "the new mode", status -> status.synchronous().isEmpty() == mode.equals("off"));

@@ -9,11 +9,7 @@ public record Packet(int type, byte[] payload) {
     /** {@code ANTOAN_NOP}: a keep-alive. */
     public static final int NOP = 0;
 
-    /** {@code ANTOAN_UNKNOWN_COMMAND}: the peer did not recognize the request. */
-    public static final int UNKNOWN_COMMAND = 1;
 
-    /** {@code ANTOAN_BAD_COMMAND_SIZE}: the peer rejected the length of the request. */
-    public static final int BAD_COMMAND_SIZE = 2;
 
     /**
      * {@code ANTOAN_GET_VERSION}: {@code msgid:32}. Supported on every port; the reply is queued in order with other

@@ -316,8 +316,7 @@ final class HostVirtualIp implements VirtualIp {
     }
 
     private List<InetAddress> clientAddresses() {
-        List<InetAddress> clients = knownConnections.all().stream()
-                .filter(connection -> connection.port() == ports.clients())
+        List<InetAddress> clients = knownConnections.to(ports.clients()).stream()
                 .map(connection -> connection.client().getAddress())
                 .distinct()
                 .toList();
