@@ -44,4 +44,8 @@ nav:
       - docs/design/recovery.md
       - docs/decisions.md
       - docs/dependencies.md
+  - Development:
       - CONTRIBUTING.md
+      - docs/development/testing.md
+      - docs/development/lab.md
+      - docs/development/releasing.md

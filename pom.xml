@@ -182,7 +182,7 @@
             </execution>
           </executions>
         </plugin>
-        <!-- Mutation testing; see CONTRIBUTING.md. Simulations and the search are too slow to run for each mutant. -->
+        <!-- Mutation testing; see docs/development/testing.md. Simulations and the search are too slow to run for each mutant. -->
         <plugin>
           <groupId>org.pitest</groupId>
           <artifactId>pitest-maven</artifactId>
