@@ -56,7 +56,7 @@ import org.mfsha.moosefs.wire.MooseVersion;
  *       mfsmaster forgets the copy (chunks.c, chunk_unlock and chunk_got_replicate_status, 3.0.117).
  *   <li>{@code INODE_REUSE_DELAY} is doubled until {@link #allowInodeReuse}. The previous master may have freed
  *       and assigned numbers in lost entries, and a takeover can reserve only numbers that are already free.
- *   <li>{@code CHANGELOG_SAVE_MODE} is 1 unless the operator has set it. mfsmaster then writes each entry before it
+ *   <li>{@code CHANGELOG_SAVE_MODE} is 1 unless the operator chose 2. mfsmaster then writes each entry before it
  *       continues, so the changelog of a crashed master contains every acknowledged operation.
  * </ul>
  */

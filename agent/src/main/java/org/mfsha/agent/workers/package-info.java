@@ -1,5 +1,5 @@
 /**
  * Creates threads and executors ({@link org.mfsha.agent.workers.Workers}), and describes the failures of tasks. It
- * depends on no other package of the agent, so that all of them can use it. {@code ARCHITECTURE.md} lists the threads.
+ * depends on no other package of the agent, so that all of them can use it. {@code ARCHITECTURE.md} has an overview.
  */
 package org.mfsha.agent.workers;

@@ -7,8 +7,8 @@ import java.util.List;
  * Records the entries that were acknowledged to clients, and the durability of each. This is the history that should
  * survive.
  *
- * <p>mfsmaster replies to a client before it sends the entry to any other node (see the changelog mode in
- * docs/decisions.md). The durability of an entry therefore depends on which standbys were replicating when it was
+ * <p>mfsmaster replies to a client before it sends the entry to any other node (see S6 in
+ * docs/reference/guarantees.md). The durability of an entry therefore depends on which standbys were replicating when it was
  * acknowledged.
  */
 final class Ledger {

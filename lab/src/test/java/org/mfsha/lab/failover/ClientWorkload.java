@@ -44,7 +44,7 @@ final class ClientWorkload implements AutoCloseable {
 
     /**
      * This is long because MooseFS blocks a write on a chunk lock left behind by a connection that was reset
-     * (docs/reference/limitations.md, "Chunk lock after a connection reset").
+     * (docs/reference/moosefs-defects.md, "Interrupted operations").
      */
     private static final Duration HUNG_OPERATION_TIMEOUT = Duration.ofMinutes(3);
 
