@@ -48,7 +48,10 @@ public final class Cli {
     private boolean help;
 
     @SuppressWarnings("UnusedVariable") // picocli sets and reads it
-    @CommandLine.Option(names = {"-V", "--version"}, versionHelp = true, description = "print the version")
+    @CommandLine.Option(
+            names = {"-V", "--version"},
+            versionHelp = true,
+            description = "print the version")
     private boolean version;
 
     private Cli() {}
@@ -60,7 +63,12 @@ public final class Cli {
      */
     public static int run(Daemon daemon, PrintWriter out, PrintWriter err, String... arguments) {
         if (arguments.length > 0 && arguments[0].equals("help")) {
-            return run(daemon, out, err, Stream.concat(Stream.of(arguments).skip(1), Stream.of("--help")).toArray(String[]::new));
+            return run(
+                    daemon,
+                    out,
+                    err,
+                    Stream.concat(Stream.of(arguments).skip(1), Stream.of("--help"))
+                            .toArray(String[]::new));
         }
         List<Object> commands = commands(daemon);
         List<Object> selected = commands.stream()
@@ -71,7 +79,9 @@ public final class Cli {
                 .setOut(out)
                 .setErr(err)
                 .setExecutionExceptionHandler((e, command, _) -> reportFailure(e, command));
-        commandLine.getHelpSectionMap().put(CommandLine.Model.UsageMessageSpec.SECTION_KEY_COMMAND_LIST, _ -> commandList(daemon));
+        commandLine
+                .getHelpSectionMap()
+                .put(CommandLine.Model.UsageMessageSpec.SECTION_KEY_COMMAND_LIST, _ -> commandList(daemon));
         commandLine.getCommandSpec().version(VersionCommand.text());
         return commandLine.execute(arguments);
     }
@@ -96,39 +106,40 @@ public final class Cli {
 
     private static List<Entry> entries(Daemon daemon) {
         return List.of(
-new Entry("Setup", new InitCommand(), "set up the first node of a cluster"),
-new Entry("Setup", new InviteCommand(), "print a token with which another host joins"),
-new Entry("Setup", new JoinCommand(), "set up a node from a join token"),
-new Entry("Setup", new RunCommand(daemon), "run the agent"),
-new Entry("Setup", new AdoptCommand(), "take over from a running mfsmaster"),
-new Entry("Setup", new LeaveCommand(), "remove this node, or return to plain MooseFS"),
-new Entry("Monitoring", new StatusCommand(), "show the leader, the nodes and all problems"),
-new Entry("Monitoring", new DoctorCommand(), "check this host and the cluster"),
-new Entry("Monitoring", new HistoryCommand(), "list the takeovers"),
-new Entry("Monitoring", new VerifyCommand(), "compare a standby's metadata with the leader's"),
-new Entry("Monitoring", new SupportBundleCommand(), "collect information for a bug report"),
-new Entry("Monitoring", new VersionCommand(), "print the version"),
-new Entry("Maintenance", new SwitchoverCommand(), "move the master to another node"),
-new Entry("Maintenance", new StepDownCommand(), "prepare this node for a restart"),
-new Entry("Maintenance", new MaintenanceCommand(), "keep a node from becoming the leader"),
-new Entry("Maintenance", new PauseCommand(), "disable automatic failover for a time"),
-new Entry("Maintenance", new ResumeCommand(), "enable automatic failover again"),
-new Entry("Maintenance", new MemberCommand(), "list, add, remove or prefer nodes"),
-new Entry("Maintenance", new ApplyCommand(), "distribute this node's configuration"),
-new Entry("Maintenance", new ReloadCommand(), "reload this node's mfsha.cfg"),
-new Entry("Maintenance", new KeygenCommand(), "create a cluster key"),
-new Entry("Maintenance", new RotateKeyCommand(), "replace the cluster key"),
-new Entry("Recovery", new ArchiveCommand(), "list or verify the archived metadata"),
-new Entry("Recovery", new RestoreCommand(), "write earlier metadata to a directory"),
-new Entry("Recovery", new RollbackCommand(), "return the file system to an earlier time"),
-new Entry("Recovery", new ReinitCommand(), "rebuild this node's replica"),
-new Entry("Recovery", new SkipEntryCommand(), "skip a changelog entry that cannot be replayed"),
-new Entry("Recovery", new FailoverCommand(), "take over although changes will be lost"),
-new Entry("Recovery", new ForceNewClusterCommand(), "continue after the quorum is lost"));
+                new Entry("Setup", new InitCommand(), "set up the first node of a cluster"),
+                new Entry("Setup", new InviteCommand(), "print a token with which another host joins"),
+                new Entry("Setup", new JoinCommand(), "set up a node from a join token"),
+                new Entry("Setup", new RunCommand(daemon), "run the agent"),
+                new Entry("Setup", new AdoptCommand(), "take over from a running mfsmaster"),
+                new Entry("Setup", new LeaveCommand(), "remove this node, or return to plain MooseFS"),
+                new Entry("Monitoring", new StatusCommand(), "show the leader, the nodes and all problems"),
+                new Entry("Monitoring", new DoctorCommand(), "check this host and the cluster"),
+                new Entry("Monitoring", new HistoryCommand(), "list the takeovers"),
+                new Entry("Monitoring", new VerifyCommand(), "compare a standby's metadata with the leader's"),
+                new Entry("Monitoring", new SupportBundleCommand(), "collect information for a bug report"),
+                new Entry("Monitoring", new VersionCommand(), "print the version"),
+                new Entry("Maintenance", new SwitchoverCommand(), "move the master to another node"),
+                new Entry("Maintenance", new StepDownCommand(), "prepare this node for a restart"),
+                new Entry("Maintenance", new MaintenanceCommand(), "keep a node from becoming the leader"),
+                new Entry("Maintenance", new PauseCommand(), "disable automatic failover for a time"),
+                new Entry("Maintenance", new ResumeCommand(), "enable automatic failover again"),
+                new Entry("Maintenance", new MemberCommand(), "list, add, remove or prefer nodes"),
+                new Entry("Maintenance", new ApplyCommand(), "distribute this node's configuration"),
+                new Entry("Maintenance", new ReloadCommand(), "reload this node's mfsha.cfg"),
+                new Entry("Maintenance", new KeygenCommand(), "create a cluster key"),
+                new Entry("Maintenance", new RotateKeyCommand(), "replace the cluster key"),
+                new Entry("Recovery", new ArchiveCommand(), "list or verify the archived metadata"),
+                new Entry("Recovery", new RestoreCommand(), "write earlier metadata to a directory"),
+                new Entry("Recovery", new RollbackCommand(), "return the file system to an earlier time"),
+                new Entry("Recovery", new ReinitCommand(), "rebuild this node's replica"),
+                new Entry("Recovery", new SkipEntryCommand(), "skip a changelog entry that cannot be replayed"),
+                new Entry("Recovery", new FailoverCommand(), "take over although changes will be lost"),
+                new Entry("Recovery", new ForceNewClusterCommand(), "continue after the quorum is lost"));
     }
 
     private static List<Object> commands(Daemon daemon) {
-        return Stream.concat(entries(daemon).stream().map(Entry::command), Stream.of(new WarmUpCommand(daemon))).toList();
+        return Stream.concat(entries(daemon).stream().map(Entry::command), Stream.of(new WarmUpCommand(daemon)))
+                .toList();
     }
 
     private static String commandList(Daemon daemon) {

@@ -73,8 +73,10 @@ final class JoinCommand implements Callable<Integer> {
         }
     }
 
-    private NewNode write(JoinToken token, List<Path> created) throws SetupException, ConfigException, KeyException, IOException {
-        Map<String, String> settings = NodeJoin.settings(HostNetwork.ofThisHost(), token, name, setupOptions.extraSettings());
+    private NewNode write(JoinToken token, List<Path> created)
+            throws SetupException, ConfigException, KeyException, IOException {
+        Map<String, String> settings =
+                NodeJoin.settings(HostNetwork.ofThisHost(), token, name, setupOptions.extraSettings());
         try {
             NodeJoin.createMooseFsFiles(token, settings, created);
             return NewNode.write(

@@ -24,7 +24,12 @@ import picocli.CommandLine.Spec;
         name = "member",
         description = "List the nodes, or add, remove or prefer a node without interrupting the service.",
         synopsisSubcommandLabel = "COMMAND",
-        subcommands = {MemberCommand.ListNodes.class, MemberCommand.Add.class, MemberCommand.Remove.class, MemberCommand.Prefer.class})
+        subcommands = {
+            MemberCommand.ListNodes.class,
+            MemberCommand.Add.class,
+            MemberCommand.Remove.class,
+            MemberCommand.Prefer.class
+        })
 final class MemberCommand {
     /**
      * One node of the cluster.
@@ -51,15 +56,24 @@ final class MemberCommand {
             Map<String, List<String>> addresses = new HashMap<>();
             try {
                 ConfigReader.nodes(new ConfigReader().readExplicitSettings(agent.configFile()))
-                        .forEach(node -> addresses.put(node.name(), node.addresses().all().stream().map(Addresses::format).toList()));
+                        .forEach(node -> addresses.put(
+                                node.name(),
+                                node.addresses().all().stream()
+                                        .map(Addresses::format)
+                                        .toList()));
             } catch (ConfigException e) {
                 throw new CommandException(ExitStatus.CONFIGURATION, e);
             }
             List<Member> members = status.nodes().stream()
-                    .map(node -> new Member(node.name(), node.kind(), addresses.getOrDefault(node.name(), List.of()), node.role()))
+                    .map(node -> new Member(
+                            node.name(), node.kind(), addresses.getOrDefault(node.name(), List.of()), node.role()))
                     .toList();
             var table = new TextTable("Node", "Kind", "Addresses", "Role");
-            members.forEach(member -> table.add(member.name(), member.kind(), String.join("+", member.addresses()), RecordJson.label(member.role())));
+            members.forEach(member -> table.add(
+                    member.name(),
+                    member.kind(),
+                    String.join("+", member.addresses()),
+                    RecordJson.label(member.role())));
             spec.commandLine().getOut().println(json ? RecordJson.pretty(members) : String.join("\n", table.lines()));
             spec.commandLine().getOut().flush();
             return ExitStatus.OK;

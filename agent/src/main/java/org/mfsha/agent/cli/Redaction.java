@@ -22,7 +22,8 @@ final class Redaction {
     /** The arguments of a changelog entry, which may contain any character up to the end of the line. */
     private static final Pattern ENTRY = Pattern.compile("([0-9]+\\|[A-Z0-9_]+\\().*");
 
-    private static final Pattern OTHER_PROGRAM = Pattern.compile("^\\S+ \\S+ (?!(?:mfsha|systemd)\\[)[^\\s\\[]+\\[[0-9]+]: ");
+    private static final Pattern OTHER_PROGRAM =
+            Pattern.compile("^\\S+ \\S+ (?!(?:mfsha|systemd)\\[)[^\\s\\[]+\\[[0-9]+]: ");
     private static final Pattern KEY = Pattern.compile("[0-9a-fA-F]{64}");
     private static final Pattern AUTH_CODE = Pattern.compile("(?i)(AUTH_CODE\\s*=).*");
     /** An absolute path, which may contain spaces. The slash of a network or of a class name does not start one. */
@@ -69,9 +70,13 @@ final class Redaction {
 
     /** Replaces the lines of a journal in the format {@code short-iso} that would be masked completely with their number. */
     static String withoutMasterMessages(String journal) {
-        List<String> kept = journal.lines().filter(OTHER_PROGRAM.asPredicate().negate()).toList();
+        List<String> kept =
+                journal.lines().filter(OTHER_PROGRAM.asPredicate().negate()).toList();
         long omitted = journal.lines().count() - kept.size();
-        return String.join("\n", kept) + (omitted == 0 ? "" : "\n" + omitted + " messages of mfsmaster are left out, because they can name files");
+        return String.join("\n", kept)
+                + (omitted == 0
+                        ? ""
+                        : "\n" + omitted + " messages of mfsmaster are left out, because they can name files");
     }
 
     private String applyToLine(String line) {

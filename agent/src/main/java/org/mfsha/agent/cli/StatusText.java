@@ -265,14 +265,15 @@ public final class StatusText {
     /** Formats lost changes as a table. */
     public static String render(LostChangeList list) {
         List<String> lines = new ArrayList<>();
-        lines.add(list.count() + (list.count() == 1 ? " change was" : " changes were") + " lost in the takeover of epoch " + list.epoch()
-                + takeoverClause(list) + ":");
+        lines.add(list.count() + (list.count() == 1 ? " change was" : " changes were")
+                + " lost in the takeover of epoch " + list.epoch() + takeoverClause(list) + ":");
         lines.add("");
         TextTable table = new TextTable("Version", "Time", "Change");
-        list.changes().forEach(change -> table.add(
-                Long.toString(change.version()),
-                change.time().map(Instant::toString).orElse("-"),
-                change.description()));
+        list.changes()
+                .forEach(change -> table.add(
+                        Long.toString(change.version()),
+                        change.time().map(Instant::toString).orElse("-"),
+                        change.description()));
         lines.addAll(table.lines());
         return String.join("\n", lines) + "\n";
     }

@@ -107,8 +107,8 @@ final class SupportBundleCommand implements Callable<Integer> {
     }
 
     private static String versions() {
-        return VersionCommand.text() + ", Linux "
-                + System.getProperty("os.version") + " on " + System.getProperty("os.arch") + ", at " + Instant.now();
+        return VersionCommand.text() + ", Linux " + System.getProperty("os.version") + " on "
+                + System.getProperty("os.arch") + ", at " + Instant.now();
     }
 
     private String history() throws CommandException {

@@ -18,7 +18,6 @@ final class VersionCommand implements Callable<Integer> {
         return ExitStatus.OK;
     }
 
-
     static String text() {
         return "mfsha " + ProgramVersion.get() + ", Java " + Runtime.version();
     }

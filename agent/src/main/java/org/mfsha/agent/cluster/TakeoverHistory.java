@@ -130,7 +130,8 @@ public final class TakeoverHistory {
                 String.valueOf(epoch)); // MessageFormat would print a number as 1,234.
         List<String> descriptions =
                 changes.stream().limit(MAX_LOGGED).map(LostChange::format).toList();
-        descriptions.forEach(change -> LOG.log(harmless ? Level.DEBUG : Level.ERROR, "lost changelog entry: {0}", change));
+        descriptions.forEach(
+                change -> LOG.log(harmless ? Level.DEBUG : Level.ERROR, "lost changelog entry: {0}", change));
         addLost(epoch, descriptions, persistLoss(epoch, changes));
     }
 

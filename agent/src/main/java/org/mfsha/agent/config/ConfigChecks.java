@@ -195,7 +195,9 @@ final class ConfigChecks {
                     key, message, "set CONTROL_SOCKET to a path of at most " + MAX_SOCKET_PATH_BYTES + " bytes");
         }
         if (!host.isReadable(local.keyFile())) {
-            String remedy = isHidden(local.keyFile()) ? AS_ROOT : "create it once with `mfsha keygen " + local.keyFile() + "` and copy it to every node";
+            String remedy = isHidden(local.keyFile())
+                    ? AS_ROOT
+                    : "create it once with `mfsha keygen " + local.keyFile() + "` and copy it to every node";
             settings.report(Key.KEY_FILE, "could not read the key file " + local.keyFile(), remedy);
         } else if (host.isAccessibleToOthers(local.keyFile())) {
             String message = "the key file " + local.keyFile() + " is accessible to group or others";
@@ -214,7 +216,8 @@ final class ConfigChecks {
             settings.report(Key.MASTER_PROGRAM, message, "install the moosefs-master package");
         }
         if (!host.isReadable(master.cfg())) {
-            String remedy = isHidden(master.cfg()) ? AS_ROOT
+            String remedy = isHidden(master.cfg())
+                    ? AS_ROOT
                     : "join with a token from a candidate, or copy the example that comes with MooseFS (on Debian, from /usr/share/doc/moosefs-master/examples)";
             settings.report(Key.MASTER_CFG, "could not read MASTER_CFG " + master.cfg(), remedy);
         }

@@ -148,7 +148,9 @@ public final class ConfigReader {
     public static List<String> changes(Config before, Config after) {
         return Arrays.stream(Key.values())
                 .filter(key -> differs(key, before, after))
-                .map(key -> after.source().values().containsKey(key.name()) ? key + " = " + after.source().values().get(key.name()) : key + " is no longer set")
+                .map(key -> after.source().values().containsKey(key.name())
+                        ? key + " = " + after.source().values().get(key.name())
+                        : key + " is no longer set")
                 .toList();
     }
 

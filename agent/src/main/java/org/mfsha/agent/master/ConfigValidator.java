@@ -36,7 +36,6 @@ public final class ConfigValidator {
             "^mfs(exports|topology|\\w*ipmap)[:/]|^bad definition|^config: |^no exports|DANGEROUS|parse error"
                     + "|^error parsing|^wrong value for");
 
-
     /** Matches the invalid text that some warnings quote. It is removed because it may contain a password. */
     private static final Pattern QUOTED_TEXT =
             Pattern.compile("(?<=unknown option|definition)( '.*'| \\(.*\\))|(?<=^bad definition in config file) '.*");

@@ -63,7 +63,6 @@ import org.mfsha.moosefs.wire.MooseVersion;
 public final class MasterLauncher {
     private static final Logger LOG = System.getLogger(MasterLauncher.class.getName());
 
-
     private static final String NEVER_SECONDS = "1000000000";
     private static final long GUARD_TIMEOUT_SECONDS = 5;
     /** The kernel needs some time to free the memory of a large mfsmaster that was killed. */
@@ -229,7 +228,10 @@ public final class MasterLauncher {
         try {
             charts.installInto(replicaDir, ownership());
         } catch (IOException e) {
-            LOG.log(Level.WARNING, "could not copy the data of the MooseFS charts to the new standby: {0}", e.getMessage());
+            LOG.log(
+                    Level.WARNING,
+                    "could not copy the data of the MooseFS charts to the new standby: {0}",
+                    e.getMessage());
         }
         writeConfiguration(replicaDir);
         List<String> command = new ArrayList<>();

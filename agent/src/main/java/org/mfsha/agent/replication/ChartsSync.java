@@ -30,7 +30,8 @@ public final class ChartsSync {
     private final UnmanagedMaster unmanagedMaster;
 
     /** Creates the task; {@link #run} needs a dedicated thread. */
-    public ChartsSync(Cluster cluster, MasterLauncher launcher, ReplicaController replica, UnmanagedMaster unmanagedMaster) {
+    public ChartsSync(
+            Cluster cluster, MasterLauncher launcher, ReplicaController replica, UnmanagedMaster unmanagedMaster) {
         this.cluster = cluster;
         this.launcher = launcher;
         this.replica = replica;
@@ -62,7 +63,9 @@ public final class ChartsSync {
             if (unmanagedMaster.hasImportPermit()) {
                 charts.collectFrom(cluster.members().config().master().dataPath());
             } else if (view.leading().isEmpty() && view.leader().isPresent()) {
-                byte[] version = ByteBuffer.allocate(Long.BYTES).putLong(charts.version()).array();
+                byte[] version = ByteBuffer.allocate(Long.BYTES)
+                        .putLong(charts.version())
+                        .array();
                 try (InputStream reply = cluster.network().request(view.leader().get(), REQUEST, version)) {
                     charts.receive(reply);
                 }

@@ -173,7 +173,10 @@ public final class Adoption {
     /** Returns MooseFS's systemd unit if mfsmaster runs in it (cgroups(7)). */
     private Optional<String> masterUnit() {
         try {
-            return UNIT.matcher(Files.readString(Path.of("/proc/" + master.pid() + "/cgroup"))).results().map(match -> match.group(1)).findFirst();
+            return UNIT.matcher(Files.readString(Path.of("/proc/" + master.pid() + "/cgroup")))
+                    .results()
+                    .map(match -> match.group(1))
+                    .findFirst();
         } catch (IOException _) {
             return Optional.empty(); // The process has exited, or the kernel has no control groups.
         }
@@ -182,7 +185,11 @@ public final class Adoption {
     /** Stopping the unit waits until systemd has noticed the kill, which it records as a failure. */
     private static void clearFailure(String unit) {
         try {
-            Process systemctl = new ProcessBuilder("sh", "-c", "systemctl stop \"$0\"; ! systemctl is-failed \"$0\" || systemctl reset-failed \"$0\"", unit)
+            Process systemctl = new ProcessBuilder(
+                            "sh",
+                            "-c",
+                            "systemctl stop \"$0\"; ! systemctl is-failed \"$0\" || systemctl reset-failed \"$0\"",
+                            unit)
                     .redirectErrorStream(true)
                     .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                     .start();
@@ -191,7 +198,11 @@ public final class Adoption {
                 throw new IOException("systemctl did not succeed");
             }
         } catch (IOException e) {
-            LOG.log(Level.WARNING, "could not clear the state of {0}; run `systemctl reset-failed`: {1}", unit, e.getMessage());
+            LOG.log(
+                    Level.WARNING,
+                    "could not clear the state of {0}; run `systemctl reset-failed`: {1}",
+                    unit,
+                    e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -115,12 +115,8 @@ public record TakeoverRequest(
                 .map(InetAddress::getHostAddress)
                 .collect(Collectors.toSet());
         return new Recovery.Predecessor(
-                known.to(ports.chunkservers()),
-                known.to(ports.clients()),
-                lostHost,
-                known.outage());
+                known.to(ports.chunkservers()), known.to(ports.clients()), lostHost, known.outage());
     }
-
 
     /**
      * Returns the history record for this takeover after it has succeeded.

@@ -10,13 +10,17 @@ import org.junit.jupiter.api.Test;
 final class HelpTest {
     private static String output(String... arguments) {
         var text = new StringWriter();
-        assertThat(Cli.run(_ -> ExitStatus.OK, new PrintWriter(text), new PrintWriter(text), arguments)).isZero();
+        assertThat(Cli.run(_ -> ExitStatus.OK, new PrintWriter(text), new PrintWriter(text), arguments))
+                .isZero();
         return text.toString();
     }
 
     @Test
     void overviewHasOneShortLineForEachCommand() {
-        assertThat(output("help")).isEqualTo(output("--help")).contains("Recovery:\n  archive ").doesNotContain("warm-up");
+        assertThat(output("help"))
+                .isEqualTo(output("--help"))
+                .contains("Recovery:\n  archive ")
+                .doesNotContain("warm-up");
         assertThat(output("help").lines()).hasSizeLessThan(70).allMatch(line -> line.length() <= 80);
     }
 

@@ -27,14 +27,20 @@ final class JsonReference {
     private static final Pattern PARAMETER = Pattern.compile("@param (\\w+) (.*?)(?= @param |$)");
 
     private final List<Class<?>> records = new ArrayList<>(List.of(
-            Status.class, TakeoverRecord.class, LostChangeList.class, VerificationRun.class, MemberCommand.Member.class, Finding.class));
+            Status.class,
+            TakeoverRecord.class,
+            LostChangeList.class,
+            VerificationRun.class,
+            MemberCommand.Member.class,
+            Finding.class));
 
     void describe(Page page) throws IOException {
         page.section("JSON output")
-                .paragraph("With `--json`, `mfsha status` prints a Status, `history` a list of TakeoverRecord, `history --lost` a"
-                        + " LostChangeList, `verify` a VerificationRun, and `member list` a list of Member. `doctor` prints `worst`"
-                        + " (a severity or `none`), `findings` (a list of Finding) and `passed` (the subjects of the other checks)."
-                        + " An optional member is left out if it is empty. Times are in ISO 8601.");
+                .paragraph(
+                        "With `--json`, `mfsha status` prints a Status, `history` a list of TakeoverRecord, `history --lost` a"
+                                + " LostChangeList, `verify` a VerificationRun, and `member list` a list of Member. `doctor` prints `worst`"
+                                + " (a severity or `none`), `findings` (a list of Finding) and `passed` (the subjects of the other checks)."
+                                + " An optional member is left out if it is empty. Times are in ISO 8601.");
         for (int index = 0; index < records.size(); index++) { // Describing a member can add a record.
             Class<?> type = records.get(index);
             Map<String, String> texts = parameters(type);
@@ -47,14 +53,17 @@ final class JsonReference {
 
     private String name(Type type) {
         if (type instanceof ParameterizedType generic) {
-            return (generic.getRawType() == List.class ? "list of " : "optional ") + name(generic.getActualTypeArguments()[0]);
+            return (generic.getRawType() == List.class ? "list of " : "optional ")
+                    + name(generic.getActualTypeArguments()[0]);
         }
         Class<?> plain = (Class<?>) type;
         if (plain == ProblemId.class) {
             return "[problem ID](problems.md)";
         }
         if (plain.isEnum()) {
-            return Stream.of(plain.getEnumConstants()).map(constant -> "`" + RecordJson.label((Enum<?>) constant) + "`").collect(Collectors.joining(", "));
+            return Stream.of(plain.getEnumConstants())
+                    .map(constant -> "`" + RecordJson.label((Enum<?>) constant) + "`")
+                    .collect(Collectors.joining(", "));
         }
         if (plain.isRecord() && !records.contains(plain)) {
             records.add(plain);
@@ -69,11 +78,15 @@ final class JsonReference {
 
     private static Map<String, String> parameters(Class<?> type) throws IOException {
         String name = type.getNestHost().getName();
-        String source = Files.readString(ROOT.resolve(name.split("\\.", -1)[2], "src/main/java", name.replace('.', '/') + ".java"));
+        String source = Files.readString(
+                ROOT.resolve(name.split("\\.", -1)[2], "src/main/java", name.replace('.', '/') + ".java"));
         int end = source.lastIndexOf("*/", source.indexOf("record " + type.getSimpleName() + "("));
         String comment = source.substring(source.lastIndexOf("/**", end), end)
                 .replaceAll("\\s*\\n\\s*\\*?\\s*", " ")
                 .replaceAll("\\{@\\w+ #?([^}]*)}", "`$1`");
-        return PARAMETER.matcher(comment.strip()).results().collect(Collectors.toMap(match -> match.group(1), match -> "; " + match.group(2)));
+        return PARAMETER
+                .matcher(comment.strip())
+                .results()
+                .collect(Collectors.toMap(match -> match.group(1), match -> "; " + match.group(2)));
     }
 }

@@ -23,7 +23,8 @@ final class ChartsTest {
     private Path data;
 
     @Test
-    void reachesAStandbyOnceAndOnlyAfterMfsmasterHasWrittenIt(@TempDir Path otherData, @TempDir Path replica) throws IOException {
+    void reachesAStandbyOnceAndOnlyAfterMfsmasterHasWrittenIt(@TempDir Path otherData, @TempDir Path replica)
+            throws IOException {
         var leader = new Charts(data);
         var standby = new Charts(otherData);
         Path saved = Files.writeString(serving.resolve("stats.mfs"), "charts");

@@ -163,7 +163,11 @@ final class CandidateFixture implements AutoCloseable {
         this.replica = new ReplicaController(
                 config, store, launcher, virtualIp, knownConnections, unmanaged, cluster, List::of);
         this.runner = new ActionRunner(
-                _ -> {}, (_, message) -> sent.add(message), Optional.of(replica), new TakeoverTimer(Duration.ZERO), _ -> {});
+                _ -> {},
+                (_, message) -> sent.add(message),
+                Optional.of(replica),
+                new TakeoverTimer(Duration.ZERO),
+                _ -> {});
         Thread.ofPlatform().daemon().name("fake-metalogger-port").start(this::replyToBarriers);
         replica.start();
         awaitStandby();

@@ -16,8 +16,9 @@ import org.mfsha.lab.system.Commands;
  * @param product a hash of the committed product sources, without the lab, documents and tests
  */
 record Origin(String commit, String product, String processors, long memoryGib, String kernel, Map<?, ?> versions) {
-    private static final String PRODUCT = "core/src/main moosefs/src/main linux/src/main agent/src/main native bin/mfsha"
-            + " pom.xml core/pom.xml moosefs/pom.xml linux/pom.xml agent/pom.xml packaging/mfsha.cfg.dist";
+    private static final String PRODUCT =
+            "core/src/main moosefs/src/main linux/src/main agent/src/main native bin/mfsha"
+                    + " pom.xml core/pom.xml moosefs/pom.xml linux/pom.xml agent/pom.xml packaging/mfsha.cfg.dist";
 
     /**
      * Describes this machine and checkout.

@@ -81,7 +81,8 @@ class StatusPageLabTest extends SharedClusterTests {
         awaitText("#risk", "No hot standby");
         assertThat(browser.run("return document.title").toString()).contains("No hot standby");
         awaitText("#takeovers", standby + ": " + leader + " became unreachable");
-        assertThat(cluster.lab().takeoverSince(epoch).orElseThrow().phaseMicros()).containsKey("detection");
+        assertThat(cluster.lab().takeoverSince(epoch).orElseThrow().phaseMicros())
+                .containsKey("detection");
         browser.saveScreenshot(SCREENSHOTS.resolve("trouble.png"), 1200, false, "light");
 
         cluster.restoreSteadyState();
@@ -141,7 +142,10 @@ class StatusPageLabTest extends SharedClusterTests {
         awaitText("#candidates", "hot standby");
         awaitText("#candidates", cluster.lab().host(standby).address());
         awaitText("#candidates", "MooseFS");
-        Await.until("a title without a warning", Cluster.TIMEOUT, () -> browser.run("return document.title").toString().startsWith(standby));
+        Await.until(
+                "a title without a warning",
+                Cluster.TIMEOUT,
+                () -> browser.run("return document.title").toString().startsWith(standby));
         browser.saveScreenshot(SCREENSHOTS.resolve("light.png"), 1200, false, "light");
         browser.saveScreenshot(SCREENSHOTS.resolve("dark.png"), 1200, false, "dark");
         browser.saveScreenshot(SCREENSHOTS.resolve("phone.png"), 390, true, "light");

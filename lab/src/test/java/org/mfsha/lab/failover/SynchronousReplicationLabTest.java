@@ -101,7 +101,6 @@ class SynchronousReplicationLabTest extends SharedClusterTests {
         cluster.setSynchronousMode("on", standbys);
     }
 
-
     @Test
     void clientsDoNotWaitForFrozenStandby() throws Exception {
         long fault = System.nanoTime();

@@ -89,7 +89,9 @@ class GuideLabTest {
 
     @BeforeEach
     void boot(@TempDir Path directory) throws Exception {
-        assumeTrue(Files.isExecutable(Path.of("/usr/sbin/dropbear")), "dropbear is not installed: run scripts/setup --ssh");
+        assumeTrue(
+                Files.isExecutable(Path.of("/usr/sbin/dropbear")),
+                "dropbear is not installed: run scripts/setup --ssh");
         hosts = Hosts.boot(directory, PackageFile.built(".deb"));
     }
 
@@ -105,8 +107,13 @@ class GuideLabTest {
     void everyCommandInGuideProducesDocumentedOutput() throws Exception {
         hosts.startPlainMooseFs();
         for (String host : Hosts.NAMES) {
-            // An adoption lets the unmanaged master's changelog writer finish, which then reports the loss of its parent.
-            hosts.machine(host).run("sh", "-c", "journalctl --cursor-file=/root/cursor; pgrep mfsmaster | sed 's/.*/mfsmaster[&]/' >/root/unmanaged");
+            // An adoption lets the unmanaged master's changelog writer finish, which then reports the loss of its
+            // parent.
+            hosts.machine(host)
+                    .run(
+                            "sh",
+                            "-c",
+                            "journalctl --cursor-file=/root/cursor; pgrep mfsmaster | sed 's/.*/mfsmaster[&]/' >/root/unmanaged");
         }
         String chapter = "";
         for (GuideDocument document : GUIDE) {
@@ -153,7 +160,8 @@ class GuideLabTest {
             case "Start with an empty file system" -> {
                 assertThat(hosts.machine("w1").run("cat", "/mnt/mfs/existing")).isEqualTo("existing");
                 for (String leader : List.of("m1", "m2")) {
-                    assertThat(hosts.machine(leader).run("journalctl", "--unit=mfsha")).contains("stats file has been loaded");
+                    assertThat(hosts.machine(leader).run("journalctl", "--unit=mfsha"))
+                            .contains("stats file has been loaded");
                 }
                 hosts.resetToFreshInstall();
             }

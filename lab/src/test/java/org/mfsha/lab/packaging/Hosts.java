@@ -23,7 +23,8 @@ final class Hosts implements AutoCloseable {
 
     private static final List<String> ADDRESSES = List.of("10.77.0.11", "10.77.0.12", "10.77.0.21");
     private static final String VIRTUAL_IP = "10.77.0.100";
-    private static final String COPY_EXAMPLES = "cd /usr/share/doc/moosefs-master/examples && cp mfsmaster.cfg mfsexports.cfg /etc/mfs/";
+    private static final String COPY_EXAMPLES =
+            "cd /usr/share/doc/moosefs-master/examples && cp mfsmaster.cfg mfsexports.cfg /etc/mfs/";
     private static final String AWAIT_MASTER =
             "; for i in $(seq 1200); do if ss -ltn | grep -q :9421; then exit; fi; sleep 0.05; done; exit 1";
 
@@ -120,16 +121,19 @@ final class Hosts implements AutoCloseable {
     }
 
     private static void enable(Machine machine, String name, String unit) throws IOException, InterruptedException {
-        Files.writeString(machine.file("/etc/systemd/system/" + name + ".service"), unit + "[Install]\nWantedBy=multi-user.target\n");
+        Files.writeString(
+                machine.file("/etc/systemd/system/" + name + ".service"),
+                unit + "[Install]\nWantedBy=multi-user.target\n");
         machine.run("systemctl", "enable", name);
     }
 
     private static void setAddress(Machine machine, String address) throws IOException, InterruptedException {
-        Files.writeString(machine.file("/etc/network/interfaces"), "iface eth0 inet static\n    address " + address + "/24\n");
+        Files.writeString(
+                machine.file("/etc/network/interfaces"), "iface eth0 inet static\n    address " + address + "/24\n");
         machine.run("systemctl", "restart", "lab-network");
     }
 
-    /** Waits until a candidate that was told to reboot has started its services again. */
+    /** Waits until a candidate that is rebooting has started its services again. */
     void awaitReboot(String name) throws IOException, InterruptedException, TimeoutException {
         machine(name).bootAfterShutdown();
         machine("w1").connect(machine(name));
@@ -144,7 +148,8 @@ final class Hosts implements AutoCloseable {
         setAddress(machine("m1"), VIRTUAL_IP);
         startMaster();
         machine("m1").run("systemctl", "enable", "moosefs-master");
-        machine("m2").attempt("systemctl", "enable", "--now", "moosefs-master"); // As the package does; it cannot start.
+        machine("m2")
+                .attempt("systemctl", "enable", "--now", "moosefs-master"); // As the package does; it cannot start.
         machine("w1").run("sh", "-ec", """
                 cp /usr/share/doc/moosefs-chunkserver/examples/mfschunkserver.cfg /etc/mfs/
                 install -d -o mfs -g mfs /srv/chunks /mnt/mfs
@@ -160,7 +165,8 @@ final class Hosts implements AutoCloseable {
         first.run("sh", "-c", COPY_EXAMPLES);
         first.run("install", "-o", "mfs", "-g", "mfs", "/var/lib/mfs/metadata.mfs.empty", "/var/lib/mfs/metadata.mfs");
         first.run("sh", "-c", "systemctl start moosefs-master" + AWAIT_MASTER);
-        first.run("sh", "-c", "systemctl restart moosefs-master" + AWAIT_MASTER); // The restart saves the metadata once.
+        first.run(
+                "sh", "-c", "systemctl restart moosefs-master" + AWAIT_MASTER); // The restart saves the metadata once.
     }
 
     /** Returns the machine of a host or node. A node that was added again has a letter appended to its host's name. */
@@ -188,7 +194,8 @@ final class Hosts implements AutoCloseable {
 
     /** Resets all hosts to a fresh installation of MooseFS and mfsha. */
     void resetToFreshInstall() throws IOException, InterruptedException {
-        machine("w1").run("sh", "-c", "umount /mnt/mfs && rmdir /mnt/mfs && systemctl disable --now moosefs-chunkserver");
+        machine("w1")
+                .run("sh", "-c", "umount /mnt/mfs && rmdir /mnt/mfs && systemctl disable --now moosefs-chunkserver");
         for (Machine machine : machines.values()) {
             machine.run(
                     "sh",

@@ -62,7 +62,8 @@ final class Machine implements AutoCloseable {
         Await.until("the machine to shut down", TIMEOUT, () -> Files.notExists(Path.of("/proc", initPid)));
         script.getOutputStream().write('\n');
         script.getOutputStream().flush();
-        initPid = Optional.ofNullable(script.inputReader(StandardCharsets.US_ASCII).readLine())
+        initPid = Optional.ofNullable(
+                        script.inputReader(StandardCharsets.US_ASCII).readLine())
                 .orElseThrow(() -> new IOException("the machine did not boot again"));
     }
 

@@ -63,7 +63,6 @@ public final class PipeGate implements Gate {
     /** The default capacity of a pipe (pipe(7)). */
     private static final int BUFFER_BYTES = 64 * 1024;
 
-
     private enum Step {
         FIRST_PROBE,
         SECOND_PROBE,

@@ -135,8 +135,8 @@ final class Guard implements AutoCloseable {
     }
 
     static Path binary() {
-        Path binary =
-                Path.of(System.getProperty("mfsha.root"), System.getProperty("mfsha.guard", "build/native/mfsha-guard"));
+        Path binary = Path.of(
+                System.getProperty("mfsha.root"), System.getProperty("mfsha.guard", "build/native/mfsha-guard"));
         assertThat(Files.isExecutable(binary))
                 .as("%s is missing: run make build", binary)
                 .isTrue();

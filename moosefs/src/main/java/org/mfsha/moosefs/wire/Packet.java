@@ -9,8 +9,6 @@ public record Packet(int type, byte[] payload) {
     /** {@code ANTOAN_NOP}: a keep-alive. */
     public static final int NOP = 0;
 
-
-
     /**
      * {@code ANTOAN_GET_VERSION}: {@code msgid:32}. Supported on every port; the reply is queued in order with other
      * packets.

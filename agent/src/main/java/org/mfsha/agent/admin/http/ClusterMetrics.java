@@ -123,5 +123,4 @@ final class ClusterMetrics {
                         .map(number -> Sample.of(number).withLabel("peer", peer.name())))
                 .toList();
     }
-
 }

@@ -208,7 +208,10 @@ public final class ClientPathMonitor {
             }
             return true;
         } catch (BindException e) {
-            LOG.log(Level.DEBUG, "could not bind the port for queries, which says nothing about the leader: {0}", e.getMessage());
+            LOG.log(
+                    Level.DEBUG,
+                    "could not bind the port for queries, which says nothing about the leader: {0}",
+                    e.getMessage());
             return true;
         } catch (IOException e) {
             LOG.log(Level.DEBUG, "could not query {0}: {1}", endpoint, e);

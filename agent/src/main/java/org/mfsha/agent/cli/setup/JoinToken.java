@@ -60,8 +60,11 @@ public record JoinToken(Map<String, String> settings, Map<SettingsFile, String> 
                 file.read(config.master().cfg()).ifPresent(text -> files.put(file, text));
             }
         }
-        files.computeIfPresent(SettingsFile.MASTER,
-                (_, text) -> MasterConfigFile.parse(text).without(name -> name.endsWith("_LISTEN_HOST")).text());
+        files.computeIfPresent(
+                SettingsFile.MASTER,
+                (_, text) -> MasterConfigFile.parse(text)
+                        .without(name -> name.endsWith("_LISTEN_HOST"))
+                        .text());
         return new JoinToken(shared, files, KeyFile.export(keyFile));
     }
 
@@ -95,11 +98,17 @@ public record JoinToken(Map<String, String> settings, Map<SettingsFile, String> 
             List<String> others = new ArrayList<>();
             for (String line : lines.subList(headerIndex + 1, keyIndex)) {
                 String[] fields = (line + " ").split(" ", -1);
-                SettingsFile.byName(fields[0]).ifPresentOrElse(
-                        file -> files.put(file, new String(Base64.getDecoder().decode(fields[1]), StandardCharsets.ISO_8859_1)),
-                        () -> others.add(line));
+                SettingsFile.byName(fields[0])
+                        .ifPresentOrElse(
+                                file -> files.put(
+                                        file,
+                                        new String(Base64.getDecoder().decode(fields[1]), StandardCharsets.ISO_8859_1)),
+                                () -> others.add(line));
             }
-            return new JoinToken(ConfigTemplate.parse(Path.of("join token"), others), files, String.join("\n", lines.subList(keyIndex, keyIndex + 2)) + "\n");
+            return new JoinToken(
+                    ConfigTemplate.parse(Path.of("join token"), others),
+                    files,
+                    String.join("\n", lines.subList(keyIndex, keyIndex + 2)) + "\n");
         } catch (ConfigException | IllegalArgumentException e) {
             throw new SetupException(
                     e.getMessage() + "\ncheck that the same version of mfsha is installed on both nodes", e);
@@ -112,8 +121,8 @@ public record JoinToken(Map<String, String> settings, Map<SettingsFile, String> 
                 "# Join token for an mfsha cluster; pass it to `mfsha join`. It contains the cluster key, so delete it after use.",
                 HEADER));
         settings.forEach((name, value) -> lines.add(name + " = " + value));
-        files.forEach((file, text) -> lines.add(
-                file.defaultName() + " " + Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.ISO_8859_1))));
+        files.forEach((file, text) -> lines.add(file.defaultName() + " "
+                + Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.ISO_8859_1))));
         return String.join("\n", lines) + "\n" + key;
     }
 

@@ -62,7 +62,9 @@ public final class NodeJoin {
             Path target = file.path(masterCfg);
             String text = token.files().get(file);
             if (text != null && Files.notExists(target, LinkOption.NOFOLLOW_LINKS)) {
-                MasterConfigFile master = file == SettingsFile.MASTER ? MasterConfigFile.parse(masterText) : MasterConfigFile.read(masterCfg);
+                MasterConfigFile master = file == SettingsFile.MASTER
+                        ? MasterConfigFile.parse(masterText)
+                        : MasterConfigFile.read(masterCfg);
                 Files.createDirectories(requireNonNull(target.toAbsolutePath().getParent()));
                 ConfigStore.writeForMaster(target, text, Ownership.of(MasterUser.of(master)));
                 created.add(target);

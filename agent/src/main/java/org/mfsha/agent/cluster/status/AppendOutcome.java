@@ -33,7 +33,7 @@ public record AppendOutcome(boolean preserved, int fileCount, List<String> files
     }
 
     /** Returns one line for each kind of risk. */
-    List<String> warnings() {
+    public List<String> warnings() {
         List<String> lines = new ArrayList<>(fileWarning().stream().toList());
         if (!absentSessions.isEmpty()) {
             lines.add("sessions " + absentSessions

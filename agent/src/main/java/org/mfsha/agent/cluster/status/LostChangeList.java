@@ -56,5 +56,4 @@ public record LostChangeList(
         all.addAll(more);
         return new LostChangeList(epoch, leader, previousLeader, count, all);
     }
-
 }

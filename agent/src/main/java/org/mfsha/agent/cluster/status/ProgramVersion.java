@@ -8,6 +8,7 @@ public final class ProgramVersion {
 
     /** Returns the version from the JAR manifest, or {@code development} if the classes were not loaded from a JAR. */
     public static String get() {
-        return Optional.ofNullable(ProgramVersion.class.getPackage().getImplementationVersion()).orElse("development");
+        return Optional.ofNullable(ProgramVersion.class.getPackage().getImplementationVersion())
+                .orElse("development");
     }
 }

@@ -264,8 +264,8 @@ public final class VirtualIpMonitor {
                         .filter(host -> nodeWith(host).isEmpty())
                         .map(host -> "the virtual IP " + claimed.cidr() + " is in use by " + host
                                 + (peers.reachable().isEmpty()
-   ? ", which may be the leader, because no other node responds: if `mfsha member list` on another node omits this one, run `mfsha leave` here"
-   : ", which is not a node of this cluster: remove the address from that host")));
+                                        ? ", which may be the leader, because no other node responds: if `mfsha member list` on another node omits this one, run `mfsha leave` here"
+                                        : ", which is not a node of this cluster: remove the address from that host")));
         Reason.NO_LINK.addTo(found, linkProblem);
         Reason.NO_SECONDARY_LINK.addTo(found, secondaryLinkProblem);
         Reason.PORTS_IN_USE.addTo(found, portsInUse);

@@ -40,9 +40,22 @@ final class NodeJoinTest {
         key = directory.resolve("first.key");
         KeyFile.create(key, new SecureRandom());
         PosixFileAttributes owner = Files.readAttributes(directory, PosixFileAttributes.class);
-        String masterCfg = "WORKING_USER = %s\nWORKING_GROUP = %s\nEXPORTS_FILENAME = %s\nTOPOLOGY_FILENAME = %s\n".formatted(
-                owner.owner().getName(), owner.group().getName(), directory.resolve("exports"), directory.resolve("topology"));
-        token = new JoinToken(SETTINGS, Map.of(SettingsFile.MASTER, masterCfg, SettingsFile.EXPORTS, "* / rw,password=\u00e4\n", SettingsFile.TOPOLOGY, ""), KeyFile.export(key));
+        String masterCfg = "WORKING_USER = %s\nWORKING_GROUP = %s\nEXPORTS_FILENAME = %s\nTOPOLOGY_FILENAME = %s\n"
+                .formatted(
+                        owner.owner().getName(),
+                        owner.group().getName(),
+                        directory.resolve("exports"),
+                        directory.resolve("topology"));
+        token = new JoinToken(
+                SETTINGS,
+                Map.of(
+                        SettingsFile.MASTER,
+                        masterCfg,
+                        SettingsFile.EXPORTS,
+                        "* / rw,password=\u00e4\n",
+                        SettingsFile.TOPOLOGY,
+                        ""),
+                KeyFile.export(key));
     }
 
     private NewNode write(Path file, Map<String, String> settings) throws Exception {
@@ -78,7 +91,8 @@ final class NodeJoinTest {
         settings.put("NODE_NAME", "m2");
         NodeJoin.createMooseFsFiles(token, settings, created);
         assertThat(created).containsExactly(directory.resolve("master"), directory.resolve("exports"));
-        assertThat(Files.readString(created.getLast(), StandardCharsets.ISO_8859_1)).isEqualTo(token.files().get(SettingsFile.EXPORTS));
+        assertThat(Files.readString(created.getLast(), StandardCharsets.ISO_8859_1))
+                .isEqualTo(token.files().get(SettingsFile.EXPORTS));
         assertThat(Files.getPosixFilePermissions(created.getLast())).doesNotContain(PosixFilePermission.OTHERS_READ);
         assertThat(own).hasContent("own");
     }
