@@ -25,7 +25,7 @@ final class ProseTest {
     private static final Set<Path> SKIPPED =
             Set.of(ROOT.resolve(".git"), ROOT.resolve("build"), ROOT.resolve("docs/benchmarks"));
 
-    private static final Pattern SOURCE_FILE = Pattern.compile(".*\\.(java|c|h|html|css|js|py|sh)|bin/.*");
+    private static final Pattern SOURCE_FILE = Pattern.compile(".*\\.(java|c|h|html|css|js|py|sh)|(bin|scripts)/.*");
     private static final Pattern OTHER_TEXT_FILE = Pattern.compile(".*\\.md|packaging/.*|(.*/)?Makefile");
     private static final Pattern WORD_BOUNDARY_IN_IDENTIFIER = Pattern.compile("(?<=[a-z])(?=[A-Z])|_");
 

@@ -22,8 +22,10 @@ final class MarkdownPage implements Page {
 
     /** Appends a heading. Upper-case words, as used in manual page headings, are converted to sentence case. */
     private Page heading(String prefix, String title) {
-        String lowerCased =
-                CAPITALS.matcher(title).replaceAll(word -> word.group().toLowerCase(Locale.ROOT));
+        String lowerCased = CAPITALS.matcher(title)
+                .replaceAll(word -> word.group().matches("JSON|IP")
+                        ? word.group()
+                        : word.group().toLowerCase(Locale.ROOT));
         text.append("\n\n")
                 .append(prefix)
                 .append(' ')

@@ -22,6 +22,7 @@ final class Hosts implements AutoCloseable {
     static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private static final List<String> ADDRESSES = List.of("10.77.0.11", "10.77.0.12", "10.77.0.21");
+    private static final List<String> CHUNKSERVERS = List.of("m2", "w1");
     private static final String VIRTUAL_IP = "10.77.0.100";
     private static final String COPY_EXAMPLES =
             "cd /usr/share/doc/moosefs-master/examples && cp mfsmaster.cfg mfsexports.cfg /etc/mfs/";
@@ -141,7 +142,7 @@ final class Hosts implements AutoCloseable {
     }
 
     /**
-     * Sets up what a new user has: a master with one address on m1, the freshly installed package on m2, and a chunkserver
+     * Sets up what a new user has: a master with one address on m1, the freshly installed package on m2, two chunkservers,
      * and a mount on w1. All have MooseFS's default settings.
      */
     void startPlainMooseFs() throws IOException, InterruptedException {
@@ -150,14 +151,15 @@ final class Hosts implements AutoCloseable {
         machine("m1").run("systemctl", "enable", "moosefs-master");
         machine("m2")
                 .attempt("systemctl", "enable", "--now", "moosefs-master"); // As the package does; it cannot start.
-        machine("w1").run("sh", "-ec", """
-                cp /usr/share/doc/moosefs-chunkserver/examples/mfschunkserver.cfg /etc/mfs/
-                install -d -o mfs -g mfs /srv/chunks /mnt/mfs
-                echo /srv/chunks >/etc/mfs/mfshdd.cfg
-                systemctl enable --now moosefs-chunkserver
-                mfsmount /mnt/mfs >/dev/null 2>&1
-                echo existing >/mnt/mfs/existing
-                """);
+        for (String name : CHUNKSERVERS) {
+            machine(name).run("sh", "-ec", """
+                    cp /usr/share/doc/moosefs-chunkserver/examples/mfschunkserver.cfg /etc/mfs/
+                    install -d -o mfs -g mfs /srv/chunks
+                    echo /srv/chunks >/etc/mfs/mfshdd.cfg
+                    systemctl enable --now moosefs-chunkserver
+                    """);
+        }
+        machine("w1").run("sh", "-ec", "mkdir /mnt/mfs; mfsmount /mnt/mfs >/dev/null 2>&1; echo existing >/mnt/mfs/existing");
     }
 
     private void startMaster() throws IOException, InterruptedException {
@@ -195,7 +197,10 @@ final class Hosts implements AutoCloseable {
     /** Resets all hosts to a fresh installation of MooseFS and mfsha. */
     void resetToFreshInstall() throws IOException, InterruptedException {
         machine("w1")
-                .run("sh", "-c", "umount /mnt/mfs && rmdir /mnt/mfs && systemctl disable --now moosefs-chunkserver");
+                .run("sh", "-c", "umount /mnt/mfs && rmdir /mnt/mfs");
+        for (String name : CHUNKSERVERS) {
+            machine(name).run("systemctl", "disable", "--now", "moosefs-chunkserver");
+        }
         for (Machine machine : machines.values()) {
             machine.run(
                     "sh",

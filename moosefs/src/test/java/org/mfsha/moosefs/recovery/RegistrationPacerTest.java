@@ -21,7 +21,7 @@ final class RegistrationPacerTest {
     private static final int PACKET_BYTES = 12_009;
 
     /** Sequence numbers wrap around within the first packet. */
-    private static final int START = Integer.MAX_VALUE - 100;
+    private final int start = Math.subtractExact(Integer.MAX_VALUE, 100);
 
     private final List<Integer> released = new ArrayList<>();
     private long now = Long.MAX_VALUE - 10 * MILLISECOND;
@@ -32,7 +32,7 @@ final class RegistrationPacerTest {
     }
 
     private void sendsChunks(int id, long connection) {
-        pacer.offer(id, connection, START, PACKET_BYTES, message(100, PACKET_BYTES - 8, 61), now);
+        pacer.offer(id, connection, start, PACKET_BYTES, message(100, PACKET_BYTES - 8, 61), now);
     }
 
     private Demand busy() {
@@ -110,21 +110,21 @@ final class RegistrationPacerTest {
     void replyToACommandReleasesOnlyItsConnectionAndKeepsTheOrder() {
         holdFirstPacket();
         sendsChunks(2, 2);
-        pacer.offer(3, 1, START + PACKET_BYTES - 425, 425, message(7, 7, 7), now); // A retransmission.
-        pacer.offer(4, 1, START + PACKET_BYTES, 14, message(103, 6, 0), now);
+        pacer.offer(3, 1, start + PACKET_BYTES - 425, 425, message(7, 7, 7), now); // A retransmission.
+        pacer.offer(4, 1, start + PACKET_BYTES, 14, message(103, 6, 0), now);
         assertThat(released).isEmpty();
 
-        pacer.offer(5, 1, START + PACKET_BYTES + 14, 17, message(111, 9, 0), now);
+        pacer.offer(5, 1, start + PACKET_BYTES + 14, 17, message(111, 9, 0), now);
         assertThat(released).containsExactly(1, 3, 4, 5);
     }
 
     @Test
     void holdsNothingButChunkLists() {
         now += RegistrationPacer.MIN_TURN;
-        pacer.offer(1, 1, START, 9, message(100, 1, 62), now);
-        pacer.offer(2, 2, START, 17, message(111, 9, 61), now);
-        pacer.offer(3, 3, START, 3, ByteBuffer.allocate(3), now);
-        pacer.offer(4, 4, START, PACKET_BYTES + 17, message(100, PACKET_BYTES - 8, 61), now);
+        pacer.offer(1, 1, start, 9, message(100, 1, 62), now);
+        pacer.offer(2, 2, start, 17, message(111, 9, 61), now);
+        pacer.offer(3, 3, start, 3, ByteBuffer.allocate(3), now);
+        pacer.offer(4, 4, start, PACKET_BYTES + 17, message(100, PACKET_BYTES - 8, 61), now);
         assertThat(released).containsExactly(1, 2, 3, 4);
     }
 
