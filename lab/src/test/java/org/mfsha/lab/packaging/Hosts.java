@@ -159,7 +159,13 @@ final class Hosts implements AutoCloseable {
                     systemctl enable --now moosefs-chunkserver
                     """);
         }
-        machine("w1").run("sh", "-ec", "mkdir /mnt/mfs; mfsmount /mnt/mfs >/dev/null 2>&1; echo existing >/mnt/mfs/existing");
+        // A chunk gets only one copy until both chunkservers have reported their space.
+        machine("w1").run("sh", "-ec", """
+                mkdir /mnt/mfs
+                mfsmount /mnt/mfs >/dev/null 2>&1
+                until echo existing >/mnt/mfs/existing && mfscheckfile /mnt/mfs/existing | grep -E '2 (full )?copies'
+                do sleep 0.5; done
+                """);
     }
 
     private void startMaster() throws IOException, InterruptedException {

@@ -210,7 +210,7 @@ public final class ClientPathMonitor {
         } catch (BindException e) {
             LOG.log(
                     Level.DEBUG,
-                    "could not bind the port for queries, which says nothing about the leader: {0}",
+                    "could not bind the port for queries, so the leader is not tested: {0}",
                     e.getMessage());
             return true;
         } catch (IOException e) {
