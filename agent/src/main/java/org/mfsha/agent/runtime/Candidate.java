@@ -114,8 +114,7 @@ final class Candidate implements LocalNode {
                 config.virtualIps(),
                 virtualIp,
                 launcher::nodeAddress,
-                cluster.peers(),
-                cluster.health(),
+                cluster,
                 () -> leaseUntil(cluster),
                 Duration.ofMillis(config.timing().leaseMillis()),
                 unmanagedMaster::isRunning);

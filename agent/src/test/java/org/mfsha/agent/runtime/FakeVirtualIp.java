@@ -103,7 +103,6 @@ final class FakeVirtualIp implements VirtualIp {
 
     @Override
     public void restoreRules() {
-        throw new UnsupportedOperationException();
     }
 
     @Override
@@ -189,7 +188,7 @@ final class FakeVirtualIp implements VirtualIp {
 
     @Override
     public Optional<String> probeOwner(VirtualIpConfig probed, Duration timeout) {
-        throw new UnsupportedOperationException();
+        return Optional.of("02:00:00:00:00:07");
     }
 
     @Override
@@ -199,7 +198,7 @@ final class FakeVirtualIp implements VirtualIp {
 
     @Override
     public boolean defend() {
-        throw new UnsupportedOperationException();
+        return false;
     }
 
     @Override

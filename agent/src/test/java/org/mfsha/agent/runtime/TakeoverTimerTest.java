@@ -50,4 +50,15 @@ final class TakeoverTimerTest {
 
         assertThat(timer.startedAtMillis()).isBetween(before, after);
     }
+
+    @Test
+    void detectionPrecedesOnlyACampaignThatFollowsTheLossOfALeader() {
+        var detecting = new TakeoverTimer(Duration.ofMillis(500));
+        detecting.observe(Views.campaigning("PreVote"));
+        assertThat(detecting.phases().phasesSinceLoss()).isEmpty();
+
+        detecting.observe(Views.following("old"));
+        detecting.observe(Views.campaigning("PreVote"));
+        assertThat(detecting.phases().phasesSinceLoss().getFirst().micros()).isGreaterThanOrEqualTo(500_000);
+    }
 }

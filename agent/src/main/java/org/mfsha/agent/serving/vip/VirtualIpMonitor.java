@@ -14,13 +14,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.HealthTable;
+import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.replica.Eligibility.Condition;
 import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.linux.BootClock;
@@ -63,6 +67,7 @@ public final class VirtualIpMonitor {
     private final VirtualIp virtualIp;
     private final Supplier<Inet4Address> nodeAddress;
     private final PeerTable peers;
+    private final Members members;
     private final HealthTable health;
     private final LongSupplier leaseUntil;
     private final long leaseNanos;
@@ -91,8 +96,7 @@ public final class VirtualIpMonitor {
             List<VirtualIpConfig> configs,
             VirtualIp virtualIp,
             Supplier<Inet4Address> nodeAddress,
-            PeerTable peers,
-            HealthTable health,
+            Cluster cluster,
             LongSupplier leaseUntil,
             Duration lease,
             BooleanSupplier unmanagedMaster) {
@@ -101,8 +105,9 @@ public final class VirtualIpMonitor {
         this.claimed = config;
         this.virtualIp = virtualIp;
         this.nodeAddress = nodeAddress;
-        this.peers = peers;
-        this.health = health;
+        this.peers = cluster.peers();
+        this.members = cluster.members();
+        this.health = cluster.health();
         this.leaseUntil = leaseUntil;
         this.leaseNanos = lease.toNanos();
         this.unmanagedMaster = unmanagedMaster;
@@ -132,7 +137,7 @@ public final class VirtualIpMonitor {
             previousClaimant = claimant;
             if (confirmed.isPresent() && !confirmed.equals(conflictingHost)) {
                 LOG.log(
-                        peers.reachable().isEmpty() ? Level.WARNING : Level.ERROR,
+                        hasUnknownCandidate() ? Level.WARNING : Level.ERROR,
                         "virtual IP {0} is in use by {1}, which is not known to be the leader",
                         claimed.cidr(),
                         claimant.get());
@@ -234,6 +239,12 @@ public final class VirtualIpMonitor {
                         holdsLease() || nodeWith(owner).isEmpty()); // Without a lease, a peer may be the leader.
     }
 
+    /** Returns whether the owner of the virtual IP may be a serving candidate whose hardware address is still unknown. */
+    private boolean hasUnknownCandidate() {
+        return !holdsLease() && members.cluster().peers().stream()
+                .anyMatch(node -> node.kind() == NodeKind.CANDIDATE && peers.of(new NodeId(node.name())).isEmpty());
+    }
+
     private Optional<String> nodeWith(String hardwareAddress) {
         return peers.nameOf(hardwareAddress).or(() -> health.ownerOf(hardwareAddress));
     }
@@ -263,8 +274,8 @@ public final class VirtualIpMonitor {
                 conflictingHost
                         .filter(host -> nodeWith(host).isEmpty())
                         .map(host -> "the virtual IP " + claimed.cidr() + " is in use by " + host
-                                + (peers.reachable().isEmpty()
-                                        ? ", which may be the leader, because no other node responds: if `mfsha member list` on another node omits this one, run `mfsha leave` here"
+                                + (hasUnknownCandidate()
+                                        ? ", which may be a candidate whose agent has not responded yet: start all agents; if `mfsha member list` on another node omits this one, run `mfsha leave` here"
                                         : ", which is not a node of this cluster: remove the address from that host")));
         Reason.NO_LINK.addTo(found, linkProblem);
         Reason.NO_SECONDARY_LINK.addTo(found, secondaryLinkProblem);

@@ -1,0 +1,32 @@
+package org.mfsha.agent.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.PeerStatuses;
+import org.mfsha.agent.cluster.status.Role;
+import org.mfsha.agent.serving.vip.VirtualIpMonitor;
+import org.mfsha.core.history.Position;
+
+/** Tests the advice for a virtual IP that another host uses. */
+final class AddressConflictTest {
+    @Test
+    void advisesRemovingTheAddressOnlyWhenEveryCandidateIsKnown(@TempDir Path root) throws Exception {
+        try (var candidate = new CandidateFixture(root, CandidateFixture.Settings.DEFAULT)) {
+            var monitor = new VirtualIpMonitor(candidate.cluster.members().config().virtualIps(), candidate.virtualIp,
+                    candidate.launcher::nodeAddress, candidate.cluster, () -> 0, Duration.ofMillis(500), () -> false);
+            monitor.check(new CountDownLatch(1));
+            assertThat(monitor.conditions().toString()).contains("checking again");
+
+            monitor.check(new CountDownLatch(1));
+            assertThat(monitor.conditions().toString()).contains("start all agents").doesNotContain("remove the address");
+
+            candidate.cluster.peers().accept(CandidateFixture.PREVIOUS_LEADER, 1, PeerStatuses.of(Role.STANDBY, new Position(1, 1)), true);
+            assertThat(monitor.conditions().toString()).contains("remove the address");
+        }
+    }
+}
