@@ -17,15 +17,30 @@ final class AddressConflictTest {
     @Test
     void advisesRemovingTheAddressOnlyWhenEveryCandidateIsKnown(@TempDir Path root) throws Exception {
         try (var candidate = new CandidateFixture(root, CandidateFixture.Settings.DEFAULT)) {
-            var monitor = new VirtualIpMonitor(candidate.cluster.members().config().virtualIps(), candidate.virtualIp,
-                    candidate.launcher::nodeAddress, candidate.cluster, () -> 0, Duration.ofMillis(500), () -> false);
+            var monitor = new VirtualIpMonitor(
+                    candidate.cluster.members().config().virtualIps(),
+                    candidate.virtualIp,
+                    candidate.launcher::nodeAddress,
+                    candidate.cluster,
+                    () -> 0,
+                    Duration.ofMillis(500),
+                    () -> false);
             monitor.check(new CountDownLatch(1));
             assertThat(monitor.conditions().toString()).contains("checking again");
 
             monitor.check(new CountDownLatch(1));
-            assertThat(monitor.conditions().toString()).contains("start all agents").doesNotContain("remove the address");
+            assertThat(monitor.conditions().toString())
+                    .contains("start all agents")
+                    .doesNotContain("remove the address");
 
-            candidate.cluster.peers().accept(CandidateFixture.PREVIOUS_LEADER, 1, PeerStatuses.of(Role.STANDBY, new Position(1, 1)), true);
+            candidate
+                    .cluster
+                    .peers()
+                    .accept(
+                            CandidateFixture.PREVIOUS_LEADER,
+                            1,
+                            PeerStatuses.of(Role.STANDBY, new Position(1, 1)),
+                            true);
             assertThat(monitor.conditions().toString()).contains("remove the address");
         }
     }

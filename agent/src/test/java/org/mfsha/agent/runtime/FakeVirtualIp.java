@@ -102,8 +102,7 @@ final class FakeVirtualIp implements VirtualIp {
     }
 
     @Override
-    public void restoreRules() {
-    }
+    public void restoreRules() {}
 
     @Override
     public Socket connectAs(Inet4Address source, Duration timeout) throws IOException {

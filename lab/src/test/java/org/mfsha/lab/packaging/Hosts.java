@@ -202,8 +202,7 @@ final class Hosts implements AutoCloseable {
 
     /** Resets all hosts to a fresh installation of MooseFS and mfsha. */
     void resetToFreshInstall() throws IOException, InterruptedException {
-        machine("w1")
-                .run("sh", "-c", "umount /mnt/mfs && rmdir /mnt/mfs");
+        machine("w1").run("sh", "-c", "umount /mnt/mfs && rmdir /mnt/mfs");
         for (String name : CHUNKSERVERS) {
             machine(name).run("systemctl", "disable", "--now", "moosefs-chunkserver");
         }

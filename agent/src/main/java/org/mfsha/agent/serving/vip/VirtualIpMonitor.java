@@ -241,8 +241,10 @@ public final class VirtualIpMonitor {
 
     /** Returns whether the owner of the virtual IP may be a serving candidate whose hardware address is still unknown. */
     private boolean hasUnknownCandidate() {
-        return !holdsLease() && members.cluster().peers().stream()
-                .anyMatch(node -> node.kind() == NodeKind.CANDIDATE && peers.of(new NodeId(node.name())).isEmpty());
+        return !holdsLease()
+                && members.cluster().peers().stream()
+                        .anyMatch(node -> node.kind() == NodeKind.CANDIDATE
+                                && peers.of(new NodeId(node.name())).isEmpty());
     }
 
     private Optional<String> nodeWith(String hardwareAddress) {
