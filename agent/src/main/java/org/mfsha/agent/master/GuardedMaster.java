@@ -69,6 +69,7 @@ public final class GuardedMaster implements AutoCloseable {
     private volatile Optional<ProcessHandle> masterProcess = Optional.empty();
     private final Queue<CompletableFuture<Void>> pendingSuspends = new ConcurrentLinkedQueue<>();
     private volatile boolean addressMissing;
+    private volatile boolean killRequested;
     private final MasterOutput output = new MasterOutput();
     private final CompletableFuture<Void> outputClosed = new CompletableFuture<>();
 
@@ -198,7 +199,11 @@ public final class GuardedMaster implements AutoCloseable {
 
     /** Moves the lease deadline to a later time. */
     public void extend(long leaseUntilNanos) {
-        sendCommand("lease " + leaseUntilNanos);
+        synchronized (commands) {
+            if (!killRequested) { // The core renews the lease until it learns of the kill.
+                sendCommand("lease " + leaseUntilNanos);
+            }
+        }
     }
 
     /**
@@ -254,6 +259,7 @@ public final class GuardedMaster implements AutoCloseable {
 
     /** Removes the virtual IP and kills mfsmaster immediately. mfsmaster does not save its metadata. */
     public void kill() {
+        killRequested = true;
         sendCommand("kill");
     }
 
