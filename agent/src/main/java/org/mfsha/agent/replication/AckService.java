@@ -4,9 +4,11 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -16,6 +18,7 @@ import org.mfsha.agent.cluster.transport.Link;
 import org.mfsha.agent.serving.AckSubscription;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.replica.KnownLeader;
+import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.AckKey;
 import org.mfsha.linux.net.AckSender;
 
@@ -27,10 +30,14 @@ final class AckService {
     private static final Logger LOG = System.getLogger(AckService.class.getName());
     private static final long KEEPALIVE_MILLIS = 1_000;
 
+    /** Shorter than the leader's acknowledgement timeout, after which it would exclude this standby for seconds. */
+    private static final Duration RESTART_TIMEOUT = Duration.ofMillis(400);
+
     private final Network network;
     private final AckSender ackSender = new AckSender();
     private Optional<KnownLeader> followedLeader = Optional.empty();
     private Optional<CountDownLatch> subscription = Optional.empty();
+    private long restartDeadlineNanos = BootClock.nanos();
 
     AckService(Network network) {
         this.network = network;
@@ -49,6 +56,26 @@ final class AckService {
         followedLeader = leader;
         cancelSubscription();
         ackSender.setStoredVersion(0);
+        notifyAll();
+    }
+
+    /**
+     * Delays subscriptions briefly instead of rejecting them while no leader is followed. The leader subscribes again
+     * as soon as a subscription ends, and removes this node from the in-sync set if that is rejected.
+     */
+    synchronized void expectRestart() {
+        restartDeadlineNanos = BootClock.nanos() + RESTART_TIMEOUT.toNanos();
+    }
+
+    private synchronized void awaitRestart() throws InterruptedIOException {
+        try {
+            while (followedLeader.isEmpty() && BootClock.nanos() < restartDeadlineNanos) {
+                TimeUnit.NANOSECONDS.timedWait(this, restartDeadlineNanos - BootClock.nanos());
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted while waiting for replication to restart");
+        }
     }
 
     /** Stops sending acknowledgements and rejects all subscriptions until {@link #follow} sets a leader again. */
@@ -77,6 +104,7 @@ final class AckService {
         var cancelled = new CountDownLatch(1);
         var out = new DataOutputStream(response);
         synchronized (this) {
+            awaitRestart();
             if (followedLeader
                     .filter(current -> current.id().equals(leader) && current.epoch() == epoch)
                     .isEmpty()) {

@@ -78,6 +78,12 @@ final class Replicator {
         ackService.follow(Optional.empty());
     }
 
+    /** Like {@link #stop}, but this node remains a synchronous standby if {@link #start} follows promptly. */
+    void stopForRestart() {
+        ackService.expectRestart();
+        stop();
+    }
+
     /** Returns the current session, which may have failed; empty after {@link #stop}. */
     Optional<ReplicationSession> session() {
         return session;

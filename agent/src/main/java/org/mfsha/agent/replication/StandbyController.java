@@ -321,11 +321,8 @@ final class StandbyController {
             StandbySwap.discard(standby, store, "it is no longer needed");
             return;
         }
-        if (shared.state instanceof ReplicaState.Hot) {
-            replicator.stop();
-        }
         Optional<KnownLeader> leader = shared.followedLeader.map(FollowedLeader::leader);
-        if (!StandbySwap.commit(shared.state, standby, leader, inputs)) {
+        if (!StandbySwap.commit(shared.state, standby, leader, inputs, replicator::stopForRestart)) {
             buildExecutor.backOff();
             coordinator.onBuildFailed();
             StandbySwap.discard(standby, store, "it is missing changelog entries that this node already has");
@@ -337,7 +334,6 @@ final class StandbyController {
         coordinator.onReplicaBuilt();
         store.rejectedEntries().clear();
         shared.state = new ReplicaState.Hot(standby);
-        StandbySwap.release(before); // Only now: until the state changed, other threads could use the old data.
         shared.notReadyReason = "";
         LOG.log(
                 Level.INFO,
@@ -347,13 +343,17 @@ final class StandbyController {
         var _ = standby.exited()
                 .thenAccept(reason ->
                         thread.run("handle the exit of the standby mfsmaster", () -> onStandbyFailed(standby, reason)));
-        Workers.startVirtual("quarantine", () -> {
-            if (unreportedLoss.isPresent() && before instanceof ReplicaState.OnDisk(DiskData data)) {
-                sources.tryReportLostChanges(data, unreportedLoss.get());
-            }
-            thread.run("quarantine the replaced replicas", () -> quarantineOtherReplicas(standby));
-        });
-        reconcile();
+        try {
+            reconcile(); // Restarts replication first: clients are waiting, and a large mfsmaster exits slowly.
+        } finally {
+            StandbySwap.release(before); // Until the state changed, other threads could use the old data.
+            Workers.startVirtual("quarantine", () -> {
+                if (unreportedLoss.isPresent() && before instanceof ReplicaState.OnDisk(DiskData data)) {
+                    sources.tryReportLostChanges(data, unreportedLoss.get());
+                }
+                thread.run("quarantine the replaced replicas", () -> quarantineOtherReplicas(standby));
+            });
+        }
         prepareTakeover.run();
     }
 

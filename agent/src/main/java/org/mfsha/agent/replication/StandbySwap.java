@@ -19,6 +19,11 @@ import org.mfsha.moosefs.files.ChangelogEntry;
 final class StandbySwap {
     private static final Logger LOG = System.getLogger(StandbySwap.class.getName());
 
+    /** The number of entries that can be copied within a few milliseconds. */
+    private static final long SMALL_BACKLOG_ENTRIES = 1_000;
+
+    private static final int MAX_COPY_ROUNDS = 5;
+
     private StandbySwap() {}
 
     /**
@@ -35,13 +40,23 @@ final class StandbySwap {
     /**
      * Appends the committed entries that this node has and the new replica lacks, and makes the new replica the one
      * that a restart uses. Returns whether it may replace the current data.
+     *
+     * @param stopReplication stops the appends to a current standby. It is called as late as possible, because clients
+     *     wait for this node's acknowledgements from then on
      */
     static boolean commit(
-            ReplicaState current, Standby newStandby, Optional<KnownLeader> leader, ReplicaInputs inputs) {
+            ReplicaState current,
+            Standby newStandby,
+            Optional<KnownLeader> leader,
+            ReplicaInputs inputs,
+            Runnable stopReplication) {
         try {
             boolean complete = switch (current) {
-                case ReplicaState.Hot(Standby oldStandby) ->
-                    catchUp(current.availableLog(), oldStandby.nextVersion(), newStandby);
+                case ReplicaState.Hot(Standby oldStandby) -> {
+                    copyBacklog(current, newStandby);
+                    stopReplication.run();
+                    yield catchUp(current.availableLog(), oldStandby.nextVersion(), newStandby);
+                }
                 case ReplicaState.OnDisk(DiskData data)
                 when data.lineage().relationOf(newStandby.position()) instanceof Lineage.Relation.Prefix -> {
                     long end = ReplicaCoordinator.endOfHistory(data.toLocalData(), leader, inputs);
@@ -62,6 +77,21 @@ final class StandbySwap {
     }
 
     /**
+     * Copies and fsyncs the entries that arrived during the build, while more keep arriving. Does not write the lineage,
+     * which would make the incomplete replica valid.
+     */
+    private static void copyBacklog(ReplicaState current, Standby newStandby) throws IOException {
+        for (int round = 0; round < MAX_COPY_ROUNDS; round++) {
+            AvailableLog source = current.availableLog();
+            boolean copied = copy(source, source.endVersion(), newStandby);
+            newStandby.fsync();
+            if (!copied || current.position().version() - newStandby.nextVersion() <= SMALL_BACKLOG_ENTRIES) {
+                return;
+            }
+        }
+    }
+
+    /**
      * Copies the entries that the new standby lacks from the data that it replaces. The replacement is allowed only
      * after this.
      *
@@ -71,6 +101,14 @@ final class StandbySwap {
      * @throws IOException if the entries cannot be appended
      */
     static boolean catchUp(AvailableLog source, long endVersion, Standby newStandby) throws IOException {
+        boolean complete = copy(source, endVersion, newStandby);
+        if (complete && source.lineage().epoch() > newStandby.lineage().epoch()) {
+            newStandby.enterEpoch(source.lineage());
+        }
+        return complete;
+    }
+
+    private static boolean copy(AvailableLog source, long endVersion, Standby newStandby) throws IOException {
         while (newStandby.nextVersion() < endVersion) {
             List<ChangelogEntry> lines = source.readFrom(newStandby.nextVersion());
             if (lines.isEmpty()) {
@@ -81,9 +119,6 @@ final class StandbySwap {
                     newStandby.append(line);
                 }
             }
-        }
-        if (source.lineage().epoch() > newStandby.lineage().epoch()) {
-            newStandby.enterEpoch(source.lineage());
         }
         return true;
     }

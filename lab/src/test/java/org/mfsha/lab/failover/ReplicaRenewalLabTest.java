@@ -1,4 +1,4 @@
-package org.mfsha.lab.regression;
+package org.mfsha.lab.failover;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -14,13 +14,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.control.AgentStatus;
-import org.mfsha.lab.failover.Cluster;
 import org.mfsha.lab.system.Await;
 
 /** Tests that a standby rebuilds its replica when the replica exceeds its maximum age. */
 @RequiresLab
 class ReplicaRenewalLabTest {
     private static final int MAX_AGE_SECONDS = 8;
+    private static final int MAX_RENEWALS = 5;
 
     @TempDir
     private Path directory;
@@ -29,19 +29,12 @@ class ReplicaRenewalLabTest {
     private Cluster cluster;
 
     /**
-     * Regression test for the renewal in {@code ReplicaCoordinator} and {@code Replication}: the old replica stays in
+     * Regression test for the renewal in {@code ReplicaCoordinator} and {@code StandbyController}: the old replica stays in
      * use until the new one is loaded.
      */
     @Test
     void keepsOldReplicaLoadedUntilItIsRenewed() throws Exception {
-        LabSpec spec = Cluster.spec().withHosts(3, 0, 0, 0);
-        Path agent = Files.writeString(directory.resolve("mfsha"), """
-                #!/bin/sh
-                export MFSHA_JAVA_OPTIONS="$MFSHA_JAVA_OPTIONS -Dmfsha.test.replicaMaxAgeSeconds=%d"
-                exec '%s' "$@"
-                """.formatted(MAX_AGE_SECONDS, spec.agentProgram()));
-        Files.setPosixFilePermissions(agent, PosixFilePermissions.fromString("rwxr-xr-x"));
-        cluster = Cluster.start(spec.withAgentProgram(agent));
+        startWithFrequentRenewals(Cluster.spec().withHosts(3, 0, 0, 0));
         AgentStatus before = cluster.leader();
         List<String> standbys = cluster.candidates().stream()
                 .filter(name -> !name.equals(before.node()))
@@ -62,7 +55,7 @@ class ReplicaRenewalLabTest {
                 renewed &= replicas(standby).stream().noneMatch(oldReplicas::contains);
             }
             AgentStatus now = cluster.lab().agent(before.node()).status();
-            // The switch takes a standby out of the in-sync set for a moment, and both may switch at once.
+            // On an overloaded machine, both standbys may switch too slowly to stay in the in-sync set.
             assertThat(now.nodes())
                     .filteredOn(node -> standbys.contains(node.name()))
                     .extracting(AgentStatus.Node::notReadyId)
@@ -80,6 +73,54 @@ class ReplicaRenewalLabTest {
         assertThat(cluster.leader()).returns(before.epoch(), AgentStatus::epoch);
         cluster.lab().powerOff(before.node());
         assertThat(cluster.awaitLeaderAbove(before.epoch()).node()).isIn(standbys);
+    }
+
+    /** A standby outside the in-sync set could not take over, because the leader may have acknowledged more. */
+    @Test
+    void onlyStandbyStaysSynchronousDuringRenewalUnderLoad() throws Exception {
+        startWithFrequentRenewals(Cluster.spec());
+        AgentStatus before = cluster.leader();
+        String leader = before.node();
+        String standby = cluster.otherCandidate(leader);
+        long start = System.nanoTime();
+        try (var workload = new ClientWorkload(cluster)) {
+            // The leader rightly removes a standby that an overloaded machine delays, so one renewal must suffice.
+            for (int renewals = 1; !staysSynchronousDuringRenewal(leader, standby, workload); renewals++) {
+                assertThat(renewals).as("renewals that changed the in-sync set").isLessThan(MAX_RENEWALS);
+            }
+
+            cluster.lab().powerOff(leader);
+
+            assertThat(cluster.awaitLeaderAbove(before.epoch()).node()).isEqualTo(standby);
+            workload.assertNothingLostSince(start);
+        }
+    }
+
+    private boolean staysSynchronousDuringRenewal(String leader, String standby, ClientWorkload workload)
+            throws Exception {
+        cluster.awaitStatus(
+                leader, "a synchronous standby", status -> !status.synchronous().isEmpty());
+        int leaderOffset = cluster.log(leader).length();
+        int standbyOffset = cluster.log(standby).length();
+        Await.until(
+                "a renewal",
+                Cluster.TIMEOUT,
+                () -> cluster.log(standby)
+                        .substring(standbyOffset)
+                        .matches(
+                                "(?s).*to replace the current replica.*hot standby is loaded.*replicating from the serving.*"));
+        workload.awaitProgress();
+        return !cluster.log(leader).substring(leaderOffset).contains("synchronous replication is");
+    }
+
+    private void startWithFrequentRenewals(LabSpec spec) throws Exception {
+        Path agent = Files.writeString(directory.resolve("mfsha"), """
+                #!/bin/sh
+                export MFSHA_JAVA_OPTIONS="$MFSHA_JAVA_OPTIONS -Dmfsha.test.replicaMaxAgeSeconds=%d"
+                exec '%s' "$@"
+                """.formatted(MAX_AGE_SECONDS, spec.agentProgram()));
+        Files.setPosixFilePermissions(agent, PosixFilePermissions.fromString("rwxr-xr-x"));
+        cluster = Cluster.start(spec.withAgentProgram(agent));
     }
 
     /** Returns the directories of a host's replicas. There are two while a new one is being built. */
