@@ -72,7 +72,12 @@ public final class DurableFile {
 
     /** Renames a file that the caller has written over the target. After a crash, the target is either old or complete. */
     public static void install(Path temporary, Path target) throws IOException {
-        fsync(temporary);
+        // Another user may have replaced the file. Linux opens a FIFO for both reading and writing without blocking
+        // (fifo(7)), and the fsync then fails.
+        try (FileChannel handle = FileChannel.open(
+                temporary, StandardOpenOption.READ, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)) {
+            handle.force(true);
+        }
         replace(temporary, target);
         fsyncParent(target);
     }

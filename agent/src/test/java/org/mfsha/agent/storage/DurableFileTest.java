@@ -86,6 +86,20 @@ final class DurableFileTest {
     }
 
     @Test
+    @Timeout(value = 10, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void installRejectsFifoAndSymbolicLink() throws Exception {
+        DurableFile.write(file(), OLD);
+        Path fifo = directory.resolve("fifo");
+        run("mkfifo", fifo.toString());
+        Path link = Files.createSymbolicLink(directory.resolve("link"), Files.createFile(directory.resolve("other")));
+
+        for (Path planted : List.of(link, fifo)) {
+            assertThatThrownBy(() -> DurableFile.install(planted, file())).isInstanceOf(IOException.class);
+        }
+        assertThat(DurableFile.read(file())).contains(OLD);
+    }
+
+    @Test
     void rewriteHandlesLongerAndShorterContent() throws IOException {
         for (List<String> lines : List.of(OLD, NEW, List.of("x".repeat(5_000)), OLD, NEW)) {
             DurableFile.rewrite(file(), lines);
