@@ -10,7 +10,6 @@ import org.mfsha.agent.cluster.status.AppendOutcome;
 import org.mfsha.agent.cluster.status.LostChangeList;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.RecoveryRecord;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.cluster.status.Role;
@@ -189,7 +188,7 @@ public final class StatusText {
         }
         boolean ready = node.hot()
                 || (node.role() == Role.REMOTE && node.notReadyReason().isEmpty());
-        if (node.notReadyId().equals(Optional.of(RecordJson.label(Reason.AWAITING_ADOPTION)))) {
+        if (node.isBlockedBy(Reason.AWAITING_ADOPTION)) {
             return style.warning("to adopt");
         }
         return ready ? style.ok("yes") : node.notReadyReason().isPresent() ? style.error("NO") : "-";

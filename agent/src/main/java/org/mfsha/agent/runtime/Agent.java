@@ -3,7 +3,6 @@ package org.mfsha.agent.runtime;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -99,7 +98,6 @@ public final class Agent implements AutoCloseable {
         this.config = config;
         this.lock = lock;
         Path dataPath = config.local().dataPath();
-        Files.createDirectories(dataPath);
         var voterStateFile = new VoterStateFile(dataPath.resolve("voter-state"));
         VoterState voterState = voterStateFile.loadAtStartup(dataPath);
         this.inSyncWriter = new InSyncWriter(dataPath);

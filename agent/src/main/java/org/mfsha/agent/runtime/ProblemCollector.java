@@ -19,7 +19,6 @@ import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.PauseStatus;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.cluster.transport.RejectedPeer;
@@ -244,7 +243,6 @@ final class ProblemCollector {
 
     /** A node that lacks entries keeps campaigning, in case a node that has them returns. */
     private static boolean mayWin(NodeStatus node) {
-        boolean lacksEntries = node.notReadyId().equals(Optional.of(RecordJson.label(Reason.ENTRIES_MISSING)));
-        return node.hot() || (node.role() == Role.PREPARING && !lacksEntries);
+        return node.hot() || (node.role() == Role.PREPARING && !node.isBlockedBy(Reason.ENTRIES_MISSING));
     }
 }

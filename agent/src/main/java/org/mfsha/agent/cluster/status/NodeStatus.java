@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Optional;
 import org.mfsha.core.NodeKind;
 import org.mfsha.core.history.Position;
+import org.mfsha.core.replica.Eligibility.Reason;
 
 /**
  * The status of one cluster member, as seen by the reporting node.
@@ -46,5 +47,10 @@ public record NodeStatus(
     /** Returns whether the node is a remote standby. */
     public boolean isRemote() {
         return kind.equals(NodeKind.REMOTE.label());
+    }
+
+    /** Returns whether the given reason is the most important one for which the node cannot take over. */
+    public boolean isBlockedBy(Reason reason) {
+        return notReadyId.equals(Optional.of(RecordJson.label(reason)));
     }
 }
