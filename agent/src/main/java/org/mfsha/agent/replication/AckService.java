@@ -10,10 +10,10 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.transport.Link;
 import org.mfsha.agent.serving.AckSubscription;
 import org.mfsha.core.NodeId;
@@ -30,17 +30,19 @@ final class AckService {
     private static final Logger LOG = System.getLogger(AckService.class.getName());
     private static final long KEEPALIVE_MILLIS = 1_000;
 
-    /** Shorter than the leader's acknowledgement timeout, after which it would exclude this standby for seconds. */
-    private static final Duration RESTART_TIMEOUT = Duration.ofMillis(400);
-
-    private final Network network;
+    private final LinkLookup links;
     private final AckSender ackSender = new AckSender();
     private Optional<KnownLeader> followedLeader = Optional.empty();
     private Optional<CountDownLatch> subscription = Optional.empty();
     private long restartDeadlineNanos = BootClock.nanos();
 
-    AckService(Network network) {
-        this.network = network;
+    /** Finds the network links to a node. */
+    interface LinkLookup {
+        List<Link> linksTo(NodeId node) throws IOException;
+    }
+
+    AckService(LinkLookup links) {
+        this.links = links;
     }
 
     /** Returns the sender of acknowledgements, which tracks entries on arrival, before the agent reads them. */
@@ -60,11 +62,11 @@ final class AckService {
     }
 
     /**
-     * Delays subscriptions briefly instead of rejecting them while no leader is followed. The leader subscribes again
+     * Delays subscriptions until the timeout instead of rejecting them while no leader is followed. The leader subscribes again
      * as soon as a subscription ends, and removes this node from the in-sync set if that is rejected.
      */
-    synchronized void expectRestart() {
-        restartDeadlineNanos = BootClock.nanos() + RESTART_TIMEOUT.toNanos();
+    synchronized void expectRestart(Duration timeout) {
+        restartDeadlineNanos = BootClock.nanos() + timeout.toNanos();
     }
 
     private synchronized void awaitRestart() throws InterruptedIOException {
@@ -135,7 +137,7 @@ final class AckService {
      * @param address the leader's address on that link; empty if the leader's agent supports only one link
      */
     private Link linkTo(NodeId leader, byte[] address) throws IOException {
-        return network.linksTo(leader).all().stream()
+        return links.linksTo(leader).stream()
                 .filter(link -> address.length == 0
                         || Arrays.equals(link.remote().getAddress().getAddress(), address))
                 .findFirst()

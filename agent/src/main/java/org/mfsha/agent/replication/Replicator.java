@@ -2,6 +2,7 @@ package org.mfsha.agent.replication;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.Cluster;
@@ -17,6 +18,9 @@ import org.mfsha.moosefs.wire.Route;
  * that session. Used only on the {@link ReplicaThread}, except for {@link #ackService}.
  */
 final class Replicator {
+    /** Shorter than the leader's acknowledgement timeout, after which it would exclude this standby for seconds. */
+    private static final Duration RESTART_TIMEOUT = Duration.ofMillis(400);
+
     private final Supplier<Config> config;
     private final SharedState shared;
     private final LogFetchClient logFetchClient;
@@ -36,7 +40,7 @@ final class Replicator {
         this.logFetchClient = logFetchClient;
         this.unmanagedMaster = unmanagedMaster;
         this.cluster = cluster;
-        this.ackService = new AckService(cluster.network());
+        this.ackService = new AckService(node -> cluster.network().linksTo(node).all());
     }
 
     /** Starts a session with the followed leader, or with the unmanaged mfsmaster if no leader is followed. */
@@ -80,7 +84,7 @@ final class Replicator {
 
     /** Like {@link #stop}, but this node remains a synchronous standby if {@link #start} follows promptly. */
     void stopForRestart() {
-        ackService.expectRestart();
+        ackService.expectRestart(RESTART_TIMEOUT);
         stop();
     }
 

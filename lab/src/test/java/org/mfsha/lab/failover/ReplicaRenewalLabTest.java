@@ -9,7 +9,9 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.RequiresLab;
@@ -20,7 +22,8 @@ import org.mfsha.lab.system.Await;
 @RequiresLab
 class ReplicaRenewalLabTest {
     private static final int MAX_AGE_SECONDS = 8;
-    private static final int MAX_RENEWALS = 5;
+    private static final int MAX_RENEWALS = 12;
+    private static final int RENEWALS_IN_A_ROW = 4;
 
     @TempDir
     private Path directory;
@@ -76,7 +79,9 @@ class ReplicaRenewalLabTest {
     }
 
     /** A standby outside the in-sync set could not take over, because the leader may have acknowledged more. */
+    @Tag("long")
     @Test
+    @Timeout(400)
     void onlyStandbyStaysSynchronousDuringRenewalUnderLoad() throws Exception {
         startWithFrequentRenewals(Cluster.spec());
         AgentStatus before = cluster.leader();
@@ -84,9 +89,12 @@ class ReplicaRenewalLabTest {
         String standby = cluster.otherCandidate(leader);
         long start = System.nanoTime();
         try (var workload = new ClientWorkload(cluster)) {
-            // The leader rightly removes a standby that an overloaded machine delays, so one renewal must suffice.
-            for (int renewals = 1; !staysSynchronousDuringRenewal(leader, standby, workload); renewals++) {
-                assertThat(renewals).as("renewals that changed the in-sync set").isLessThan(MAX_RENEWALS);
+            // The leader rightly removes a standby that an overloaded machine delays, so some renewals may fail.
+            for (int renewals = 0, inARow = 0; inARow < RENEWALS_IN_A_ROW; renewals++) {
+                assertThat(renewals)
+                        .as("renewals without %d in a row in sync", RENEWALS_IN_A_ROW)
+                        .isLessThan(MAX_RENEWALS);
+                inARow = staysSynchronousDuringRenewal(leader, standby, workload) ? inARow + 1 : 0;
             }
 
             cluster.lab().powerOff(leader);
