@@ -66,6 +66,7 @@ final class SyncReplication implements AutoCloseable {
     private volatile SynchronousStandbys.Mode mode;
     private volatile Optional<String> failure = Optional.empty();
     private Optional<Long> meanWaitMicros = Optional.empty();
+    private Set<NodeId> loggedStandbys = Set.of();
     private long windowStartNanos = BootClock.nanos();
 
     /**
@@ -206,12 +207,12 @@ final class SyncReplication implements AutoCloseable {
 
     /** Called when the core reports that a quorum has recorded the in-sync set. */
     synchronized void onInSyncSetAgreed(Set<NodeId> awaited) {
-        Set<NodeId> before = standbys.synchronous();
         Set<NodeId> after = withQueueLocked(_ -> {
             standbys.onAgreed(awaited);
             return standbys.synchronous();
         });
-        if (!after.equals(before)) {
+        if (!after.equals(loggedStandbys)) {
+            loggedStandbys = after;
             LOG.log(
                     Level.INFO,
                     after.isEmpty()

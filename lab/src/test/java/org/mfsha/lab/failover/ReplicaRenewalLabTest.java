@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.lab.LabSpec;
+import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.Await;
@@ -78,7 +79,7 @@ class ReplicaRenewalLabTest {
         assertThat(cluster.awaitLeaderAbove(before.epoch()).node()).isIn(standbys);
     }
 
-    /** A standby outside the in-sync set could not take over, because the leader may have acknowledged more. */
+    /** Without a synchronous standby, the loss of the leader would lose acknowledged operations. */
     @Tag("long")
     @Test
     @Timeout(400)
@@ -97,6 +98,15 @@ class ReplicaRenewalLabTest {
                 inARow = staysSynchronousDuringRenewal(leader, standby, workload) ? inARow + 1 : 0;
             }
 
+            // Confirms that the log would have shown a removal.
+            int offset = cluster.log(leader).length();
+            cluster.lab().freeze(standby, ProcessSelector.AGENT);
+            Await.until(
+                    "the leader to log the removal",
+                    Cluster.TIMEOUT,
+                    () -> cluster.log(leader).substring(offset).contains("there are no synchronous standbys"));
+            cluster.lab().thaw(standby, ProcessSelector.AGENT);
+            awaitSynchronousStandby(leader);
             cluster.lab().powerOff(leader);
 
             assertThat(cluster.awaitLeaderAbove(before.epoch()).node()).isEqualTo(standby);
@@ -106,8 +116,7 @@ class ReplicaRenewalLabTest {
 
     private boolean staysSynchronousDuringRenewal(String leader, String standby, ClientWorkload workload)
             throws Exception {
-        cluster.awaitStatus(
-                leader, "a synchronous standby", status -> !status.synchronous().isEmpty());
+        awaitSynchronousStandby(leader);
         int leaderOffset = cluster.log(leader).length();
         int standbyOffset = cluster.log(standby).length();
         Await.until(
@@ -119,6 +128,11 @@ class ReplicaRenewalLabTest {
                                 "(?s).*to replace the current replica.*hot standby is loaded.*replicating from the serving.*"));
         workload.awaitProgress();
         return !cluster.log(leader).substring(leaderOffset).contains("synchronous replication is");
+    }
+
+    private void awaitSynchronousStandby(String leader) throws Exception {
+        cluster.awaitStatus(
+                leader, "a synchronous standby", status -> !status.synchronous().isEmpty());
     }
 
     private void startWithFrequentRenewals(LabSpec spec) throws Exception {
