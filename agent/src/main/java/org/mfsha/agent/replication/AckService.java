@@ -62,8 +62,8 @@ final class AckService {
     }
 
     /**
-     * Delays subscriptions until the timeout instead of rejecting them while no leader is followed. The leader subscribes again
-     * as soon as a subscription ends, and removes this node from the in-sync set if that is rejected.
+     * Until the timeout, delays subscriptions instead of rejecting them while no leader is followed. The leader
+     * subscribes again as soon as a subscription ends, and removes this node from the in-sync set if that is rejected.
      */
     synchronized void expectRestart(Duration timeout) {
         restartDeadlineNanos = BootClock.nanos() + timeout.toNanos();

@@ -321,11 +321,10 @@ final class StandbyController {
             StandbySwap.discard(standby, store, "it is no longer needed");
             return;
         }
-        Optional<KnownLeader> leader = shared.followedLeader.map(FollowedLeader::leader);
-        if (!StandbySwap.commit(shared.state, standby, leader, inputs, replicator::stopForRestart)) {
+        if (!commit(standby)) {
             buildExecutor.backOff();
             coordinator.onBuildFailed();
-            StandbySwap.discard(standby, store, "it is missing changelog entries that this node already has");
+            StandbySwap.discard(standby, store, "it could not be completed");
             reconcile();
             return;
         }
@@ -355,6 +354,19 @@ final class StandbyController {
             });
         }
         prepareTakeover.run();
+    }
+
+    /** Completes a new replica, and returns whether it may replace the current data. */
+    private boolean commit(Standby standby) {
+        if (shared.state instanceof ReplicaState.Hot current) {
+            if (!StandbySwap.copyBacklog(current, standby)) {
+                return false;
+            }
+            replicator.stopForRestart();
+        }
+        // The current standby may have entered another epoch since the caller's check.
+        return StandbySwap.mayReplace(shared.state, standby)
+                && StandbySwap.commit(shared.state, standby, shared.followedLeader.map(FollowedLeader::leader), inputs);
     }
 
     /**

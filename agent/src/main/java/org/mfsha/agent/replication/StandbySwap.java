@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.core.replica.ReplicaCoordinator;
@@ -38,25 +39,51 @@ final class StandbySwap {
     }
 
     /**
+     * Copies and fsyncs the entries that the current standby received during the build, while more keep arriving. This
+     * leaves little for {@link #commit}, during which clients wait for this node's acknowledgements. The new replica
+     * does not become valid yet.
+     *
+     * @return false if the new standby must not replace the current one; the cause is logged
+     */
+    static boolean copyBacklog(ReplicaState.Hot current, Standby newStandby) {
+        try {
+            for (int round = 0; round < MAX_COPY_ROUNDS; round++) {
+                AvailableLog source = current.availableLog();
+                if (!current.standby().lineage().equals(newStandby.lineage())) {
+                    break; // The histories may have diverged, which can be decided only after replication has stopped.
+                }
+                if (!copy(source, source.endVersion(), newStandby)) {
+                    throw new IOException("version " + newStandby.nextVersion() + " is not in the current replica");
+                }
+                newStandby.fsync();
+                if (current.position().version() - newStandby.nextVersion() <= SMALL_BACKLOG_ENTRIES) {
+                    break;
+                }
+            }
+            if (newStandby.exited().isDone()) {
+                throw new IOException(
+                        "its mfsmaster has exited: " + newStandby.exited().join());
+            }
+            return true;
+        } catch (IOException e) {
+            LOG.log(
+                    Level.WARNING,
+                    "could not prepare the new replica; keeping the current one: {0}",
+                    Failures.message(e));
+            return false;
+        }
+    }
+
+    /**
      * Appends the committed entries that this node has and the new replica lacks, and makes the new replica the one
      * that a restart uses. Returns whether it may replace the current data.
-     *
-     * @param stopReplication stops the appends to a current standby. It is called as late as possible, because clients
-     *     wait for this node's acknowledgements from then on
      */
     static boolean commit(
-            ReplicaState current,
-            Standby newStandby,
-            Optional<KnownLeader> leader,
-            ReplicaInputs inputs,
-            Runnable stopReplication) {
+            ReplicaState current, Standby newStandby, Optional<KnownLeader> leader, ReplicaInputs inputs) {
         try {
             boolean complete = switch (current) {
-                case ReplicaState.Hot(Standby oldStandby) -> {
-                    copyBacklog(current, newStandby);
-                    stopReplication.run();
-                    yield catchUp(current.availableLog(), oldStandby.nextVersion(), newStandby);
-                }
+                case ReplicaState.Hot(Standby oldStandby) ->
+                    catchUp(current.availableLog(), oldStandby.nextVersion(), newStandby);
                 case ReplicaState.OnDisk(DiskData data)
                 when data.lineage().relationOf(newStandby.position()) instanceof Lineage.Relation.Prefix -> {
                     long end = ReplicaCoordinator.endOfHistory(data.toLocalData(), leader, inputs);
@@ -73,21 +100,6 @@ final class StandbySwap {
         } catch (IOException e) {
             LOG.log(Level.ERROR, "could not persist this node's changelog entries in the new replica", e);
             return false;
-        }
-    }
-
-    /**
-     * Copies and fsyncs the entries that arrived during the build, while more keep arriving. Does not write the lineage,
-     * which would make the incomplete replica valid.
-     */
-    private static void copyBacklog(ReplicaState current, Standby newStandby) throws IOException {
-        for (int round = 0; round < MAX_COPY_ROUNDS; round++) {
-            AvailableLog source = current.availableLog();
-            boolean copied = copy(source, source.endVersion(), newStandby);
-            newStandby.fsync();
-            if (!copied || current.position().version() - newStandby.nextVersion() <= SMALL_BACKLOG_ENTRIES) {
-                return;
-            }
         }
     }
 

@@ -8,6 +8,7 @@ import java.nio.channels.ClosedChannelException;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -18,6 +19,7 @@ import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
+import org.mfsha.moosefs.files.ChangelogEntry;
 
 @Tag("moosefs")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -51,6 +53,59 @@ final class StandbySwapIT {
                 assertThat(StandbySwap.catchUp(log, old.nextVersion(), replacement))
                         .isTrue();
                 assertThat(replacement.nextVersion()).isEqualTo(old.nextVersion());
+            }
+        });
+    }
+
+    @Test
+    void copyingBacklogDoesNotMakeReplacementValid() throws Exception {
+        host.run(() -> {
+            try (Standby old = loadStandby(CREATE, ACCESS);
+                    Standby replacement = loadStandby(CREATE)) {
+                assertThat(StandbySwap.copyBacklog(new ReplicaState.Hot(old), replacement))
+                        .isTrue();
+
+                assertThat(replacement.nextVersion()).isEqualTo(old.nextVersion());
+                assertThatThrownBy(
+                                () -> host.store().lineage(replacement.replica().directory()))
+                        .hasMessageContaining("file is missing");
+            }
+        });
+    }
+
+    @Test
+    void doesNotAppendEntriesOfLaterEpochToDivergedReplacement() throws Exception {
+        host.run(() -> {
+            try (Standby old = loadStandby(CREATE);
+                    Standby replacement = loadStandby(CREATE, ACCESS)) {
+                var current = new ReplicaState.Hot(old);
+                long end = replacement.nextVersion();
+                assertThat(StandbySwap.mayReplace(current, replacement)).isTrue();
+                old.enterEpoch(new Lineage(List.of(
+                        LINEAGE.records().getFirst(),
+                        new EpochRecord(8, new NodeId("c"), old.nextVersion(), EpochRecord.Reason.LEASE_LOST))));
+                while (old.nextVersion() <= end) {
+                    old.append(new ChangelogEntry(old.nextVersion(), "1700000002|ACCESS(1)"));
+                }
+
+                StandbySwap.copyBacklog(current, replacement);
+
+                assertThat(replacement.nextVersion()).isEqualTo(end);
+                assertThat(StandbySwap.mayReplace(current, replacement)).isFalse();
+            }
+        });
+    }
+
+    @Test
+    void rejectsReplacementWhoseMasterHasExited() throws Exception {
+        host.run(() -> {
+            try (Standby old = loadStandby(CREATE);
+                    Standby replacement = loadStandby(CREATE)) {
+                replacement.master().kill();
+                replacement.exited().get(30, TimeUnit.SECONDS);
+
+                assertThat(StandbySwap.copyBacklog(new ReplicaState.Hot(old), replacement))
+                        .isFalse();
             }
         });
     }
