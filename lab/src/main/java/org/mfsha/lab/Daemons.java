@@ -71,7 +71,8 @@ final class Daemons {
         startUnlessRunning(
                 host,
                 ProcessSelector.MFSMASTER,
-                pid -> HostProcess.isListening(pid, spec.ports().clients()),
+                pid -> host.namespace().contains(pid)
+                        && HostProcess.isListening(pid, spec.ports().clients()),
                 "mfsmaster",
                 spec.masterProgram(host).toString(),
                 "-f",
@@ -88,7 +89,10 @@ final class Daemons {
             ChunkserverDisk.of(spec, host).writeIndex(host.moosefs().version().major());
         }
         startMooseFsDaemon(
-                host, program, pid -> HostProcess.isConnected(pid, spec.ports().chunkservers()));
+                host,
+                program,
+                pid -> host.namespace().contains(pid)
+                        && HostProcess.isConnected(pid, spec.ports().chunkservers()));
     }
 
     private void startMooseFsDaemon(Host host, String program, StartupProbe probe)

@@ -92,6 +92,15 @@ public record NetworkNamespace(String name) {
         }
     }
 
+    /** Returns whether a process is in this namespace. A process started with {@link #inside} enters it only after a moment. */
+    public boolean contains(long pid) {
+        try {
+            return Files.isSameFile(Path.of("/proc", Long.toString(pid), "ns/net"), path());
+        } catch (IOException _) {
+            return false; // The process has exited.
+        }
+    }
+
     /**
      * Returns the ids of all processes in the namespace except zombies, or an empty list if the namespace does not
      * exist.
