@@ -13,7 +13,8 @@ import org.mfsha.linux.LinuxException;
 
 /** Configures nftables through the nft(8) program or netlink. Each call is one kernel transaction. */
 final class Nft {
-    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+    /** Only a bound for a hung program. On an overloaded host, a normal transaction can take seconds. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private static final short NFT_MSG_GETCHAIN = 10 << 8 | 4;
     private static final short NFTA_CHAIN_TABLE = 1;
@@ -133,6 +134,7 @@ final class Nft {
     private static String run(String input, String... arguments) throws IOException {
         List<String> command = new ArrayList<>(List.of("nft"));
         command.addAll(List.of(arguments));
+        long start = System.nanoTime();
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         // Killing the process closes its output, so the timeout also applies to the read below.
         var killer = Thread.ofVirtual().start(() -> killOnTimeout(process));
@@ -142,6 +144,10 @@ final class Nft {
             }
             String output = new String(stdout.readAllBytes(), StandardCharsets.UTF_8);
             int code = process.onExit().join().exitValue();
+            if (code != 0 && System.nanoTime() - start >= TIMEOUT.toNanos()) {
+                throw new IOException("nft did not finish within " + TIMEOUT.toSeconds()
+                        + " s and was killed: check whether this host is overloaded");
+            }
             if (code != 0) {
                 throw new IOException("nft exited with status " + code + ": " + output.strip());
             }
