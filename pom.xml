@@ -6,7 +6,7 @@
 
   <groupId>org.mfsha</groupId>
   <artifactId>mfsha</artifactId>
-  <version>0.1.0</version>
+  <version>0.1.1-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>mfsha</name>
   <description>Automatic master failover for MooseFS Community Edition</description>

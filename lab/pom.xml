@@ -7,7 +7,7 @@
   <parent>
     <groupId>org.mfsha</groupId>
     <artifactId>mfsha</artifactId>
-    <version>0.1.0</version>
+    <version>0.1.1-SNAPSHOT</version>
   </parent>
 
   <artifactId>mfsha-lab</artifactId>
