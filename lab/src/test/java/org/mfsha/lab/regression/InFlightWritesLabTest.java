@@ -17,6 +17,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.mfsha.lab.MooseFs;
@@ -33,15 +34,20 @@ import org.mfsha.lab.system.Commands;
  * <p>A mount releases a chunk after 100 ms without data to send (WORKER_IDLE_TIMEOUT), so a thread that keeps writing
  * cannot hold it on a busy machine. Instead, the whole stream is put into the mount's cache, and a slow link keeps the
  * mount from running out of data.
+ *
+ * <p>That link must not drop packets. TCP's retransmission timeout would then exceed the time after which a mount gives
+ * up on a silent chunkserver and unlocks the chunk: 2 s in 3.0.117, 5 s in 4.57.5 (CHUNKSERVER_ACTIVITY_TIMEOUT).
  */
 class InFlightWritesLabTest extends TwoMountsTests {
     private static final int BLOCK_BYTES = 65_536;
     private static final int UNITS_PER_BLOCK = BLOCK_BYTES / WriteHistory.UNIT_BYTES;
 
-    /** Two blocks a second, well within the 5 s after which a mount or a chunkserver gives up on a transfer. */
-    private static final String SLOW_LINK = "tbf rate 1mbit burst 16kb latency 100ms";
+    /** Two blocks a second, each of which the chunkserver acknowledges. */
+    private static final String SLOW_RATE = "1mbit";
 
-    /** Lasts 67 s on the slow link, which is as long as a mount holds a chunk. */
+    private static final String FULL_RATE = "1gbit";
+
+    /** Lasts 67 s on the slow link, which is as long as a mount holds a chunk (25 s in 3.0.117). */
     private static final int STREAM_BLOCKS = 128;
 
     /** The time after which the recovery proxy lets a second writer fence the first ({@code InheritedLocks}). */
@@ -50,6 +56,13 @@ class InFlightWritesLabTest extends TwoMountsTests {
     private interface ConcurrentAction {
         /** Starts the action and returns its result, which may not be available until the stream of writes ends. */
         Future<?> start() throws Exception;
+    }
+
+    /** Keeps the stream in the mount: in the link's queue, it would overflow it or delay all other traffic. */
+    @BeforeAll
+    void limitSendBuffersOfFirstClient() throws Exception {
+        assertThat(cluster.on("client1", "sysctl", "-qw", "net.ipv4.tcp_wmem=4096 16384 16384"))
+                .isEqualTo(new Commands.Result(0, ""));
     }
 
     /**
@@ -70,7 +83,7 @@ class InFlightWritesLabTest extends TwoMountsTests {
         List<WriteHistory.Write> written = new ArrayList<>();
         try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
             Future<?> pending;
-            changeQueueOfFirstClient("add dev eth0 root " + SLOW_LINK);
+            setRateOfFirstClient(SLOW_RATE);
             try {
                 for (int block = 0; block < STREAM_BLOCKS; block++) {
                     var write = history.startWrite(block * UNITS_PER_BLOCK, UNITS_PER_BLOCK);
@@ -81,12 +94,16 @@ class InFlightWritesLabTest extends TwoMountsTests {
                 beforeTheTakeover.call();
                 cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
                 assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
+                assertThat(cluster.on("client1", "tc", "-s", "qdisc", "show", "dev", "eth0")
+                                .output())
+                        .as("the statistics of the slow link")
+                        .contains("(dropped 0,");
                 assertThat(holdsLock(inode))
                         .as("a lock in the changelog with which the new leader started")
                         .isTrue();
                 pending = afterTheTakeover.start();
             } finally {
-                changeQueueOfFirstClient("delete dev eth0 root");
+                setRateOfFirstClient(FULL_RATE);
             }
             file.force(true);
             written.forEach(WriteHistory.Write::markAcknowledged);
@@ -99,9 +116,10 @@ class InFlightWritesLabTest extends TwoMountsTests {
         assertThat(chunkCopies.contentMismatches()).isEmpty();
     }
 
-    private void changeQueueOfFirstClient(String arguments) throws IOException, InterruptedException {
-        assertThat(cluster.on("client1", ("tc qdisc " + arguments).split(" ", -1)))
-                .isEqualTo(new Commands.Result(0, ""));
+    /** Changes the queue in place, because deleting it would drop the packets that it holds. */
+    private void setRateOfFirstClient(String rate) throws IOException, InterruptedException {
+        String command = "tc qdisc replace dev eth0 root handle 1: tbf rate " + rate + " burst 16kb limit 1mb";
+        assertThat(cluster.on("client1", command.split(" ", -1))).isEqualTo(new Commands.Result(0, ""));
     }
 
     /** Returns whether the standby's changelog ends in an unfinished write to the file, other than the one that created it. */
