@@ -93,12 +93,17 @@ public record NetworkNamespace(String name) {
     }
 
     /** Returns whether a process is in this namespace. A process started with {@link #inside} enters it only after a moment. */
-    public boolean contains(long pid) {
-        try {
-            return Files.isSameFile(Path.of("/proc", Long.toString(pid), "ns/net"), path());
-        } catch (IOException _) {
-            return false; // The process has exited.
-        }
+    public boolean contains(long pid) throws IOException {
+        return hasLink(pid, link());
+    }
+
+    /** Returns the target of {@code /proc/PID/ns/net} for a process in this namespace (namespaces(7)). */
+    private String link() throws IOException {
+        return "net:[" + Files.getAttribute(path(), "unix:ino") + "]";
+    }
+
+    private static boolean hasLink(long pid, String link) {
+        return ProcFs.link(pid, "ns/net").filter(link::equals).isPresent();
     }
 
     /**
@@ -109,10 +114,10 @@ public record NetworkNamespace(String name) {
         if (!exists()) {
             return List.of();
         }
-        String link = "net:[" + Files.getAttribute(path(), "unix:ino") + "]";
+        String link = link();
         List<Long> pids = new ArrayList<>();
         for (long pid : ProcFs.pids()) {
-            if (ProcFs.link(pid, "ns/net").filter(link::equals).isPresent()) {
+            if (hasLink(pid, link)) {
                 pids.add(pid);
             }
         }
