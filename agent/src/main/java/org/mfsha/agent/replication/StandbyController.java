@@ -364,9 +364,7 @@ final class StandbyController {
             }
             replicator.stopForRestart();
         }
-        // The current standby may have entered another epoch since the caller's check.
-        return StandbySwap.mayReplace(shared.state, standby)
-                && StandbySwap.commit(shared.state, standby, shared.followedLeader.map(FollowedLeader::leader), inputs);
+        return StandbySwap.commit(shared.state, standby, shared.followedLeader.map(FollowedLeader::leader), inputs);
     }
 
     /**

@@ -80,6 +80,10 @@ final class StandbySwap {
      */
     static boolean commit(
             ReplicaState current, Standby newStandby, Optional<KnownLeader> leader, ReplicaInputs inputs) {
+        if (!mayReplace(current, newStandby)) { // The current standby may have entered another epoch since the build.
+            LOG.log(Level.INFO, "the history changed during the switch to the new replica; keeping the current one");
+            return false;
+        }
         try {
             boolean complete = switch (current) {
                 case ReplicaState.Hot(Standby oldStandby) ->

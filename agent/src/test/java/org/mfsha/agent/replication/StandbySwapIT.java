@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.channels.ClosedChannelException;
 import java.util.Iterator;
 import java.util.List;
@@ -19,6 +20,7 @@ import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
+import org.mfsha.core.replica.ReplicaInputs;
 import org.mfsha.moosefs.files.ChangelogEntry;
 
 @Tag("moosefs")
@@ -28,6 +30,12 @@ final class StandbySwapIT {
     private static final String ACCESS = "1700000001|ACCESS(2)";
     private static final Lineage LINEAGE =
             new Lineage(List.of(new EpochRecord(7, new NodeId("b"), 1, EpochRecord.Reason.FIRST_START)));
+
+    /** Replacing a hot standby depends on none of the inputs. */
+    private static final ReplicaInputs UNUSED_INPUTS = (ReplicaInputs) Proxy.newProxyInstance(
+            ReplicaInputs.class.getClassLoader(), new Class<?>[] {ReplicaInputs.class}, (_, method, _) -> {
+                throw new AssertionError("unexpected call of " + method);
+            });
 
     private PrivateHost host;
 
@@ -90,8 +98,9 @@ final class StandbySwapIT {
 
                 StandbySwap.copyBacklog(current, replacement);
 
+                assertThat(StandbySwap.commit(current, replacement, Optional.empty(), UNUSED_INPUTS))
+                        .isFalse();
                 assertThat(replacement.nextVersion()).isEqualTo(end);
-                assertThat(StandbySwap.mayReplace(current, replacement)).isFalse();
             }
         });
     }
