@@ -1,12 +1,14 @@
 package org.mfsha.agent.master;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashMap;
 import java.util.List;
@@ -116,12 +118,7 @@ public final class ConfigStore {
         } else {
             createPrivate(temporary);
         }
-        Files.writeString(
-                temporary,
-                text,
-                StandardCharsets.ISO_8859_1,
-                StandardOpenOption.TRUNCATE_EXISTING,
-                LinkOption.NOFOLLOW_LINKS);
+        overwrite(temporary, text);
         DurableFile.install(temporary, target);
     }
 
@@ -166,9 +163,19 @@ public final class ConfigStore {
         }
         Path temporary = file.resolveSibling(file.getFileName() + ".new");
         Files.deleteIfExists(temporary);
-        Files.writeString(createPrivate(temporary), text, StandardCharsets.ISO_8859_1);
+        overwrite(createPrivate(temporary), text);
         ownership.grantRead(temporary);
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    private static void overwrite(Path file, String text) throws IOException {
+        try (FileChannel out = DurableFile.openForWriting(file)) {
+            ByteBuffer bytes = StandardCharsets.ISO_8859_1.newEncoder().encode(CharBuffer.wrap(text));
+            out.truncate(0);
+            while (bytes.hasRemaining()) {
+                out.write(bytes);
+            }
+        }
     }
 
     private static Path createPrivate(Path file) throws IOException {

@@ -217,7 +217,7 @@ public final class Rollback {
         }
         Path directory = Files.createDirectory(store.nextReplicaDir());
         Files.move(restored.path(), directory.resolve(ReplicaDir.CHECKPOINT_NAME));
-        DurableFile.fsync(directory);
+        DurableFile.fsyncDirectory(directory);
         DurableFile.fsyncParent(directory);
         DiskData data = DiskData.scan(directory, List.of(), old.lineage());
         store.saveLineage(directory, old.lineage());

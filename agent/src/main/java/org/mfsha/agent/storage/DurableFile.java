@@ -26,6 +26,8 @@ import java.util.zip.CRC32;
  */
 public final class DurableFile {
     private static final String CHECKSUM = "crc32 ";
+    private static final String NOT_REGULAR =
+            ": not a regular file (for example, a FIFO); mfsha did not create it, remove it";
 
     /** The largest file is the MooseFS configuration. The limits keep a planted file from exhausting the heap. */
     private static final int MAX_BYTES = 8 << 20;
@@ -72,12 +74,7 @@ public final class DurableFile {
 
     /** Renames a file that the caller has written over the target. After a crash, the target is either old or complete. */
     public static void install(Path temporary, Path target) throws IOException {
-        // Another user may have replaced the file. Linux opens a FIFO for both reading and writing without blocking
-        // (fifo(7)), and the fsync then fails.
-        try (FileChannel handle = FileChannel.open(
-                temporary, StandardOpenOption.READ, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)) {
-            handle.force(true);
-        }
+        fsyncFile(temporary);
         replace(temporary, target);
         fsyncParent(target);
     }
@@ -119,8 +116,7 @@ public final class DurableFile {
         }
         if (!Files.isRegularFile(
                 file, LinkOption.NOFOLLOW_LINKS)) { // Opening or reading a special file could block forever.
-            throw new IOException(
-                    file + ": not a regular file (for example, a FIFO); mfsha did not create it, remove it");
+            throw new IOException(file + NOT_REGULAR);
         }
         byte[] bytes;
         try (InputStream in = Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS)) {
@@ -145,13 +141,38 @@ public final class DurableFile {
 
     /** Fsyncs the directory of a file, so that the file's creation, renaming or deletion is durable. */
     public static void fsyncParent(Path file) throws IOException {
-        fsync(requireNonNull(file.toAbsolutePath().getParent()));
+        fsyncDirectory(requireNonNull(file.toAbsolutePath().getParent()));
     }
 
-    /** Fsyncs a file or a directory. */
-    public static void fsync(Path path) throws IOException {
-        try (FileChannel handle = FileChannel.open(path, StandardOpenOption.READ)) {
+    /** Fsyncs a directory. Fails without blocking if the path is anything else, such as a FIFO. */
+    public static void fsyncDirectory(Path directory) throws IOException {
+        // Java has no O_DIRECTORY. Only a directory has the entry ".".
+        try (FileChannel handle = FileChannel.open(directory.resolve("."), StandardOpenOption.READ)) {
             handle.force(true);
+        }
+    }
+
+    /** Fsyncs a regular file. Fails without blocking if the path is a symbolic link or a FIFO. */
+    public static void fsyncFile(Path file) throws IOException {
+        try (FileChannel handle = openForWriting(file)) {
+            handle.force(true);
+        }
+    }
+
+    /**
+     * Opens an existing file that another user may have replaced.
+     *
+     * @throws IOException without blocking, if the path is a symbolic link or a FIFO
+     */
+    public static FileChannel openForWriting(Path file) throws IOException {
+        // Linux opens a FIFO for both reading and writing without blocking (fifo(7)), but cannot seek in it.
+        FileChannel handle =
+                FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS);
+        try {
+            return handle.position(0);
+        } catch (IOException e) {
+            handle.close();
+            throw new IOException(file + NOT_REGULAR, e);
         }
     }
 

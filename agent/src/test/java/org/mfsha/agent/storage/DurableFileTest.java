@@ -87,7 +87,7 @@ final class DurableFileTest {
 
     @Test
     @Timeout(value = 10, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void installRejectsFifoAndSymbolicLink() throws Exception {
+    void rejectsPlantedFifoAndSymbolicLinkWithoutBlocking() throws Exception {
         DurableFile.write(file(), OLD);
         Path fifo = directory.resolve("fifo");
         run("mkfifo", fifo.toString());
@@ -95,7 +95,11 @@ final class DurableFileTest {
 
         for (Path planted : List.of(link, fifo)) {
             assertThatThrownBy(() -> DurableFile.install(planted, file())).isInstanceOf(IOException.class);
+            assertThatThrownBy(() -> DurableFile.fsyncFile(planted)).isInstanceOf(IOException.class);
+            assertThatThrownBy(() -> DurableFile.fsyncDirectory(planted)).hasMessageContaining("Not a directory");
         }
+        assertThatThrownBy(() -> DurableFile.openForWriting(fifo))
+                .hasMessageStartingWith(fifo + ": not a regular file");
         assertThat(DurableFile.read(file())).contains(OLD);
     }
 

@@ -157,7 +157,7 @@ public record Archive(Path root, CompressionThrottle throttle) {
         DurableFile.write(
                 directory.resolve(LINEAGE),
                 LineageText.lines(branch.lineage().upTo(segment.epoch()).latest(EPOCHS_PER_LINEAGE)));
-        DurableFile.fsync(root);
+        DurableFile.fsyncDirectory(root);
         return directory.resolve(segment.fileName());
     }
 

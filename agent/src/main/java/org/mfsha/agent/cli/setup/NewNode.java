@@ -118,7 +118,7 @@ public record NewNode(Config config, String fingerprint) {
             return;
         }
         try {
-            DurableFile.fsync(temporary);
+            DurableFile.fsyncFile(temporary);
             Files.createLink(file, temporary); // Unlike a move, this fails if the file was created in the meantime.
             DurableFile.fsyncParent(file);
         } catch (FileAlreadyExistsException e) {

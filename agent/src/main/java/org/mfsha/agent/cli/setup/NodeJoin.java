@@ -73,7 +73,7 @@ public final class NodeJoin {
                 createParents(target.toAbsolutePath());
                 ConfigStore.writeForMaster(target, text, Ownership.of(MasterUser.of(master)));
                 created.add(target);
-                DurableFile.fsync(target);
+                DurableFile.fsyncFile(target);
                 DurableFile.fsyncParent(target);
             }
         }

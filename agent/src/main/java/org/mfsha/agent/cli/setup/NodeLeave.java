@@ -228,7 +228,7 @@ public final class NodeLeave {
         Path temporary = installation.resolve("mfsha.new");
         Files.copy(metadata, temporary, StandardCopyOption.REPLACE_EXISTING, LinkOption.NOFOLLOW_LINKS);
         ownership.apply(temporary);
-        DurableFile.fsync(temporary);
+        DurableFile.fsyncFile(temporary);
         try {
             new Charts(data).installInto(installation, ownership);
         } catch (IOException e) {
@@ -236,7 +236,7 @@ public final class NodeLeave {
         }
         archiveInstallation();
         Files.move(temporary, installation.resolve("metadata.mfs"), StandardCopyOption.ATOMIC_MOVE);
-        DurableFile.fsync(installation);
+        DurableFile.fsyncDirectory(installation);
     }
 
     private void archiveInstallation() throws IOException {
@@ -244,7 +244,7 @@ public final class NodeLeave {
         for (Path old : InstallationFiles.masterFiles(installation)) {
             Files.move(old, archive.resolve(old.getFileName()));
         }
-        DurableFile.fsync(archive);
+        DurableFile.fsyncDirectory(archive);
     }
 
     /** Archives DATA_PATH and the configuration file, and starts the plain mfsmaster if this host is to run it. */
@@ -264,8 +264,8 @@ public final class NodeLeave {
                 }
             }
         }
-        DurableFile.fsync(archive);
-        DurableFile.fsync(data);
+        DurableFile.fsyncDirectory(archive);
+        DurableFile.fsyncDirectory(data);
         if (renamed.toString().endsWith(LEAVING_AS_MASTER)) {
             startMaster();
         }

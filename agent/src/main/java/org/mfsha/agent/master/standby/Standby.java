@@ -118,7 +118,8 @@ public final class Standby implements ChangelogSink, AutoCloseable {
                 }
                 emergencySaves.check();
             }
-            DurableFile.fsync(replica.directory()); // The gate has renamed the changelog and removed its own files.
+            // The gate has renamed the changelog and removed its own files.
+            DurableFile.fsyncDirectory(replica.directory());
             loaded = true;
             return new Standby(replica, store, lineage, changelog, filter, lines, gate, master, pid);
         } finally {
