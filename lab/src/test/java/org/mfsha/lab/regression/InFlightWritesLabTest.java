@@ -42,12 +42,12 @@ class InFlightWritesLabTest extends TwoMountsTests {
     private static final int BLOCK_BYTES = 65_536;
     private static final int UNITS_PER_BLOCK = BLOCK_BYTES / WriteHistory.UNIT_BYTES;
 
-    /** Two blocks a second, each of which the chunkserver acknowledges. */
-    private static final String SLOW_RATE = "1mbit";
+    /** Four blocks a second. A chunkserver may receive three blocks before it acknowledges one (measured, 3.0.117). */
+    private static final String SLOW_RATE = "2mbit";
 
     private static final String FULL_RATE = "1gbit";
 
-    /** Lasts 67 s on the slow link, which is as long as a mount holds a chunk (25 s in 3.0.117). */
+    /** Lasts 33 s on the slow link. A mount holds a chunk for 25 s in 3.0.117, and for 65 s in 4.57.5. */
     private static final int STREAM_BLOCKS = 128;
 
     /** The time after which the recovery proxy lets a second writer fence the first ({@code InheritedLocks}). */
