@@ -137,6 +137,7 @@ final class Hosts implements AutoCloseable {
     /** Waits until a candidate that is rebooting has started its services again. */
     void awaitReboot(String name) throws IOException, InterruptedException, TimeoutException {
         machine(name).bootAfterShutdown();
+        machine("w1").disconnect(machine(name));
         machine("w1").connect(machine(name));
         machine(name).run("systemctl", "start", "multi-user.target");
     }

@@ -69,7 +69,7 @@ final class Machine implements AutoCloseable {
 
     /** Connects another machine to this machine's bridge, {@code eth0}, with a veth pair. */
     void connect(Machine other) throws IOException, InterruptedException {
-        String port = "to" + other.initPid;
+        String port = other.port();
         List<String> network = List.of("nsenter", "--target", initPid, "--net", "ip", "link");
         List<List<String>> commands = List.of(
                 List.of("add", port, "type", "veth", "peer", "name", "eth0", "netns", other.initPid),
@@ -79,6 +79,20 @@ final class Machine implements AutoCloseable {
             all.addAll(command);
             Commands.run(all);
         }
+    }
+
+    /**
+     * Disconnects a machine that has shut down. The kernel keeps its network namespace for as long as TCP sockets
+     * linger, during which it would answer ARP requests for the address of the rebooted machine.
+     */
+    void disconnect(Machine other) throws IOException, InterruptedException {
+        // The port disappears with the namespace, which may happen at any moment.
+        run("sh", "-c", "ip link delete $0 || [ ! -e /sys/class/net/$0 ]", other.port());
+    }
+
+    /** Returns the name of the bridge port for this machine, which stays the same after a reboot. */
+    private String port() {
+        return "to" + script.pid();
     }
 
     /**
