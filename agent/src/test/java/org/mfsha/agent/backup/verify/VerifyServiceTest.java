@@ -157,6 +157,8 @@ class VerifyServiceTest {
                     .as("the earlier result is still available")
                     .isPresent();
             assertThatThrownBy(() -> service.await(second + 1, TIMEOUT)).hasMessageContaining("is no longer available");
+            // Closing does not wait for the run, which would write its result while the directory is being deleted.
+            assertThat(service.await(second, TIMEOUT)).isPresent();
         }
     }
 
