@@ -3,6 +3,7 @@ package org.mfsha.agent.cluster.transport;
 import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -25,13 +26,20 @@ final class SocketTimeout implements AutoCloseable {
     /**
      * Starts monitoring the socket, with the same value for the idle and the total timeout, as needed for the
      * handshake.
+     *
+     * @throws IOException if the timer has been shut down; the socket is then closed
      */
-    SocketTimeout(Socket socket, Duration timeout, ScheduledExecutorService timer) {
+    SocketTimeout(Socket socket, Duration timeout, ScheduledExecutorService timer) throws IOException {
         this.socket = socket;
         setTimeouts(timeout, timeout);
         long intervalMillis = Math.max(10, Math.min(250, timeout.toMillis() / 4));
-        this.checkTask =
-                timer.scheduleWithFixedDelay(this::check, intervalMillis, intervalMillis, TimeUnit.MILLISECONDS);
+        try {
+            this.checkTask =
+                    timer.scheduleWithFixedDelay(this::check, intervalMillis, intervalMillis, TimeUnit.MILLISECONDS);
+        } catch (RejectedExecutionException e) {
+            closeSocket();
+            throw new IOException("the agent is stopping", e);
+        }
     }
 
     /** Changes the timeouts. The total timeout counts from the creation of this object. */

@@ -9,6 +9,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
@@ -23,10 +24,17 @@ import org.mfsha.agent.workers.Workers;
 public final class StreamFuzzer {
     private static final ClusterKey KEY = new ClusterKey(new byte[32]);
     private static final Handshake HANDSHAKE = new Handshake(KeyRing.of(KEY), "m1", new SecureRandom());
-    private static final SocketTimeout NO_TIMEOUT =
-            new SocketTimeout(new Socket(), Duration.ofDays(1), Workers.scheduler("timeout"));
+    private static final SocketTimeout NO_TIMEOUT = noTimeout();
 
     private StreamFuzzer() {}
+
+    private static SocketTimeout noTimeout() {
+        try {
+            return new SocketTimeout(new Socket(), Duration.ofDays(1), Workers.scheduler("timeout"));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
 
     public static void fuzzerTestOneInput(byte[] input) throws IOException {
         assertThatThrownBy(() -> HANDSHAKE.accept(receiving(input), NO_TIMEOUT)).isInstanceOf(IOException.class);

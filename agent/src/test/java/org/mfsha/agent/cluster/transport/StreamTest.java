@@ -86,6 +86,17 @@ final class StreamTest {
     }
 
     @Test
+    void requestDuringShutdownFailsLikeLostConnection() {
+        InetSocketAddress address = serve((_, _, _) -> {});
+        StreamClient client = client(key);
+        client.close();
+
+        assertThatThrownBy(() -> client.request("server", linkTo(address), "tail", new byte[0]))
+                .isInstanceOf(IOException.class)
+                .hasMessage("the agent is stopping");
+    }
+
+    @Test
     void deliversCompleteReplyThatSpansManyRecords() throws Exception {
         byte[] large = new byte[5_000_001];
         new Random(3).nextBytes(large);
