@@ -15,7 +15,7 @@ License: Apache-2.0 AND GPL-2.0-only WITH Classpath-exception-2.0 AND LGPL-2.1-o
 Packager: @MAINTAINER@
 # The private libraries of the bundled Java runtime must not appear as provides or dependencies.
 AutoReqProv: no
-Requires: glibc >= @GLIBC@, iproute, libzstd.so.1()(64bit), nftables
+Requires: glibc >= @GLIBC@, iproute, libzstd.so.1()(64bit), nftables, util-linux
 Recommends: moosefs-master
 Suggests: keepalived
 

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.mfsha.agent.config.SharedConfig;
 import org.mfsha.agent.storage.FileTrees;
 import org.mfsha.agent.storage.Ownership;
@@ -88,7 +89,8 @@ public final class ConfigValidator {
 
     private List<String> run(Path cfg, Path pipe) throws IOException, InterruptedException {
         Path log = directory.resolve("output");
-        Process process = MasterProgram.processBuilder(List.of(program.toString(), "-f", "-c", cfg.toString(), "start"))
+        Process process = MasterProgram.processBuilder(
+                        killedWithThisProcess(program.toString(), "-f", "-c", cfg.toString(), "start"))
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();
@@ -105,6 +107,17 @@ public final class ConfigValidator {
             process.destroyForcibly();
         }
         return warningsIn(Files.readAllLines(log, StandardCharsets.ISO_8859_1), complete);
+    }
+
+    /**
+     * Wraps a command so that it and its children are killed when its standard input closes, which happens however this
+     * process exits. mfsmaster would otherwise wait for its metadata forever. A parent-death signal would not survive
+     * its change of user (prctl(2)).
+     */
+    static List<String> killedWithThisProcess(String... command) {
+        String script = "exec 3<&0; { read -r line <&3; kill -KILL 0; } & exec \"$@\" 3<&-";
+        return Stream.concat(Stream.of("setsid", "sh", "-c", script, "sh"), Stream.of(command))
+                .toList();
     }
 
     /** Returns whether mfsmaster has opened the pipe; it is then killed. */
