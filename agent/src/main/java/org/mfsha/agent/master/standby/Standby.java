@@ -376,7 +376,7 @@ public final class Standby implements ChangelogSink, AutoCloseable {
 
     /**
      * Appends the takeover entries, which fix the state that a change of master would otherwise break (stale sessions,
-     * locked chunks).
+     * locked chunks). They are on stable storage when this returns, because the leader log continues after them.
      *
      * @param nowSeconds the wall-clock time in Unix seconds
      * @param lost the entries of the previous leader that this standby lacks
@@ -389,6 +389,7 @@ public final class Standby implements ChangelogSink, AutoCloseable {
         TakeoverEntries.Plan plan = takeoverEntries.plan(changelog.nextVersion(), nowSeconds, lost, proxied);
         write(plan.entries()); // One batch: a thousand separate writes would take longer than the rest of the takeover.
         write(filter.corrections(changelog.nextVersion(), nowSeconds));
+        changelog.force();
         LOG.log(
                 Level.INFO,
                 "appended {0} takeover entries to the changelog",

@@ -31,6 +31,7 @@ import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.serving.ReplayBarrier;
+import org.mfsha.agent.storage.DiskTrace;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
@@ -370,6 +371,20 @@ final class StandbyIT {
 
             assertThat(standby.nextVersion()).isGreaterThan(before.version());
             assertThat(standby.position()).isEqualTo(before);
+        });
+    }
+
+    /** The leader log continues after these entries, so their loss in a power failure would leave a gap. */
+    @Test
+    void takeoverEntriesAreFsyncedWhenAppended() throws Exception {
+        host.run(() -> {
+            Standby standby = loadStandby(host.createReplica(VALID_ENTRY));
+
+            DiskTrace trace = DiskTrace.of(() ->
+                    standby.appendTakeoverEntries(Instant.now().getEpochSecond(), LostTail.UNACKNOWLEDGED, false));
+
+            assertThat(trace.synced()).contains(standby.replica().changelog());
+            assertThat(trace.unsynced()).doesNotContain(standby.replica().changelog());
         });
     }
 
