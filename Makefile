@@ -89,6 +89,7 @@ search: build ## Explore all states of a three-node cluster, much deeper than th
 
 chaos: host build ## Inject random faults and check the invariants (MINUTES=5, SEED=, root)
 	@scripts/setup --profiles
+	@scripts/check-host --disks
 	@$(JAVA_ENV) $(LAB) org.mfsha.lab.experiment.Chaos --minutes $(or $(MINUTES),5) \
 	    $(if $(SEED),--seed $(SEED)) $(CHAOS_ARGS)
 

@@ -29,7 +29,7 @@ final class Daemons {
 
     /** Starts the daemons that the kind of the host requires. */
     void start(Host host) throws IOException, InterruptedException {
-        HostProfile.boot(spec, host);
+        new Power(spec).boot(host);
         switch (host.kind()) {
             case CANDIDATE, WITNESS -> {
                 if (!spec.bare()) {
@@ -59,10 +59,8 @@ final class Daemons {
                 ProcessSelector.AGENT,
                 _ -> true,
                 "agent",
-                spec.agentProgram().toString(),
-                "run",
-                "-c",
-                configuration);
+                Power.withBootId(host, spec.agentProgram().toString(), "run", "-c", configuration)
+                        .toArray(String[]::new));
     }
 
     void startBareMaster(Host host) throws IOException, InterruptedException {

@@ -60,6 +60,6 @@ public final class HostFaults {
     }
 
     private static Path file(Host host) {
-        return host.etc("faults");
+        return host.directory().resolve("faults"); // Not on the HostDisk, which may lose a write or hang.
     }
 }

@@ -43,16 +43,8 @@ public enum HostProfile {
         run(lab.spec(), lab.host(host), "reload");
     }
 
-    /** Applies the host's profile, unless that has been done since it was last powered off. */
     static void boot(LabSpec spec, Host host) throws IOException, InterruptedException {
-        if (of(host) != PLAIN && !Files.exists(host.var("booted"))) {
-            run(spec, host, "boot");
-            Files.createFile(host.var("booted"));
-        }
-    }
-
-    static void poweredOff(Host host) throws IOException {
-        Files.deleteIfExists(host.var("booted"));
+        run(spec, host, "boot");
     }
 
     private static void run(LabSpec spec, Host host, String action) throws IOException, InterruptedException {
@@ -64,7 +56,7 @@ public enum HostProfile {
                     LabNames.root().resolve("lab/src/main/sh/host-profile").toString(),
                     profile.name().toLowerCase(Locale.ROOT),
                     action,
-                    host.var("profile").toString(),
+                    host.directory().resolve("profile").toString(),
                     host.address() + LabNetwork.PREFIX_LENGTH));
             spec.ports().all().forEach(port -> command.add(port.toString()));
             Commands.run(host.namespace().inside(command));

@@ -198,16 +198,17 @@ public final class Lab implements AutoCloseable {
     }
 
     /**
-     * Simulates a power failure. First cuts the link, so that other hosts receive no packets caused by the shutdown.
-     * Then kills all processes and clears the volatile kernel state (additional addresses, firewall rules). Files are
-     * preserved.
+     * Simulates a power failure of these hosts at the same instant. Cuts their links, so that other hosts receive no
+     * packets caused by the shutdown. Then kills all processes and clears the volatile kernel state (additional
+     * addresses, firewall rules). A host with a {@link HostDisk} loses what it has not synced, and its remaining files
+     * can be read on return; other hosts keep all files. The next agent on each host reads a new boot ID.
      */
-    public void powerOff(String host) throws IOException, InterruptedException {
-        Host victim = host(host);
-        network.cut(victim);
-        victim.namespace().killAll();
-        network.resetRuntimeState(victim);
-        HostProfile.poweredOff(victim);
+    public void powerOff(String... names) throws IOException, InterruptedException {
+        List<Host> victims = new ArrayList<>();
+        for (String name : names) {
+            victims.add(host(name));
+        }
+        new Power(spec).cut(victims);
     }
 
     /** Restores the link of a host and starts its daemons. */

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import org.mfsha.lab.system.Commands;
+import org.mfsha.lab.system.LoopDevices;
 import org.mfsha.lab.system.Mounts;
 import org.mfsha.lab.system.NetworkNamespace;
 
@@ -21,10 +22,11 @@ final class Teardown {
         this.directory = home.resolve(lab);
     }
 
-    /** Removes the lab's mounts, processes, namespaces and files. Does nothing if the lab does not exist. */
+    /** Removes the lab's mounts, processes, namespaces, files and loop devices, if there are any. */
     void run() throws IOException, InterruptedException {
         List<NetworkNamespace> namespaces = NetworkNamespace.startingWith(LabNames.namespacePrefix(lab));
         for (Path mount : Mounts.under(directory)) {
+            HostDisk.thawIfDisk(mount);
             Mounts.abort(mount);
         }
         for (NetworkNamespace namespace : namespaces) {
@@ -38,5 +40,6 @@ final class Teardown {
                     + Mounts.under(directory));
         }
         Commands.run("rm", "-rf", LabNames.runDirectory(lab).toString(), directory.toString());
+        LoopDevices.awaitRelease(directory);
     }
 }

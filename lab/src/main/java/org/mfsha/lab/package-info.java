@@ -12,6 +12,8 @@
  * and remove the lab with {@code close()}. A lab outlives the process that created it, and {@code Lab.open} opens it by
  * name. {@code HostFiles} lists the settings that differ from MooseFS's defaults.
  *
+ * <p>{@code Power} cuts and boots hosts. With a {@link org.mfsha.lab.HostDisk}, a power cut loses unsynced data.
+ *
  * <p>{@link org.mfsha.lab.Installation} describes a lab with many generated files. {@link org.mfsha.lab.RecoveryWait}
  * waits until their chunks are registered, and {@code load.ColdLoad} measures the latency of operations on them.
  */

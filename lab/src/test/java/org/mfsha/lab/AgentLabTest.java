@@ -91,6 +91,30 @@ class AgentLabTest {
     }
 
     @Test
+    void agentReadsNewBootIdOnlyAfterPowerCycle() throws Exception {
+        String first = bootId("w1");
+        assertThat(bootId("m1")).isNotEqualTo(first);
+
+        lab.host("w1").namespace().killAll();
+        lab.start("w1");
+        assertThat(bootId("w1")).isEqualTo(first);
+
+        lab.powerOff("w1");
+        lab.powerOn("w1");
+        assertThat(bootId("w1")).isNotEqualTo(first).hasSameSizeAs(first);
+    }
+
+    private String bootId(String host) throws Exception {
+        long pid = Await.value(
+                        "the agent on " + host,
+                        TIMEOUT,
+                        () -> lab.processes(host, ProcessSelector.AGENT).stream()
+                                .findFirst())
+                .pid();
+        return Files.readString(Path.of("/proc/" + pid + "/root/proc/sys/kernel/random/boot_id"));
+    }
+
+    @Test
     void reportsNoLeaderWhenLeaderAgentIsFrozen() throws Exception {
         lab.freeze("m1", ProcessSelector.AGENT);
 

@@ -3,9 +3,11 @@ package org.mfsha.lab.cli;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.mfsha.lab.Host;
+import org.mfsha.lab.HostDisk;
 import org.mfsha.lab.HostKind;
 import org.mfsha.lab.HostProfile;
 import org.mfsha.lab.Installation;
@@ -119,6 +121,12 @@ public final class LabCommand implements Callable<Integer> {
                             description = "network of the candidates: ${COMPLETION-CANDIDATES}")
                     HostProfile profile,
             @Option(
+                            names = "--disks",
+                            paramLabel = "TYPE",
+                            description = "give each node a file system on a loop device, so that poweroff loses"
+                                    + " unsynced data: ${COMPLETION-CANDIDATES}")
+                    Optional<HostDisk.FileSystem> disks,
+            @Option(
                             names = "--moosefs",
                             paramLabel = "[HOST=]VERSION",
                             defaultValue = "",
@@ -133,6 +141,9 @@ public final class LabCommand implements Callable<Integer> {
         Lab lab = Lab.up(bare ? labSpec.asBare() : labSpec, created -> {
             install(created, versions);
             profile.assign(created);
+            if (disks.isPresent()) {
+                disks.get().assign(created);
+            }
         });
         out().println("lab " + name + " is up");
         for (Host host : lab.hosts()) {
@@ -257,10 +268,11 @@ public final class LabCommand implements Callable<Integer> {
 
     @Command(
             mixinStandardHelpOptions = true,
-            description =
-                    "Simulates a power failure: cuts the link, kills all processes, and removes additional addresses and firewall rules.")
-    void poweroff(@Parameters(paramLabel = "HOST") String host) throws IOException, InterruptedException {
-        lab().powerOff(host);
+            description = "Simulates a power failure of these hosts: cuts their links, kills all processes, and removes"
+                    + " additional addresses and firewall rules. After `up --disks`, unsynced data is lost.")
+    void poweroff(@Parameters(paramLabel = "HOST", arity = "1..*") String[] hosts)
+            throws IOException, InterruptedException {
+        lab().powerOff(hosts);
     }
 
     @Command(mixinStandardHelpOptions = true, description = "Restores the link of a host and starts its daemons.")

@@ -31,7 +31,10 @@ public final class Mounts {
 
     /** Detaches a mount even if it is busy or its server is dead. Does nothing if it is no longer mounted. */
     public static void detach(Path mountPoint) throws IOException, InterruptedException {
-        Commands.Result result = Commands.tryRun(List.of("umount", "--lazy", mountPoint.toString()));
+        // Agents have mount namespaces, with copies of all mounts. Removing the directory detaches these too
+        // (mount_namespaces(7)).
+        String script = "umount --lazy \"$0\" && if rmdir \"$0\"; then mkdir \"$0\"; fi";
+        Commands.Result result = Commands.tryRun(List.of("sh", "-c", script, mountPoint.toString()));
         if (result.exit() != 0 && isMountPoint(mountPoint)) {
             throw new IOException("could not unmount " + mountPoint + ": " + result.output());
         }
