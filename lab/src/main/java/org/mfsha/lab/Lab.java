@@ -8,12 +8,15 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
+import java.util.stream.Stream;
 import org.mfsha.lab.control.AgentClient;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.control.TakeoverInfo;
@@ -44,6 +47,7 @@ public final class Lab implements AutoCloseable {
     private final List<Host> hosts;
     private final LabNetwork network;
     private final Daemons daemons;
+    private final Map<String, Long> lastPowerOffNanos = new ConcurrentHashMap<>();
 
     Lab(LabSpec spec) throws IOException {
         Commands.prepare();
@@ -208,7 +212,16 @@ public final class Lab implements AutoCloseable {
         for (String name : names) {
             victims.add(host(name));
         }
-        new Power(spec).cut(victims);
+        long cutNanos = new Power(spec).cut(victims);
+        victims.forEach(victim -> lastPowerOffNanos.put(victim.name(), cutNanos));
+    }
+
+    /** Returns when this object last powered off each candidate, as {@link System#nanoTime()}, oldest first. */
+    public List<Long> candidatePowerOffNanos() {
+        return hosts(HostKind.CANDIDATE).stream()
+                .flatMap(host -> Stream.ofNullable(lastPowerOffNanos.get(host.name())))
+                .sorted()
+                .toList();
     }
 
     /** Restores the link of a host and starts its daemons. */

@@ -19,8 +19,12 @@ final class Power {
         this.spec = spec;
     }
 
-    /** Cuts the power of all these hosts at the same instant; see {@link Lab#powerOff}. */
-    void cut(List<Host> hosts) throws IOException, InterruptedException {
+    /**
+     * Cuts the power of all these hosts at the same instant; see {@link Lab#powerOff}.
+     *
+     * @return that instant, as {@link System#nanoTime()}
+     */
+    long cut(List<Host> hosts) throws IOException, InterruptedException {
         List<HostDisk> disks =
                 hosts.stream().map(HostDisk::of).flatMap(Optional::stream).toList();
         if (hosts.size() > 1 || !disks.isEmpty()) {
@@ -31,6 +35,7 @@ final class Power {
             }
             Signals.STOP.send(pids);
         }
+        long cutNanos = System.nanoTime();
         for (HostDisk disk : disks) {
             disk.cutPower();
         }
@@ -46,6 +51,7 @@ final class Power {
         for (HostDisk disk : disks) {
             disk.remount();
         }
+        return cutNanos;
     }
 
     /** Prepares a host for its daemons, unless that has been done since it was last powered off. */

@@ -14,6 +14,8 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 import org.mfsha.lab.Host;
+import org.mfsha.lab.HostDisk.FileSystem;
+import org.mfsha.lab.HostFaults;
 import org.mfsha.lab.HostKind;
 import org.mfsha.lab.HostProfile;
 import org.mfsha.lab.Keepalived;
@@ -67,9 +69,10 @@ public final class Chaos extends Experiment {
     @Override
     public Integer call() throws IOException, InterruptedException {
         long effectiveSeed = seed.orElseGet(() -> ThreadLocalRandom.current().nextLong(1_000_000_000));
-        List<FaultKind> kinds = DiskFaults.supportedKinds(only.stream()
+        List<FaultKind> kinds = only.stream()
                 .filter(kind -> !without.contains(kind) && (!external || kind.supportsExternalElection()))
-                .toList());
+                .sorted()
+                .toList();
         if (kinds.isEmpty()) {
             print("All kinds of faults are excluded. Check --only, --without and --external.");
             return CommandLine.ExitCode.USAGE;
@@ -87,7 +90,7 @@ public final class Chaos extends Experiment {
         HostProfile profile = external
                 ? HostProfile.PLAIN
                 : List.of(HostProfile.values()).get(Math.floorMod(effectiveSeed, HostProfile.values().length));
-        print("The seed selects the host profile %s.", profile);
+        print("The seed selects the host profile %s and the file system %s.", profile, fileSystem(effectiveSeed));
         List<RoundResult> results = new ArrayList<>();
         Duration runTime = Duration.ofMillis((long) (minutes * 60_000));
         Optional<String> failure = withCluster(
@@ -97,7 +100,7 @@ public final class Chaos extends Experiment {
                         .withFiles(files),
                 lab -> {
                     profile.assign(lab);
-                    prepare(lab, synchronous, external);
+                    prepare(lab, effectiveSeed, synchronous, external);
                 },
                 output().resolve("logs"),
                 lab -> {
@@ -120,8 +123,10 @@ public final class Chaos extends Experiment {
     }
 
     /** Prepares the disks and the configuration of a lab that has not been started. */
-    static void prepare(Lab lab, boolean synchronous, boolean external) throws IOException, InterruptedException {
-        DiskFaults.mount(lab);
+    static void prepare(Lab lab, long seed, boolean synchronous, boolean external)
+            throws IOException, InterruptedException {
+        HostFaults.enable(lab);
+        fileSystem(seed).assign(lab);
         lab.restrictExports("chaos");
         if (!synchronous) {
             disableSynchronousReplication(lab);
@@ -132,6 +137,10 @@ public final class Chaos extends Experiment {
             }
             Keepalived.start(lab);
         }
+    }
+
+    private static FileSystem fileSystem(long seed) {
+        return seed % 2 == 0 ? FileSystem.EXT4 : FileSystem.XFS;
     }
 
     private static String formatElapsed(long nanos) {

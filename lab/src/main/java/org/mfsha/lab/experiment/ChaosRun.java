@@ -25,7 +25,7 @@ import org.mfsha.lab.load.LoadStats;
 import org.mfsha.lab.load.OpenDescriptors;
 import org.mfsha.lab.system.Commands;
 
-/** Executes a fault schedule on a lab that {@link DiskFaults#mount} has prepared. Not thread-safe. */
+/** Executes a fault schedule on a lab that {@link Chaos#prepare} has prepared. Not thread-safe. */
 final class ChaosRun implements AutoCloseable {
     private static final Duration STEADY_STATE_TIMEOUT = Duration.ofMillis(OutageBounds.STEADY_STATE_MILLIS);
 
@@ -164,13 +164,20 @@ final class ChaosRun implements AutoCloseable {
      */
     private static final class FaultInjector {
         private final Topology topology;
-        private final long originNanos = System.nanoTime();
+        private final boolean synchronous;
+        private final long originNanos;
         private final List<ActiveFault> activeFaults = new ArrayList<>();
         private final List<InjectedFault> injected = new ArrayList<>();
         private final PriorityQueue<Step> steps = new PriorityQueue<>(Comparator.comparingLong(Step::atNanos));
 
-        FaultInjector(Topology topology) {
+        FaultInjector(Topology topology) throws IOException {
             this.topology = topology;
+            this.synchronous = !topology.lab()
+                    .agent(topology.leader())
+                    .status()
+                    .synchronous()
+                    .isEmpty();
+            this.originNanos = System.nanoTime();
         }
 
         /** An action that is due {@code atNanos} after the start of the round. */
@@ -212,8 +219,16 @@ final class ChaosRun implements AutoCloseable {
         private void revert(ActiveFault active) throws IOException, InterruptedException, TimeoutException {
             activeFaults.remove(active);
             active.planned().fault().revert().apply(topology);
+            List<Long> powerOffs = topology.lab().candidatePowerOffNanos().stream()
+                    .filter(nanos -> nanos - active.startNanos() >= 0)
+                    .toList();
             injected.add(new InjectedFault(
-                    active.planned(), active.startNanos(), active.effectiveNanos(), System.nanoTime()));
+                    active.planned(),
+                    active.startNanos(),
+                    active.effectiveNanos(),
+                    System.nanoTime(),
+                    synchronous,
+                    powerOffs));
         }
 
         private long elapsed() {

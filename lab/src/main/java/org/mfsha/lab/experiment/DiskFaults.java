@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import org.mfsha.lab.Host;
@@ -17,64 +16,22 @@ import org.mfsha.lab.experiment.Topology.Role;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
-/**
- * Injects disk faults. To make them possible, mounts a separate file system for the files that each agent and its
- * mfsmaster write.
- */
+/** Injects disk faults. The lab's nodes need a {@link org.mfsha.lab.HostDisk} and {@link HostFaults}. */
 final class DiskFaults {
-    private static final String SIZE = "2G"; // a sparse file, which occupies only the blocks that are written
-    private static final String TMPFS_SIZE = "512M";
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(20);
 
     /** The tolerance for space that other processes free after the disk has been filled. */
     private static final long MAX_FREE_BYTES = 1 << 20;
 
+    /** XFS refuses to allocate all its free space at once. */
     private static final String FILL_SCRIPT = "cd \"$0\" && {"
-            + " fallocate -l $(( $(df --output=avail -B1 . | tail -n 1) )) filler1;"
+            + " fallocate -l $(( $(df --output=avail -B1 . | tail -n 1) - (4 << 20) )) filler1;"
             + " dd if=/dev/zero of=filler2 bs=64k; dd if=/dev/zero of=filler3 bs=1k; true; } 2>/dev/null";
 
     private static final String CD_TO_NEWEST_REPLICA = "cd \"$0\"; cd \"$(ls | LC_ALL=C sort | tail -n 1)\"; ";
     private static final String TRUNCATE_SCRIPT = "truncate -s $(($(stat -c %s $1) * $2 / 100)) $1";
 
     private DiskFaults() {}
-
-    /** Returns those of the given kinds that this machine supports. A hanging disk requires a free loop device. */
-    static List<FaultKind> supportedKinds(Collection<FaultKind> kinds) throws IOException, InterruptedException {
-        boolean hasFreeLoopDevice =
-                Commands.tryRun(List.of("losetup", "--find")).exit() == 0;
-        return kinds.stream()
-                .filter(kind -> hasFreeLoopDevice || kind != FaultKind.DISK_HANGS)
-                .sorted()
-                .toList();
-    }
-
-    /** Mounts the file systems in a lab that has not been started. Removing the lab unmounts them. */
-    static void mount(Lab lab) throws IOException, InterruptedException {
-        HostFaults.enable(lab);
-        for (Host host : lab.hosts()) {
-            if (host.hasAgent()) {
-                String image = host.directory().resolve("disk").toString();
-                String store = host.var("mfsha").toString();
-                Path permit = host.var("mfsha").resolve("import-permit");
-                boolean imports = Files.exists(permit);
-                Commands.run("truncate", "-s", SIZE, image);
-                Commands.run("mkfs.ext4", "-q", "-m", "0", "-E", "nodiscard", image);
-                if (Commands.tryRun(List.of("mount", "-o", "loop", image, store))
-                                .exit()
-                        != 0) {
-                    // No loop device is free.
-                    Commands.run("mount", "-t", "tmpfs", "-o", "size=" + TMPFS_SIZE, "disk", store);
-                }
-                if (host.kind() == HostKind.CANDIDATE) {
-                    Commands.run("chown", "--reference=" + host.var("mfs"), store);
-                }
-                Files.deleteIfExists(host.var("mfsha").resolve("lost+found"));
-                if (imports) {
-                    Files.createFile(permit); // The mount hides the original.
-                }
-            }
-        }
-    }
 
     /**
      * Empties each candidate's archive directory, whose quarantined files only an operator would delete. Failures
@@ -108,6 +65,8 @@ final class DiskFaults {
                     for (int filler = 1; filler <= 3; filler++) {
                         Files.deleteIfExists(topology.host(role).var("mfsha").resolve("filler" + filler));
                     }
+                    // A later power cut must not restore the files.
+                    Commands.run("sync", topology.host(role).var("mfsha").toString());
                     topology.lab().start(topology.name(role));
                 });
     }

@@ -2,9 +2,7 @@ package org.mfsha.lab.experiment;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -89,29 +87,12 @@ record Fault(String description, FaultAction inject, FaultAction revert) {
         return Stream.of(selectors).map(ProcessSelector::toString).collect(Collectors.joining(" and "));
     }
 
-    /** Powers off a host. Reverting the fault starts it again with its files intact. */
+    /** Powers off a host. Reverting the fault starts it again. */
     static Fault powerLoss(Role role) {
         return new Fault(
                 role + " loses power",
                 topology -> topology.lab().powerOff(topology.name(role)),
                 topology -> topology.lab().powerOn(topology.name(role)));
-    }
-
-    /** Powers off several hosts together. Reverting the fault starts them in the given order, at the given interval. */
-    static Fault powerCut(List<Role> order, long intervalMillis) {
-        return new Fault(
-                "power cut; hosts restart " + intervalMillis + " ms apart in this order: " + order,
-                topology -> {
-                    for (Role role : order) {
-                        topology.lab().powerOff(topology.name(role));
-                    }
-                },
-                topology -> {
-                    for (Role role : order) {
-                        topology.lab().powerOn(topology.name(role));
-                        TimeUnit.MILLISECONDS.sleep(intervalMillis); // the delay is part of the fault
-                    }
-                });
     }
 
     /** Waits until the former standby reports an active recovery and a hot standby, so that it can be replaced in turn. */

@@ -6,6 +6,9 @@ import static org.mfsha.lab.ProcessSelector.MFSMASTER;
 import static org.mfsha.lab.experiment.FaultKind.Loss.AT_FAULT_START;
 import static org.mfsha.lab.experiment.FaultKind.Loss.DURING_FAULT;
 import static org.mfsha.lab.experiment.FaultKind.Loss.NOTHING;
+import static org.mfsha.lab.experiment.FaultKind.Loss.UNREPLICATED;
+import static org.mfsha.lab.experiment.FaultKind.Loss.UNREPLICATED_THEN_UNSYNCED;
+import static org.mfsha.lab.experiment.FaultKind.Loss.UNSYNCED;
 import static org.mfsha.lab.experiment.FaultKind.Outage.HANG;
 import static org.mfsha.lab.experiment.FaultKind.Outage.NONE;
 import static org.mfsha.lab.experiment.FaultKind.Outage.PAUSE;
@@ -21,11 +24,10 @@ import static org.mfsha.lab.experiment.Topology.Role.WITNESS;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
-import java.util.Random;
 import java.util.SplittableRandom;
+import java.util.function.Function;
 import org.mfsha.lab.HostFaults;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.ProcessSelector.Named;
@@ -50,7 +52,7 @@ enum FaultKind {
     AGENT_AND_MASTER_FROZEN(LEADER, true, AT_FAULT_START, TAKEOVER, 800, 4000, freeze(AGENT, MFSMASTER)),
     HOST_FROZEN_SHORTLY(LEADER, true, AT_FAULT_START, PAUSE, 50, 300, freeze(ALL)),
     HOST_FROZEN(LEADER, true, AT_FAULT_START, TAKEOVER, 800, 4000, freeze(ALL)),
-    HOST_LOST(LEADER, true, AT_FAULT_START, TAKEOVER, 1000, 4000, Fault::powerLoss),
+    HOST_LOST(LEADER, true, UNREPLICATED, TAKEOVER, 1000, 4000, Fault::powerLoss),
     LINK_CUT_SHORTLY(LEADER, true, AT_FAULT_START, PAUSE, 50, 300, NetworkFaults::cut),
     LINK_CUT(LEADER, true, AT_FAULT_START, TAKEOVER, 800, 4000, NetworkFaults::cut),
     CABLE_PULLED(LEADER, true, AT_FAULT_START, TAKEOVER, 800, 4000, NetworkFaults::unplug),
@@ -70,7 +72,14 @@ enum FaultKind {
     NETWORK_RESTARTED(LEADER, true, AT_FAULT_START, PAUSE_AND_TAKEOVER, 100, 3000, NetworkFaults::networkRestarted),
     FILTER_FLUSHED(LEADER, false, NOTHING, NONE, 500, 1500, NetworkFaults::firewallFlushed),
     AGENTS_RESTARTED(LEADER, true, AT_FAULT_START, PAUSE_AND_TAKEOVER, 0, 1000, FaultKind::killAllAgents),
-    POWER_CUT(LEADER, true, AT_FAULT_START, PAUSE_AND_TAKEOVER, 500, 3000, FaultKind::powerCut),
+    POWER_CUT(UNSYNCED, PowerFaults::allAtOnce),
+    POWER_CUT_IN_TURN(UNSYNCED, PowerFaults::inTurn),
+    POWER_CUT_DURING_TAKEOVER(UNSYNCED, PowerFaults::duringTakeover),
+    POWER_CUT_AFTER_TAKEOVER(UNREPLICATED_THEN_UNSYNCED, PowerFaults::afterTakeover),
+    POWER_CUT_DURING_COMMAND(UNSYNCED, PowerFaults::allDuringCommand),
+    /** After a switchover, the host that loses power may be a leader without a synchronous standby. */
+    HOST_LOST_DURING_COMMAND(LEADER, true, UNSYNCED, PAUSE_AND_TAKEOVER, 1000, 3000, PowerFaults::oneDuringCommand),
+    STANDBY_LOST_DURING_COMMAND(STANDBY, true, UNSYNCED, PAUSE_AND_TAKEOVER, 1000, 3000, PowerFaults::oneDuringCommand),
     MASTER_BUSY(LEADER, false, NOTHING, PAUSE, 0, 500, _ -> Fault.busyMaster()),
     DISK_HANGS(LEADER, true, AT_FAULT_START, HANG, 8000, 12_000, DiskFaults::hang),
     GUARD_FROZEN_AND_CUT(LEADER, true, AT_FAULT_START, TAKEOVER, 1500, 4000, FaultKind::freezeGuardAndIsolate),
@@ -110,7 +119,16 @@ enum FaultKind {
          */
         AT_FAULT_START,
         /** Like {@link #AT_FAULT_START}, but the leader may be lost at any time during the fault. */
-        DURING_FAULT
+        DURING_FAULT,
+        /**
+         * Nothing may be lost with a synchronous standby. Otherwise like {@link #AT_FAULT_START}, but the leader's disk
+         * may lose the entries too, so that no node can list them.
+         */
+        UNREPLICATED,
+        /** Operations may be lost that a candidate had not yet fsynced when it lost power. */
+        UNSYNCED,
+        /** Like {@link #UNREPLICATED} for the first power cut, and like {@link #UNSYNCED} for the last. */
+        UNREPLICATED_THEN_UNSYNCED
     }
 
     /** The way in which a fault may stall metadata operations. */
@@ -189,6 +207,11 @@ enum FaultKind {
                 (target, _) -> fixedFactory.create(target));
     }
 
+    /** Creates a kind in which all nodes lose power. */
+    FaultKind(Loss loss, Function<SplittableRandom, Fault> powerCut) {
+        this(LEADER, true, loss, PAUSE_AND_TAKEOVER, 500, 3000, (_, random) -> powerCut.apply(random));
+    }
+
     /** Creates a fault of this kind with random parameters. */
     Fault createFault(SplittableRandom random) {
         return factory.create(role, random);
@@ -228,13 +251,27 @@ enum FaultKind {
         };
     }
 
+    /** Returns whether all nodes lose power. */
+    boolean cutsAllNodes() {
+        return switch (this) {
+            case POWER_CUT,
+                    POWER_CUT_IN_TURN,
+                    POWER_CUT_DURING_TAKEOVER,
+                    POWER_CUT_AFTER_TAKEOVER,
+                    POWER_CUT_DURING_COMMAND -> true;
+            default -> false;
+        };
+    }
+
     /** Returns whether the fault kills all processes of the candidate that has the given role. */
     boolean killsHost(Role candidate) {
-        return this == POWER_CUT
+        return cutsAllNodes()
                 || (role == candidate
                         && (this == EVERYTHING_KILLED
                                 || this == HOST_LOST
                                 || this == STANDBY_LOST
+                                || this == HOST_LOST_DURING_COMMAND
+                                || this == STANDBY_LOST_DURING_COMMAND
                                 || this == STANDBY_DAMAGED));
     }
 
@@ -247,6 +284,8 @@ enum FaultKind {
         return targetsCandidate
                 && otherTargetsNonCandidate
                 && !(disablesVoter && other.disablesVoter)
+                // These faults use the witness's disk themselves.
+                && !(other.role == WITNESS && (cutsAllNodes() || loss == UNSYNCED))
                 && !disablesChunkserver();
     }
 
@@ -300,12 +339,6 @@ enum FaultKind {
     /** The frozen chunkserver keeps the first recovery active until the previous leader is a hot standby again. */
     private static Fault secondTakeover(Role role) {
         return lateChunkserver(role).and(Fault.awaitRecovery()).and(Fault.kill(STANDBY, MFSMASTER));
-    }
-
-    private static Fault powerCut(Role role, SplittableRandom random) {
-        List<Role> order = new ArrayList<>(List.of(role, STANDBY, WITNESS));
-        Collections.shuffle(order, new Random(random.nextLong()));
-        return Fault.powerCut(List.copyOf(order), random.nextLong(3000));
     }
 
     private static Fault flap(Role role, SplittableRandom random) {

@@ -100,29 +100,57 @@ final class InvariantChecker {
     }
 
     /**
-     * Returns whether the loss of an acknowledged operation is permitted. It is if a leader that became unreachable
-     * acknowledged the operation just before the fault or before its lease expired, another node took over, and only
-     * the old leader had the entry. This requires all of the following: the operation's time is within the fault's loss
-     * window, a takeover did not report that it was lossless, and the old leader listed the loss when it rejoined.
+     * Returns whether the loss of an acknowledged operation is permitted. This requires all of the following: a
+     * takeover did not report that it was lossless, the last leader did not acknowledge the operation, and a fault
+     * explains the loss.
      */
     private static boolean isPermittedLoss(Anomaly lost, Observation observation) {
         LeaderHistory history = observation.leaderHistory();
         Set<String> names = history.lostPaths();
+        boolean listed = names.contains(lost.operation().path())
+                || lost.operation().target().filter(names::contains).isPresent();
         return history.takeovers().stream().anyMatch(takeover -> !takeover.hasAllAcked())
                 && lost.writtenNanos() - history.lastListeningNanos() <= OutageBounds.REPLY_LATENCY_NANOS
-                && observation.faults().stream().anyMatch(fault -> isInLossWindow(fault, lost))
-                && (names.contains(lost.operation().path())
-                        || lost.operation().target().filter(names::contains).isPresent());
+                && observation.faults().stream().anyMatch(fault -> explains(fault, lost, listed));
     }
 
-    private static boolean isInLossWindow(InjectedFault fault, Anomaly lost) {
-        long from = fault.startNanos() - OutageBounds.UNREPLICATED_WINDOW_NANOS;
-        long until = switch (fault.planned().kind().loss) {
-            case NOTHING -> from - 1;
-            case AT_FAULT_START -> fault.effectiveNanos() + OutageBounds.LAST_LEASE_NANOS;
-            case DURING_FAULT -> fault.revertedNanos() + OutageBounds.LAST_LEASE_NANOS;
+    /**
+     * Returns whether the operation is within the fault's loss window.
+     *
+     * @param listed whether the old leader listed the loss when it rejoined, which it must unless it lost power
+     */
+    private static boolean explains(InjectedFault fault, Anomaly lost, boolean listed) {
+        List<Long> cuts = fault.powerOffNanos();
+        return switch (fault.planned().kind().loss) {
+            case NOTHING -> false;
+            case AT_FAULT_START -> listed && isUnreplicated(lost, fault.startNanos(), fault.effectiveNanos());
+            case DURING_FAULT -> listed && isUnreplicated(lost, fault.startNanos(), fault.revertedNanos());
+            case UNREPLICATED -> isUnreplicatedAtFirstCut(lost, fault);
+            case UNSYNCED -> cuts.stream().anyMatch(cut -> isUnsynced(lost, cut));
+            case UNREPLICATED_THEN_UNSYNCED ->
+                isUnreplicatedAtFirstCut(lost, fault) || isUnsynced(lost, cuts.getLast());
         };
-        return lost.acknowledgedNanos() - from >= 0 && lost.writtenNanos() - until <= 0;
+    }
+
+    private static boolean isUnreplicatedAtFirstCut(Anomaly lost, InjectedFault fault) {
+        return !fault.synchronous()
+                && isUnreplicated(
+                        lost, fault.startNanos(), fault.powerOffNanos().getFirst());
+    }
+
+    /** The leader became unreachable between the two times, and may have served until its lease expired. */
+    private static boolean isUnreplicated(Anomaly lost, long fromNanos, long untilNanos) {
+        return overlaps(
+                lost, fromNanos - OutageBounds.UNREPLICATED_WINDOW_NANOS, untilNanos + OutageBounds.LAST_LEASE_NANOS);
+    }
+
+    private static boolean isUnsynced(Anomaly lost, long cutNanos) {
+        return overlaps(
+                lost, cutNanos - OutageBounds.UNSYNCED_WINDOW_NANOS, cutNanos + OutageBounds.REPLY_LATENCY_NANOS);
+    }
+
+    private static boolean overlaps(Anomaly lost, long fromNanos, long untilNanos) {
+        return lost.acknowledgedNanos() - fromNanos >= 0 && lost.writtenNanos() - untilNanos <= 0;
     }
 
     private static void checkSingleMaster(Observation observation, List<Violation> violations) {

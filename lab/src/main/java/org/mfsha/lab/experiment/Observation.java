@@ -38,8 +38,16 @@ record Observation(
      * @param startNanos when the injection started
      * @param effectiveNanos when the fault had certainly taken effect
      * @param revertedNanos when the fault had been reverted
+     * @param synchronous whether the leader listed a synchronous standby just before the round
+     * @param powerOffNanos when candidates lost power since the injection started, oldest first
      */
-    record InjectedFault(PlannedFault planned, long startNanos, long effectiveNanos, long revertedNanos) {}
+    record InjectedFault(
+            PlannedFault planned,
+            long startNanos,
+            long effectiveNanos,
+            long revertedNanos,
+            boolean synchronous,
+            List<Long> powerOffNanos) {}
 
     /**
      * A data operation that may have exceeded its bound.

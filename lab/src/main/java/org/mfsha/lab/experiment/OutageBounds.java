@@ -70,6 +70,12 @@ final class OutageBounds {
     static final long UNREPLICATED_WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     /**
+     * A power cut may destroy the entries of this time. An agent starts an fsync every second ({@code CHECK_INTERVAL}
+     * in {@code ReplicaController}); another second is allowed for the replication and the fsync itself.
+     */
+    static final long UNSYNCED_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    /**
      * The maximum time from mfsmaster's reply until the application, one of many threads on this machine, reads its
      * clock.
      */
@@ -142,7 +148,7 @@ final class OutageBounds {
 
     private static boolean restartsAllAgents(InjectedFault fault) {
         return fault.planned().kind() == FaultKind.AGENTS_RESTARTED
-                || fault.planned().kind() == FaultKind.POWER_CUT;
+                || fault.planned().kind().cutsAllNodes();
     }
 
     /** Returns whether the fault should or may cause a takeover. */

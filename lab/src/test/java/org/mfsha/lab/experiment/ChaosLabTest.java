@@ -63,15 +63,14 @@ class ChaosLabTest {
         long seed = ThreadLocalRandom.current().nextLong(1_000_000_000);
         Path output =
                 Path.of(System.getProperty("mfsha.root", "")).resolve("build").resolve("chaos-test-" + name);
-        List<FaultKind> supportedKinds = DiskFaults.supportedKinds(kinds);
-        System.out.println(Chaos.reproductionCommand(seed, 1, supportedKinds, synchronous, false, 0));
+        System.out.println(Chaos.reproductionCommand(seed, 1, kinds, synchronous, false, 0));
         List<RoundResult> results = new ArrayList<>();
         try (Lab lab = Lab.up(
                         LabSpec.named(TestLabs.uniqueName()).withMetaloggers(1),
-                        created -> Chaos.prepare(created, synchronous, false));
+                        created -> Chaos.prepare(created, seed, synchronous, false));
                 ChaosRun run = new ChaosRun(lab, output, seed, false)) {
             try {
-                run.run(Schedule.generate(seed, MAX_ROUNDS, supportedKinds), DURATION, result -> {
+                run.run(Schedule.generate(seed, MAX_ROUNDS, kinds), DURATION, result -> {
                     results.add(result);
                     System.out.println(result);
                 });

@@ -87,8 +87,55 @@ class InvariantCheckerTest {
         scenario.missing = List.of(lost(FAULT_START));
         scenario.lostPaths = Set.of("g");
 
-        assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.NO_ACKNOWLEDGED_LOSS);
+        assertThat(violations(FaultKind.LINK_CUT)).containsExactly(Rule.NO_ACKNOWLEDGED_LOSS);
         assertThat(violations(FaultKind.DISK_FULL)).containsExactly(Rule.NO_ACKNOWLEDGED_LOSS);
+    }
+
+    @Test
+    void permitsUnlistedLossAfterPowerCutOfLeaderOnlyWithoutSynchronousStandby() {
+        scenario.missing = List.of(lost(FAULT_START));
+        scenario.lostPaths = Set.of();
+        assertThat(violations(FaultKind.HOST_LOST)).isEmpty();
+
+        scenario.synchronous = true;
+        assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.NO_ACKNOWLEDGED_LOSS);
+    }
+
+    @Test
+    void permitsOnlyUnsyncedLossAfterPowerCutOfAllNodes() {
+        long oldest = FAULT_EFFECTIVE - OutageBounds.UNSYNCED_WINDOW_NANOS;
+        scenario.synchronous = true;
+        scenario.lostPaths = Set.of();
+        scenario.missing = List.of(lost(oldest), lost(FAULT_EFFECTIVE));
+        assertThat(violations(FaultKind.POWER_CUT)).isEmpty();
+
+        for (long outside : List.of(oldest - MILLI, FAULT_EFFECTIVE + SECOND)) {
+            scenario.missing = List.of(lost(outside));
+            assertThat(violations(FaultKind.POWER_CUT)).containsExactly(Rule.NO_ACKNOWLEDGED_LOSS);
+        }
+    }
+
+    @Test
+    void rejectsUnsyncedLossIfColdStartReportsNoLoss() {
+        scenario.missing = List.of(lost(FAULT_START));
+        scenario.takeovers = List.of(takeover(true));
+
+        assertThat(violations(FaultKind.POWER_CUT)).containsExactly(Rule.NO_ACKNOWLEDGED_LOSS);
+    }
+
+    @Test
+    void permitsOnlyLastOperationsOfNewLeaderToBeLostInPowerCutAfterTakeover() {
+        long lastCut = FAULT_START + 10 * SECOND;
+        scenario.synchronous = true;
+        scenario.powerOffs = List.of(FAULT_EFFECTIVE, lastCut);
+        scenario.lastListening = lastCut + 5 * SECOND;
+        scenario.missing = List.of(lost(lastCut - SECOND));
+        assertThat(violations(FaultKind.POWER_CUT_AFTER_TAKEOVER)).isEmpty();
+
+        for (long outside : List.of(FAULT_START, lastCut - 3 * SECOND)) {
+            scenario.missing = List.of(lost(outside));
+            assertThat(violations(FaultKind.POWER_CUT_AFTER_TAKEOVER)).containsExactly(Rule.NO_ACKNOWLEDGED_LOSS);
+        }
     }
 
     @Test
@@ -96,7 +143,7 @@ class InvariantCheckerTest {
         scenario.missing = List.of(new Anomaly(FileOperation.rename("g", "h"), FAULT_START, "h does not exist"));
         scenario.lostPaths = Set.of("h");
 
-        assertThat(violations(FaultKind.HOST_LOST)).isEmpty();
+        assertThat(violations(FaultKind.LINK_CUT)).isEmpty();
     }
 
     @Test
@@ -168,7 +215,7 @@ class InvariantCheckerTest {
         assertThat(violations(FaultKind.HOST_LOST)).isEmpty();
 
         scenario.lostPaths = Set.of();
-        assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.LOCKS_ARE_EXCLUSIVE);
+        assertThat(violations(FaultKind.LINK_CUT)).containsExactly(Rule.LOCKS_ARE_EXCLUSIVE);
     }
 
     @Test
@@ -299,6 +346,8 @@ class InvariantCheckerTest {
     /** The observations of a round. The defaults describe a takeover without violations. */
     private static final class Scenario {
         private long faultEnd = FAULT_END;
+        private boolean synchronous;
+        private List<Long> powerOffs = List.of(FAULT_EFFECTIVE);
         private long stallNanos = SECOND;
         private long worstNanos = SECOND;
         private long dataStallNanos = 1;
@@ -320,7 +369,7 @@ class InvariantCheckerTest {
             LoadStats metadata = new LoadStats(1, 0, errors, stallNanos, worstNanos, "CREATE f");
             LoadStats other = new LoadStats(1, 0, List.of(), 1, 1, "CREATE f");
             return new Observation(
-                    List.of(new InjectedFault(planned, FAULT_START, FAULT_EFFECTIVE, faultEnd)),
+                    List.of(new InjectedFault(planned, FAULT_START, FAULT_EFFECTIVE, faultEnd, synchronous, powerOffs)),
                     faultEnd,
                     metadata,
                     new LoadStats(1, 0, List.of(), dataStallNanos, 1, "WRITE f"),
