@@ -8,7 +8,9 @@ import picocli.CommandLine.Option;
 @Command(
         name = "adopt",
         description =
-                "Take over from an unmanaged mfsmaster, that is, one that runs on this host but was not started by mfsha. Clients are blocked briefly. No changelog entry is lost, and the data directory of the unmanaged mfsmaster is not modified.")
+                "Take over from an mfsmaster that runs on this host but was not started by mfsha. Clients are blocked"
+                        + " briefly. No changelog entry is lost. The files in MASTER_DATA_PATH are then renamed, so"
+                        + " backup jobs must be changed.")
 final class AdoptCommand extends SimpleCommand<Api.Adopt> {
     @Option(
             names = "--force",

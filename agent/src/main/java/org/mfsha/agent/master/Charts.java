@@ -23,7 +23,7 @@ import org.mfsha.agent.storage.Ownership;
  * {@link #receive}; the other methods are thread-safe, and do not wait for these.
  */
 public final class Charts {
-    private static final String NAME = "stats.mfs";
+    static final String NAME = "stats.mfs";
 
     /** Several times the size that MooseFS 4.59.2 writes. */
     private static final long MAX_BYTES = 64 << 20;

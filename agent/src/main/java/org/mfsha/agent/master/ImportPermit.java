@@ -29,7 +29,7 @@ public record ImportPermit(Path dataPath, Path installation) {
 
     /** Returns whether a cluster has served since the metadata was written. */
     public boolean isOutdated() {
-        return Files.exists(marker());
+        return new OutdatedInstallation(installation).isMarked();
     }
 
     /** Grants the permit. It has no effect while the metadata is marked as outdated. */
@@ -40,28 +40,15 @@ public record ImportPermit(Path dataPath, Path installation) {
 
     /** Revokes the permit, and marks the metadata as outdated if there is any. */
     public void revoke() throws IOException {
-        delete(permit());
-        if (!isOutdated() && !InstallationFiles.masterFiles(installation).isEmpty()) {
-            DurableFile.write(marker(), List.of("This metadata is outdated. The current metadata is in " + dataPath));
+        if (Files.deleteIfExists(permit())) {
+            DurableFile.fsyncParent(permit());
         }
-    }
-
-    /** Removes the marker, because the metadata was replaced or the operator has confirmed that it is current. */
-    public void clearOutdated() throws IOException {
-        delete(marker());
+        if (!isOutdated() && !InstallationFiles.masterFiles(installation).isEmpty()) {
+            new OutdatedInstallation(installation).mark();
+        }
     }
 
     private Path permit() {
         return dataPath.resolve("import-permit");
-    }
-
-    private Path marker() {
-        return installation.resolve("mfsha.outdated");
-    }
-
-    private static void delete(Path file) throws IOException {
-        if (Files.deleteIfExists(file)) {
-            DurableFile.fsyncParent(file);
-        }
     }
 }

@@ -17,7 +17,11 @@ public final class InstallationFiles {
      * installation.
      */
     public static boolean isSavedMetadata(Path file) {
-        String name = file.getFileName().toString();
+        return isSavedMetadata(file, file.getFileName().toString());
+    }
+
+    /** The same for a file that had the given name before it was renamed. */
+    static boolean isSavedMetadata(Path file, String name) {
         boolean metadata = name.equals("metadata.mfs") || name.startsWith("metadata.mfs.back");
         return metadata && sizeOf(file) > EMPTY_METADATA_BYTES;
     }

@@ -24,7 +24,7 @@ import org.mfsha.linux.ProcessState;
  */
 public final class MasterProcess {
     private static final Logger LOG = System.getLogger(MasterProcess.class.getName());
-    private static final String LOCK_FILE = ".mfsmaster.lock";
+    static final String LOCK_FILE = ".mfsmaster.lock";
     private static final String PROCESS_NAME = "mfsmaster";
     private static final Duration CHILD_EXIT_TIMEOUT = Duration.ofSeconds(1);
 
@@ -135,7 +135,7 @@ public final class MasterProcess {
      * Returns the pid of the process that holds a POSIX lock on a file (proc_locks(5)). The file is not opened, because
      * closing it would release any lock that this process holds on it.
      */
-    private static Optional<Long> lockHolder(Path file) throws IOException {
+    static Optional<Long> lockHolder(Path file) throws IOException {
         if (!Files.exists(file)) {
             return Optional.empty();
         }

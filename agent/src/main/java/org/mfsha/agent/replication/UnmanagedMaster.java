@@ -4,15 +4,13 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.master.ImportPermit;
-import org.mfsha.agent.master.InstallationFiles;
 import org.mfsha.agent.master.MasterProcess;
+import org.mfsha.agent.master.OutdatedInstallation;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.workers.Failures;
@@ -81,7 +79,7 @@ public final class UnmanagedMaster {
     }
 
     /** Returns whether this node may import the metadata of an existing MooseFS installation into the cluster. */
-    boolean mayImportData() {
+    public boolean mayImportData() {
         return adoptable;
     }
 
@@ -113,8 +111,8 @@ public final class UnmanagedMaster {
             return true;
         }
         Path installation = installation();
-        try (Stream<Path> files = Files.exists(installation) ? Files.list(installation) : Stream.empty()) {
-            return files.anyMatch(InstallationFiles::isSavedMetadata);
+        try {
+            return new OutdatedInstallation(installation).hasMetadata();
         } catch (IOException e) {
             LOG.log(Level.WARNING, "could not list the MooseFS data directory {0}: {1}", installation, e.getMessage());
             return false;

@@ -46,6 +46,7 @@ import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.replication.ChartsSync;
+import org.mfsha.agent.replication.OutdatedFilesMonitor;
 import org.mfsha.agent.replication.ReplicaController;
 import org.mfsha.agent.replication.UnmanagedMaster;
 import org.mfsha.agent.serving.vip.VirtualIp;
@@ -71,6 +72,7 @@ final class Candidate implements LocalNode {
     private final VirtualIp virtualIp;
     private final ClientPathMonitor clientPaths;
     private final UnmanagedMaster unmanagedMaster;
+    private final OutdatedFilesMonitor outdatedFiles;
     private final VirtualIpMonitor virtualIpMonitor;
     private final Maintenance maintenance;
     private final ReplicaController replica;
@@ -104,6 +106,10 @@ final class Candidate implements LocalNode {
                 config, dataPath.resolve("run"), unmanagedMaster::isRunning, MasterLauncher.Kernel.ofThisHost());
         var store = new ReplicaDirStore(dataPath, launcher.ownership());
         unmanagedMaster.detect(store, newMember);
+        this.outdatedFiles = new OutdatedFilesMonitor(
+                config.master().dataPath(),
+                unmanagedMaster::mayImportData,
+                config.cluster().isExternal());
         cleanUpPreviousRun(launcher);
         // Only now, because the old rules keep the kernel from retransmitting replies that no standby has confirmed.
         this.virtualIp = VirtualIp.open(config.virtualIps(), config.master().ports(), connections);
@@ -188,6 +194,7 @@ final class Candidate implements LocalNode {
     @Override
     public void start(StreamHandler operations) throws IOException {
         charts.update(); // Before the first standby, which may take over at once.
+        outdatedFiles.start();
         replica.start();
         verifyService.start();
         archiveService.start();
@@ -235,7 +242,14 @@ final class Candidate implements LocalNode {
     public void addOperations(OperationTable operations, FailoverManagerOperations failoverManager) {
         operations.add(
                 Api.ADOPT,
-                new AdoptOperation(config, cluster, unmanagedMaster, replica::blockers, configSync, failoverManager));
+                new AdoptOperation(
+                        config,
+                        cluster,
+                        unmanagedMaster,
+                        outdatedFiles,
+                        replica::blockers,
+                        configSync,
+                        failoverManager));
         operations.add(Api.APPLY, (request, _) -> applyConfig(request.dryRun()));
         var newCluster = new NewClusterOperation(cluster, configSync, this::lastEntryTimeSeconds, this::mounts);
         operations.add(Api.NEW_CLUSTER_PREVIEW, (_, _) -> newCluster.preview());
@@ -313,6 +327,7 @@ final class Candidate implements LocalNode {
                         replica.problems(),
                         verifyService.problems(),
                         archiveService.problems(),
+                        outdatedFiles.problem().stream().toList(),
                         ProblemCollector.rejectedPeers(
                                 rejected, cluster.members().cluster()),
                         hooks.problems())
@@ -381,6 +396,7 @@ final class Candidate implements LocalNode {
         requestServers.forEach(StreamServer::close);
         verifyService.close();
         archiveService.close();
+        outdatedFiles.close();
         replica.close();
         virtualIp.close();
         hooks.close();

@@ -7,6 +7,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -77,6 +78,22 @@ public final class DurableFile {
         fsyncFile(temporary);
         replace(temporary, target);
         fsyncParent(target);
+    }
+
+    /** Moves a file, also to another file system. After a crash, at least one of the two paths has all its data. */
+    public static void move(Path source, Path target) throws IOException {
+        try {
+            replace(source, target);
+            fsyncParent(target);
+        } catch (AtomicMoveNotSupportedException _) { // Files.move would delete the source before the copy is on disk.
+            Files.copy(source, target, StandardCopyOption.COPY_ATTRIBUTES, LinkOption.NOFOLLOW_LINKS);
+            if (Files.isRegularFile(target, LinkOption.NOFOLLOW_LINKS)) {
+                fsyncFile(target);
+            }
+            fsyncParent(target);
+            Files.delete(source);
+        }
+        fsyncParent(source);
     }
 
     private static Path sibling(Path file, String suffix) {

@@ -28,7 +28,7 @@ class AbandonedLeaveLabTest extends SharedClusterTests {
 
         assertThat(cluster.lab().hasVirtualIp(leader)).as(afterCommit).isFalse();
         assertThat(afterCommit).contains("do NOT start", "has left the cluster");
-        assertThat(host.var("mfs/mfsha.outdated")).exists();
+        StandaloneMaster.awaitDirectoryOutOfUse(host);
         assertThat(beforeCommit).contains("will not start an mfsmaster");
     }
 }

@@ -75,15 +75,20 @@ class AdoptionLabTest {
         Path mount = cluster.lab().mount("client1");
         assertThat(mount).satisfies(AdoptionLabTest::assertAllFilesPresent);
         cluster.restoreSteadyState();
+        for (String candidate : cluster.candidates()) {
+            StandaloneMaster.awaitDirectoryOutOfUse(cluster.lab().host(candidate));
+        }
         AgentStatus status = cluster.leader();
         cluster.lab().powerOff(status.node());
         cluster.awaitLeaderAbove(status.epoch());
         assertThat(mount).satisfies(AdoptionLabTest::assertAllFilesPresent);
         Files.writeString(mount.resolve("new"), "new");
         assertThat(contents(cluster.lab().host("m1").var("mfs")))
-                .containsAllEntriesOf(before)
-                .containsKey("mfsha.outdated")
-                .hasSize(before.size() + 1);
+                .containsEntry("outdated-metadata.mfs-1", before.get("metadata.mfs"))
+                .containsValues(before.entrySet().stream()
+                        .filter(file -> !file.getKey().startsWith("."))
+                        .map(Map.Entry::getValue)
+                        .toArray(String[]::new));
     }
 
     @Tag("long")
@@ -91,6 +96,7 @@ class AdoptionLabTest {
     void adoptedMetadataIsImportedAgainOnlyAfterConfirmation() throws Exception {
         prepare("m1");
         cluster.restoreSteadyState();
+        StandaloneMaster.awaitDirectoryOutOfUse(cluster.lab().host("m1"));
         assertThat(cluster.mfsha("m1", "init", "--import", "--yes").output()).contains("already had a leader");
         List<String> nodes = List.of("m2", "w1", "m1");
         for (String node : nodes) {
@@ -196,7 +202,7 @@ class AdoptionLabTest {
     private static Map<String, String> contents(Path directory) throws IOException {
         Map<String, String> contents = new TreeMap<>();
         try (Stream<Path> files = Files.list(directory)) {
-            for (Path file : files.toList()) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
                 contents.put(
                         file.getFileName().toString(), java.util.HexFormat.of().formatHex(Files.readAllBytes(file)));
             }

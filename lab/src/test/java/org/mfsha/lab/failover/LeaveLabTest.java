@@ -47,7 +47,7 @@ class LeaveLabTest extends SharedClusterTests {
         assertThat(cluster.on(leader, "nft", "list", "tables").output()).doesNotContain("mfsha");
         assertThat(host.var("mfs").toFile().list()).containsOnly("metadata.mfs", "chunkserverid.mfs");
         assertThat(host.var("mfsha").toFile().list()).hasSize(1);
-        assertThat(host.var("mfsha")).isDirectoryRecursivelyContaining("glob:**/changelog.7.mfs");
+        assertThat(host.var("mfsha")).isDirectoryRecursivelyContaining("glob:**/*changelog.7.mfs*");
         Commands.start(
                 host.namespace()
                         .inside(List.of(
@@ -61,7 +61,6 @@ class LeaveLabTest extends SharedClusterTests {
 
         Path otherInstallation = cluster.lab().host(standby).var("mfs");
         Files.writeString(otherInstallation.resolve("metadata.mfs"), "outdated");
-        Files.createFile(otherInstallation.resolve("mfsha.outdated"));
         cluster.stopAgent(standby);
         assertThat(leave(standby, "--master", "--force")).contains("serving at the virtual IP");
         assertThat(leave(standby)).contains("has left the cluster");

@@ -72,9 +72,14 @@ class OnlineAdoptionLabTest {
             assertThat(unmanaged.isRunning()).isTrue();
             assertThat(lab.leader()).isEmpty();
 
-            long adoptionStart = System.nanoTime();
-            lab.agent("m1").adopt();
+            Path checkpoint = lab.host("m1").var("mfs/metadata.mfs.back");
+            assertThat(checkpoint).exists();
 
+            long adoptionStart = System.nanoTime();
+            String output = cluster.mfsha("m1", "adopt").output();
+
+            assertThat(checkpoint).as("the source of the operator's backups").doesNotExist();
+            assertThat(output).contains("is the leader", "were renamed", "Change your backup jobs");
             workload.printStalls("adoption of an unmanaged mfsmaster", adoptionStart);
             workload.assertNothingLostSince(startNanos);
             assertThat(unmanaged.isRunning()).isFalse();
@@ -83,6 +88,7 @@ class OnlineAdoptionLabTest {
             assertThat(monitor.overlaps()).as(Cluster.SAFETY_VIOLATION).isEmpty();
         }
         cluster.restoreSteadyState();
+        StandaloneMaster.awaitDirectoryOutOfUse(lab.host("m1"));
         long fault = System.nanoTime();
         lab.powerOff("m1");
         assertThat(cluster.awaitLeaderAbove(1).node()).isEqualTo("m2");

@@ -1,10 +1,13 @@
 package org.mfsha.lab.failover;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
@@ -32,6 +35,29 @@ final class StandaloneMaster {
         var master = new StandaloneMaster(host);
         master.start();
         return master;
+    }
+
+    /** Waits until a backup job finds no file in the host's data directory, and checks that mfsmaster refuses it. */
+    static void awaitDirectoryOutOfUse(Host host) throws IOException, InterruptedException, TimeoutException {
+        Await.until("the outdated files to be renamed", Cluster.TIMEOUT, () -> {
+            try (Stream<Path> files = Files.list(host.var("mfs"))) {
+                return Files.isDirectory(host.var("mfs/.mfsmaster.lock"))
+                        && files.noneMatch(
+                                file -> file.getFileName().toString().matches("(metadata|changelog|stats).*"));
+            }
+        });
+        for (String command : List.of("start", "restart", "stop", "reload", "test")) {
+            Commands.Result result = Commands.tryRun(host.namespace()
+                    .inside(List.of(
+                            "mfsmaster",
+                            "-f",
+                            "-a",
+                            "-c",
+                            host.etc("mfsmaster.cfg").toString(),
+                            command)));
+            assertThat(result.exit()).as(command).isOne();
+            assertThat(result.output()).as(command).contains("can't create lockfile");
+        }
     }
 
     /**

@@ -211,7 +211,8 @@ final class Hosts implements AutoCloseable {
             machine.run(
                     "sh",
                     "-c",
-                    "systemctl disable --now mfsha && rm -rf /var/lib/mfsha /var/lib/mfs/* /etc/mfs/*.cfg /etc/mfs/mfsha.key");
+                    "systemctl disable --now mfsha && rm -rf /var/lib/mfsha /var/lib/mfs/* /var/lib/mfs/.mfsmaster.lock"
+                            + " /etc/mfs/*.cfg /etc/mfs/mfsha.key");
         }
     }
 

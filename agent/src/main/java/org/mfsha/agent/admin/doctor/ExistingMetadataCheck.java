@@ -1,15 +1,13 @@
 package org.mfsha.agent.admin.doctor;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.stream.Stream;
 import org.mfsha.agent.config.MasterConfig;
-import org.mfsha.agent.master.InstallationFiles;
+import org.mfsha.agent.master.OutdatedInstallation;
 import org.mfsha.agent.master.SaveRequest;
 
 /**
@@ -35,19 +33,10 @@ public record ExistingMetadataCheck(
         return new ExistingMetadataCheck(
                 master.dataPath(),
                 permitted,
-                hasMetadata(master.dataPath()),
+                new OutdatedInstallation(master.dataPath()).hasMetadata(),
                 masterRunning,
                 new SaveRequest(master.program()).isSupported(),
                 Instant.now());
-    }
-
-    private static boolean hasMetadata(Path directory) throws IOException {
-        if (!Files.isDirectory(directory)) {
-            return false;
-        }
-        try (Stream<Path> files = Files.list(directory)) {
-            return files.anyMatch(InstallationFiles::isSavedMetadata);
-        }
     }
 
     @Override

@@ -18,6 +18,7 @@ import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Node;
+import org.mfsha.agent.replication.OutdatedFilesMonitor;
 import org.mfsha.agent.replication.UnmanagedMaster;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator.View;
@@ -41,6 +42,7 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
     private final CoreClient core;
     private final PeerTable peers;
     private final UnmanagedMaster master;
+    private final OutdatedFilesMonitor outdatedFiles;
     private final Supplier<List<Condition>> blockers;
     private final ConfigSync configSync;
     private final FailoverManagerOperations failoverManager;
@@ -55,6 +57,7 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
             Config config,
             Cluster shared,
             UnmanagedMaster master,
+            OutdatedFilesMonitor outdatedFiles,
             Supplier<List<Condition>> blockers,
             ConfigSync configSync,
             FailoverManagerOperations failoverManager) {
@@ -63,6 +66,7 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
         this.core = shared.core();
         this.peers = shared.peers();
         this.master = master;
+        this.outdatedFiles = outdatedFiles;
         this.blockers = blockers;
         this.configSync = configSync;
         this.failoverManager = failoverManager;
@@ -72,13 +76,31 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
     @Override
     public String run(Api.Adopt request, Caller caller) throws OperationException {
         requireUneditedConfig();
-        if (!cluster.isExternal()) {
-            return adoptByElection(request.force());
-        }
-        if (!request.force() && master.isRunning()) {
+        boolean running = master.isRunning();
+        String result = cluster.isExternal() ? adoptByPromotion(request.force()) : adoptByElection(request.force());
+        return running ? result + "\n" + backupNotice() : result;
+    }
+
+    private String adoptByPromotion(boolean force) throws OperationException {
+        if (!force && master.isRunning()) {
             requireNoStrandedPeers();
         }
         return failoverManager.promote();
+    }
+
+    private String backupNotice() throws OperationException {
+        try {
+            return "The metadata and changelogs in "
+                    + currentConfig.get().master().dataPath()
+                    + " are no longer updated, and "
+                    + (outdatedFiles.awaitRenamed()
+                            ? "were renamed to outdated-*."
+                            : "could not be renamed yet; see `mfsha status`.")
+                    + "\nChange your backup jobs: see \"Back up the metadata\" in"
+                    + " /usr/share/doc/mfsha/docs/how-to/operations.md";
+        } catch (InterruptedException e) {
+            throw CoreClient.interrupted();
+        }
     }
 
     /**

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.master.ImportPermit;
+import org.mfsha.agent.master.OutdatedInstallation;
 import org.mfsha.agent.storage.VoterStateFile;
 
 /** Grants the {@link ImportPermit} for {@code mfsha init}. */
@@ -19,7 +20,9 @@ public final class MetadataImport {
 
     /** Permits the import even if the metadata is marked as outdated. */
     public static void force(Config config) throws IOException {
-        ImportPermit.of(config).clearOutdated();
+        var installation = new OutdatedInstallation(config.master().dataPath());
+        installation.restoreNames();
+        installation.release();
         permit(config);
     }
 

@@ -28,9 +28,9 @@ import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.master.Charts;
 import org.mfsha.agent.master.ImportPermit;
-import org.mfsha.agent.master.InstallationFiles;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.MasterProcess;
+import org.mfsha.agent.master.OutdatedInstallation;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.storage.InstanceLock;
@@ -56,6 +56,7 @@ public final class NodeLeave {
     private final Config config;
     private final Path data;
     private final Path installation;
+    private final OutdatedInstallation outdated;
     private final Consumer<String> output;
 
     /**
@@ -68,6 +69,7 @@ public final class NodeLeave {
         this.config = new ConfigReader().read(renamedFile(file).orElse(file));
         this.data = config.local().dataPath();
         this.installation = config.master().dataPath();
+        this.outdated = new OutdatedInstallation(installation);
         this.output = output;
     }
 
@@ -172,10 +174,10 @@ public final class NodeLeave {
                         + " or serving at the virtual IP, and may have newer metadata: omit --master on this host");
             }
             install(metadata(export.get()), launcher.ownership());
-            permit.clearOutdated();
+            outdated.release();
         } else if (!unmanaged && permit.isOutdated()) {
             archiveInstallation(); // Otherwise systemd could start an mfsmaster with this metadata.
-            permit.clearOutdated();
+            outdated.release();
         }
     }
 
@@ -229,22 +231,22 @@ public final class NodeLeave {
         Files.copy(metadata, temporary, StandardCopyOption.REPLACE_EXISTING, LinkOption.NOFOLLOW_LINKS);
         ownership.apply(temporary);
         DurableFile.fsyncFile(temporary);
+        archiveInstallation();
         try {
             new Charts(data).installInto(installation, ownership);
         } catch (IOException e) {
             output.accept("WARNING: could not copy the data of the MooseFS charts: " + e.getMessage());
         }
-        archiveInstallation();
         Files.move(temporary, installation.resolve("metadata.mfs"), StandardCopyOption.ATOMIC_MOVE);
         DurableFile.fsyncDirectory(installation);
     }
 
     private void archiveInstallation() throws IOException {
         Path archive = Files.createTempDirectory(data, "outdated-");
-        for (Path old : InstallationFiles.masterFiles(installation)) {
-            Files.move(old, archive.resolve(old.getFileName()));
+        DurableFile.fsyncDirectory(data);
+        for (Path old : outdated.files()) {
+            DurableFile.move(old, archive.resolve(old.getFileName()));
         }
-        DurableFile.fsyncDirectory(archive);
     }
 
     /** Archives DATA_PATH and the configuration file, and starts the plain mfsmaster if this host is to run it. */
@@ -277,7 +279,8 @@ public final class NodeLeave {
     private void startMaster() throws IOException, InterruptedException {
         // The operator may have let another node take over since an interrupted run.
         if (isVirtualIpServed() && MasterProcess.find(installation).isEmpty()) {
-            ImportPermit.of(config).revoke();
+            outdated.blockStart();
+            outdated.renameFiles();
             output.accept("Another mfsmaster serves at the virtual IP, so the metadata in " + installation
                     + " is outdated: do NOT start an mfsmaster with it.");
             return;
