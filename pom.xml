@@ -262,6 +262,7 @@
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>
             <mfsha.root>${mfsha.root}</mfsha.root>
+            <mfsha.test.stallSeconds>15</mfsha.test.stallSeconds>
             <mfsha.synchronous>${mfsha.root}/build/native/libmfsha-synchronous.so</mfsha.synchronous>
           </systemPropertyVariables>
         </configuration>

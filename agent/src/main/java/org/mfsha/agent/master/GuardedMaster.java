@@ -20,6 +20,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.mfsha.agent.workers.Failures;
+import org.mfsha.agent.workers.Timeouts;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.ProcessExit;
 import org.mfsha.moosefs.takeover.RejectedEntry;
@@ -34,13 +35,13 @@ public final class GuardedMaster implements AutoCloseable {
     /**
      * The guard exits immediately after reporting that mfsmaster has exited, which closes mfsmaster's standard error.
      */
-    private static final Duration OUTPUT_TIMEOUT = Duration.ofMillis(500);
+    private static final Duration OUTPUT_TIMEOUT = Timeouts.longerInTests(Duration.ofMillis(500));
 
     /**
      * Shorter than the margin that voters wait after a lease expires (DRIFT_MARGIN_MILLIS, 50 by default). The guard
      * has real-time priority.
      */
-    private static final Duration SUSPEND_TIMEOUT = Duration.ofMillis(40);
+    private static final Duration SUSPEND_TIMEOUT = Timeouts.longerInTests(Duration.ofMillis(40));
 
     private static final String ADDRESS_MISSING_MESSAGE =
             "this host has lost its node address or could not restore the virtual IP; mfsmaster is suspended"

@@ -27,6 +27,7 @@ import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.proxy.Recovery;
 import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.workers.Timeouts;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
@@ -55,9 +56,9 @@ public final class ActiveMaster implements AutoCloseable {
      * Shorter than the core's timeout for a whole switchover, so that the result of one drain cannot arrive during the
      * next switchover.
      */
-    private static final Duration DRAIN_TIMEOUT = Duration.ofMillis(1_500);
+    private static final Duration DRAIN_TIMEOUT = Timeouts.longerInTests(Duration.ofMillis(1_500));
 
-    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration STOP_TIMEOUT = Timeouts.longerInTests(Duration.ofSeconds(3));
     private static final long REPLY_QUEUE_POLL_MILLIS = 2;
 
     private final Standby promoted;

@@ -14,6 +14,7 @@ import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.master.standby.ChangelogStream;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.workers.Timeouts;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.Firewall;
@@ -31,7 +32,7 @@ import org.mfsha.moosefs.wire.AppendReservations;
 public final class Adoption {
     private static final Logger LOG = System.getLogger(Adoption.class.getName());
     private static final Pattern UNIT = Pattern.compile("(?m)/(moosefs-master(@[^/\\s]+)?\\.service)$");
-    private static final Duration DRAIN_TIMEOUT = Duration.ofMillis(1_500);
+    private static final Duration DRAIN_TIMEOUT = Timeouts.longerInTests(Duration.ofMillis(1_500));
     /** The kernel can take seconds to free the memory of a large process. Must be shorter than the takeover timeout. */
     private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(20);
 

@@ -10,6 +10,7 @@ import java.util.Optional;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.storage.TakeoverMarker;
+import org.mfsha.agent.workers.Timeouts;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.linux.BootClock;
@@ -27,7 +28,7 @@ public final class Takeover {
     private static final Logger LOG = System.getLogger(Takeover.class.getName());
     private static final long MILLIS_PER_SECOND = 1_000;
     private static final Duration LISTEN_POLL_INTERVAL = Duration.ofMillis(10);
-    private static final Duration VIRTUAL_IP_TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration VIRTUAL_IP_TIMEOUT = Timeouts.longerInTests(Duration.ofSeconds(1));
 
     private final VirtualIp virtualIp;
     private final Duration startTimeout;

@@ -122,6 +122,7 @@ class GuardedMasterTest {
     }
 
     private GuardedMaster start(String script, Path log) throws Exception {
-        return GuardedMaster.attach(new ProcessBuilder("sh", "-c", script).start(), log, removals::incrementAndGet);
+        return GuardedMaster.attach(
+                new ProcessBuilder("sh", "-c", script).start(), log, removals::incrementAndGet, Duration.ofMillis(40));
     }
 }

@@ -9,6 +9,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.mfsha.linux.Await;
 import org.mfsha.linux.Network;
 
 /** Tests the rules of the {@link Firewall} and the checks for the required kernel features. */
@@ -46,12 +47,19 @@ class FirewallIT extends ConnectionFixture {
     @Test
     void closesAreRevealedOnlyBriefly() throws Exception {
         firewall = onServer(() -> Firewall.open(List.of(virtualIp), PORTS));
-        onServer(() -> {
-            firewall.revealClientCloses();
-            firewall.apply(EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE));
-            return true;
+        Await.until("a close within the second that the exemption lasts", () -> {
+            client.close();
+            accepted.close();
+            openConnection();
+            long start = System.nanoTime();
+            onServer(() -> {
+                firewall.revealClientCloses();
+                firewall.apply(EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE));
+                return true;
+            });
+            accepted.close();
+            return System.nanoTime() - start < 900_000_000;
         });
-        accepted.close();
         assertThat(clientReads()).isEqualTo("end");
 
         client.close();

@@ -16,11 +16,11 @@ import java.util.function.LongSupplier;
  */
 final class SnapshotCache {
     private static final long MAX_AGE_NANOS = 250_000_000L;
-    private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     private final Callable<Snapshot> source;
     private final ExecutorService executor;
     private final LongSupplier clock;
+    private final Duration timeout;
     private Optional<Future<Snapshot>> current = Optional.empty();
     private long startedNanos;
 
@@ -29,17 +29,19 @@ final class SnapshotCache {
      *
      * @param executor a single-threaded executor that collects the snapshots
      * @param clock a monotonic clock in nanoseconds
+     * @param timeout how long {@link #get} waits for a snapshot
      */
-    SnapshotCache(Callable<Snapshot> source, ExecutorService executor, LongSupplier clock) {
+    SnapshotCache(Callable<Snapshot> source, ExecutorService executor, LongSupplier clock, Duration timeout) {
         this.source = source;
         this.executor = executor;
         this.clock = clock;
+        this.timeout = timeout;
     }
 
     /** Returns a recent snapshot, or empty if the agent is too busy to provide one in time or is shutting down. */
     Optional<Snapshot> get() {
         try {
-            return Optional.of(refreshIfStale().get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
+            return Optional.of(refreshIfStale().get(timeout.toMillis(), TimeUnit.MILLISECONDS));
         } catch (TimeoutException e) {
             return Optional.empty();
         } catch (InterruptedException e) {

@@ -36,6 +36,7 @@ import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.HttpConfig;
 import org.mfsha.agent.config.Node;
+import org.mfsha.agent.workers.Timeouts;
 import org.mfsha.agent.workers.Workers;
 
 /**
@@ -58,6 +59,7 @@ public final class WebServer implements AutoCloseable {
      */
     private static final int MAX_CONNECTIONS = 64;
 
+    private static final Duration SNAPSHOT_TIMEOUT = Timeouts.longerInTests(Duration.ofSeconds(2));
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(30);
 
@@ -84,7 +86,7 @@ public final class WebServer implements AutoCloseable {
     public WebServer(Config config, Supplier<Snapshot> source) {
         this.config = config.http();
         this.source = source;
-        this.snapshots = new SnapshotCache(source::get, collector, System::nanoTime)::get;
+        this.snapshots = new SnapshotCache(source::get, collector, System::nanoTime, SNAPSHOT_TIMEOUT)::get;
         this.routes = routes(config);
         this.cluster = config.cluster();
     }

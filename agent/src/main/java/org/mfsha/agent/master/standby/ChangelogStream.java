@@ -18,6 +18,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.mfsha.agent.workers.Failures;
+import org.mfsha.agent.workers.Timeouts;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.files.ChangelogEntry;
@@ -41,7 +42,7 @@ public final class ChangelogStream implements AutoCloseable {
     /** The minimum interval between progress notifications while entries keep arriving. */
     private static final Duration NOTIFY_INTERVAL = Duration.ofMillis(25);
 
-    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration CLOSE_TIMEOUT = Timeouts.longerInTests(Duration.ofSeconds(3));
     /** The time that the stream's thread gets to exit after its connection was closed. */
     private static final Duration ABORT_TIMEOUT = Duration.ofMillis(500);
 

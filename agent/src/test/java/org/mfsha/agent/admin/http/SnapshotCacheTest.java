@@ -2,6 +2,7 @@ package org.mfsha.agent.admin.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -32,7 +33,8 @@ final class SnapshotCacheTest {
                     return snapshot;
                 },
                 collector,
-                nanos::get);
+                nanos::get,
+                Duration.ofMinutes(1));
 
         for (int millis = 0; millis < 1_000; millis++) {
             assertThat(cache.get()).isPresent();
@@ -51,7 +53,8 @@ final class SnapshotCacheTest {
                     return snapshot;
                 },
                 collector,
-                nanos::get);
+                nanos::get,
+                Duration.ofMillis(1));
 
         assertThat(cache.get()).isEmpty();
     }

@@ -72,7 +72,6 @@ final class WebServerTest {
                 new ArchiveConfig(1, 1, 1, 1),
                 new HooksConfig(NOWHERE, 1),
                 List.of());
-        // Built here, because the first one loads many classes and the server waits only two seconds for a snapshot.
         Snapshot snapshot = Snapshots.seenBy("m1");
         var created = new WebServer(config, () -> snapshot);
         server = Optional.of(created);

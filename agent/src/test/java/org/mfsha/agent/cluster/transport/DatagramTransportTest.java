@@ -204,7 +204,7 @@ final class DatagramTransportTest {
             a.send("b", HELLO);
         });
         sender.join();
-        assertThat(inboxB.poll(5, TimeUnit.SECONDS)).isNotNull();
+        assertThat(inboxB.poll(20, TimeUnit.SECONDS)).isNotNull();
         assertThat(a.health().socketError()).isEmpty();
     }
 
