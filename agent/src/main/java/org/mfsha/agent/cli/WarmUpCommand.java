@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.UnaryOperator;
 import org.mfsha.agent.cluster.crypto.DatagramSecurity;
 import org.mfsha.agent.cluster.crypto.KeyFile;
 import org.mfsha.agent.cluster.crypto.KeyRing;
@@ -39,6 +40,11 @@ import picocli.CommandLine.Command;
 final class WarmUpCommand implements Callable<Integer> {
     private static final int UNUSED_PORT = 9;
 
+    /** Far longer than between agents: this runs at normal priority, with cold caches, and often on a busy host. */
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+    private static final StreamLimits LIMITS = new StreamLimits(TIMEOUT, TIMEOUT, TIMEOUT, 4, 4);
+
     private final Daemon daemon;
 
     WarmUpCommand(Daemon daemon) {
@@ -54,7 +60,7 @@ final class WarmUpCommand implements Callable<Integer> {
             readConfig(scratch);
             var key = new KeyRing(KeyFile.read(keyFile));
             exchangeDatagrams(key);
-            exchangeStream(key);
+            exchangeStream(key, UnaryOperator.identity());
             exchangeCommands(scratch.resolve("control.sock"));
             daemon.warmUp();
         } finally {
@@ -94,17 +100,18 @@ final class WarmUpCommand implements Callable<Integer> {
         }
     }
 
-    private static void exchangeStream(KeyRing key) throws Exception {
+    /** @param route returns the address to which the client connects in order to reach the server */
+    static void exchangeStream(KeyRing key, UnaryOperator<InetSocketAddress> route) throws Exception {
         InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-        try (StreamServer server = new StreamServer(
-                        any, "a", key, StreamLimits.DEFAULT, _ -> true, (_, body, out) -> body.transferTo(out));
-                StreamClient client = new StreamClient("b", key, StreamLimits.DEFAULT)) {
-            long deadline = System.nanoTime() + Duration.ofSeconds(2).toNanos();
+        try (StreamServer server =
+                        new StreamServer(any, "a", key, LIMITS, _ -> true, (_, body, out) -> body.transferTo(out));
+                StreamClient client = new StreamClient("b", key, LIMITS)) {
+            long deadline = System.nanoTime() + TIMEOUT.toNanos();
             while (server.port().isEmpty() && System.nanoTime() < deadline) {
-                Thread.onSpinWait();
+                Thread.sleep(1); // The server does not report when it starts listening.
             }
-            InetSocketAddress address =
-                    new InetSocketAddress(any.getAddress(), server.port().orElseThrow());
+            InetSocketAddress address = route.apply(
+                    new InetSocketAddress(any.getAddress(), server.port().orElseThrow()));
             try (InputStream reply =
                     client.request("a", new Link(any, address), "echo", "x".getBytes(StandardCharsets.UTF_8))) {
                 reply.readAllBytes();
@@ -131,8 +138,8 @@ final class WarmUpCommand implements Callable<Integer> {
                 List.of());
         Status status = RecordJson.read(Status.class, statusJson);
         var operations = new OperationTable().add(Api.STATUS, (_, _) -> status);
-        try (ControlServer _ = new ControlServer(socket, operations, Duration.ofSeconds(5))) {
-            StatusText.render(new ControlClient(socket, Duration.ofSeconds(5)).request(Api.STATUS, Api.EMPTY));
+        try (ControlServer _ = new ControlServer(socket, operations, TIMEOUT)) {
+            StatusText.render(new ControlClient(socket, TIMEOUT).request(Api.STATUS, Api.EMPTY));
         }
     }
 }

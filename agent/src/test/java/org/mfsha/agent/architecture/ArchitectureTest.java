@@ -214,6 +214,9 @@ final class ArchitectureTest {
                 // Polls for the restart permit, which depends on other hosts.
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.cli.StepDownCommand")
                 .and()
+                // Polls until its own server listens, which no other caller waits for.
+                .doNotHaveFullyQualifiedName("org.mfsha.agent.cli.WarmUpCommand")
+                .and()
                 // Implements a timeout for a channel that does not support one.
                 .doNotBelongToAnyOf(ControlClient.class)
                 .should()

@@ -27,7 +27,9 @@ public final class ControlServer implements AutoCloseable {
 
     private static final System.Logger LOG = System.getLogger(ControlServer.class.getName());
     private static final int MAX_CONNECTIONS = 16;
-    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
+
+    /** Long, because only an authorized user gets this far, and a command may stall on a busy host. */
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
 
     private final Path path;
     private final OperationTable operations;

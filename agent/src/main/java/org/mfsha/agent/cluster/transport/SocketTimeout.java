@@ -58,6 +58,11 @@ final class SocketTimeout implements AutoCloseable {
         return expired;
     }
 
+    /** Returns the time since the creation of this object. */
+    long elapsedMillis() {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+    }
+
     private void check() {
         long now = System.nanoTime();
         if (now - lastProgressNanos > idleTimeoutNanos || now - startNanos > totalTimeoutNanos) {

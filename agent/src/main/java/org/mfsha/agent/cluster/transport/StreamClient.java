@@ -76,9 +76,12 @@ public final class StreamClient implements AutoCloseable {
         if (e instanceof RemoteException) {
             return e;
         }
+        // The duration shows whether a timeout of the other agent may have closed the connection. It is coarse,
+        // because callers suppress repeated messages.
+        long seconds = timeout.elapsedMillis() / 1_000;
         IOException wrapped = timeout.expired()
                 ? new SocketTimeoutException(context + ": timed out")
-                : new IOException(context + ": " + e.getMessage());
+                : new IOException(context + (seconds > 0 ? " after " + seconds + " s: " : ": ") + e.getMessage());
         wrapped.initCause(e);
         return wrapped;
     }

@@ -32,6 +32,7 @@ public final class StreamServer implements AutoCloseable {
 
     private static final System.Logger LOG = System.getLogger(StreamServer.class.getName());
     private static final int BACKLOG = 32;
+    private static final long WARNING_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
     private final InetSocketAddress local;
     private final Handshake handshake;
@@ -42,6 +43,7 @@ public final class StreamServer implements AutoCloseable {
     private final Semaphore requestPermits;
     private final RejectedPeers rejectedPeers = new RejectedPeers();
     private final AtomicLong refused = new AtomicLong();
+    private final AtomicLong lastTimeoutWarning = new AtomicLong(System.nanoTime() - WARNING_INTERVAL_NANOS);
     private final Set<Socket> connections = ConcurrentHashMap.newKeySet();
     private final CountDownLatch closed = new CountDownLatch(1);
     private final ScheduledThreadPoolExecutor timer;
@@ -146,13 +148,31 @@ public final class StreamServer implements AutoCloseable {
     private void serve(Socket socket) {
         try (SocketTimeout timeout = new SocketTimeout(socket, limits.handshakeTimeout(), timer)) {
             Optional<EncryptedChannel> channel = authenticate(socket, timeout);
-            if (channel.isPresent()) {
-                handleWithinLimit(channel.get(), timeout);
+            try {
+                if (channel.isPresent()) {
+                    handleWithinLimit(channel.get(), timeout);
+                }
+            } finally {
+                if (timeout.expired()) {
+                    warnAboutTimeout(socket.getInetAddress(), channel.isPresent() ? "request" : "handshake", timeout);
+                }
             }
         } catch (IOException e) {
             LOG.log(System.Logger.Level.DEBUG, () -> "could not serve the request on " + socket + ": " + e);
         } finally {
             connections.remove(socket);
+        }
+    }
+
+    /** The other node sees only a closed connection. Rate-limited, because a handshake is not authenticated yet. */
+    private void warnAboutTimeout(InetAddress peer, String step, SocketTimeout timeout) {
+        long now = System.nanoTime();
+        long last = lastTimeoutWarning.get();
+        if (isNode.test(peer) && now - last >= WARNING_INTERVAL_NANOS && lastTimeoutWarning.compareAndSet(last, now)) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "closed a connection from " + peer.getHostAddress() + ": the " + step + " timed out after "
+                            + timeout.elapsedMillis() + " ms; check the network, and the load of both hosts");
         }
     }
 
@@ -179,8 +199,8 @@ public final class StreamServer implements AutoCloseable {
     private void handleWithinLimit(EncryptedChannel channel, SocketTimeout timeout) throws IOException {
         if (!requestPermits.tryAcquire()) {
             refused.incrementAndGet();
-            channel.write(RecordType.ERROR, "too many concurrent requests", EncryptedChannel.MAX_ERROR_CHARS);
-            channel.flush();
+            channel.read(); // the name of the request
+            sendError(channel, "too many concurrent requests", new RecordInput(channel, MAX_BODY_BYTES));
             return;
         }
         try {
@@ -197,8 +217,8 @@ public final class StreamServer implements AutoCloseable {
             throw new IOException("expected a REQUEST record, but received " + request.type());
         }
         RecordOutput response = new RecordOutput(channel);
+        RecordInput body = new RecordInput(channel, MAX_BODY_BYTES);
         try {
-            RecordInput body = new RecordInput(channel, MAX_BODY_BYTES);
             handler.handle(request.text(), body, response);
             // Consume the rest of the request. Closing a socket with any unread data, even just the END record, sends a
             // reset, which discards the reply in transit.
@@ -218,9 +238,16 @@ public final class StreamServer implements AutoCloseable {
             } else {
                 LOG.log(level, message, e);
             }
-            channel.write(RecordType.ERROR, Failures.message(e), EncryptedChannel.MAX_ERROR_CHARS);
+            sendError(channel, Failures.message(e), body);
         }
         channel.flush();
+    }
+
+    /** Also consumes the rest of the request. A client that is still sending would get a reset instead of the error. */
+    private static void sendError(EncryptedChannel channel, String message, RecordInput body) throws IOException {
+        channel.write(RecordType.ERROR, message, EncryptedChannel.MAX_ERROR_CHARS);
+        channel.flush();
+        body.transferTo(OutputStream.nullOutputStream());
     }
 
     private static void closeQuietly(AutoCloseable closeable) {

@@ -152,6 +152,16 @@ final class ControlTest {
     }
 
     @Test
+    void servesClientThatStallsAfterConnecting() throws Exception {
+        try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(path))) {
+            Thread.sleep(2_500); // A command has no raised priority, and loads its classes on first use.
+            channel.write(ByteBuffer.wrap(new byte[] {'\n'}));
+
+            assertThat(Wire.readLine(Channels.newInputStream(channel), 100_000)).startsWith("{\"ok\":");
+        }
+    }
+
+    @Test
     void socketIsAccessibleOnlyToOwner() throws Exception {
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(path)))
                 .isEqualTo("rw-------");

@@ -16,9 +16,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.logging.SimpleFormatter;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.crypto.ClusterKey;
@@ -151,6 +155,32 @@ final class StreamTest {
     }
 
     @Test
+    void returnsHandlerErrorToClientThatIsStillSending() {
+        InetSocketAddress address = serve((_, _, _) -> {
+            throw new IOException("not the leader");
+        });
+        assertThatThrownBy(() -> sendRequest(address, "apply", new byte[StreamServer.MAX_BODY_BYTES]))
+                .isInstanceOf(RemoteException.class)
+                .hasMessage("not the leader");
+    }
+
+    @Test
+    void logsHandshakeTimeoutOfNode() throws Exception {
+        limits = new StreamLimits(Duration.ofMillis(1), LONG_TIMEOUT, LONG_TIMEOUT, 1, 1);
+        InetSocketAddress address = serve((_, _, _) -> {});
+        List<String> warnings = new CopyOnWriteArrayList<>();
+        Logger log = Logger.getLogger(StreamServer.class.getName());
+        log.setFilter(record ->
+                record.getLevel().equals(Level.WARNING) && warnings.add(new SimpleFormatter().formatMessage(record)));
+        opened.add(() -> log.setFilter(null));
+
+        opened.add(new Socket(address.getAddress(), address.getPort()));
+
+        Await.until("a warning", () -> !warnings.isEmpty());
+        assertThat(warnings.getFirst()).contains("127.0.0.1", "handshake timed out after");
+    }
+
+    @Test
     void rejectsClientWithDifferentKeyBeforeHandlerRuns() {
         byte[] other = new byte[32];
         other[31] = 1;
@@ -180,8 +210,9 @@ final class StreamTest {
         });
         try (InputStream reply = client(key).request("server", linkTo(addressOf(server)), "tail", new byte[0])) {
             assertThat(reply.readNBytes(100)).hasSize(100);
+            TimeUnit.SECONDS.sleep(1); // The error omits shorter durations.
             server.close();
-            assertThatThrownBy(reply::read).isInstanceOf(IOException.class);
+            assertThatThrownBy(reply::read).isInstanceOf(IOException.class).hasMessageMatching(".* after [0-9]+ s: .*");
         } finally {
             never.countDown();
         }
@@ -311,7 +342,8 @@ final class StreamTest {
                 replies.add(client(key).request("server", linkTo(address), "tail", new byte[0]));
             }
             Await.until("all handlers to be running", () -> handled.get() == MAX_CONNECTIONS);
-            assertThatThrownBy(() -> sendRequest(address, "tail", new byte[0])).isInstanceOf(IOException.class);
+            assertThatThrownBy(() -> sendRequest(address, "apply", new byte[StreamServer.MAX_BODY_BYTES]))
+                    .hasMessage("too many concurrent requests");
             assertThat(handled).hasValue(MAX_CONNECTIONS);
         } finally {
             release.countDown();
