@@ -38,8 +38,6 @@ enum Key {
     MASTER_HANG_MILLIS("3000", 100, 3_600_000, true),
     START_TIMEOUT_MILLIS("5000", 100, 3_600_000, true),
     CHUNKSERVER_WAIT_MILLIS("6000", 0, 60_000, true),
-    // mfsmaster forgets a disconnected chunkserver after CS_DAYS_TO_REMOVE_UNUSED (7 days by default). A standby's
-    // mfsmaster counts that time from its own start, so the maximum age must be shorter.
     REPLICA_MAX_AGE_HOURS("24", 1, 120, true),
     VERIFY_HOURS("24", 0, 8_760, true),
     REPLICATIONS_DELAY_SECONDS("60", 0, 86_400, true),

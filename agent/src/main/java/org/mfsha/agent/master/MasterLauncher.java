@@ -29,11 +29,11 @@ import org.mfsha.agent.storage.Ownership;
 import org.mfsha.linux.gate.Gate;
 import org.mfsha.linux.gate.PipeGate;
 import org.mfsha.moosefs.config.ChangelogSaveMode;
-import org.mfsha.moosefs.config.InodeReuseDelay;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.config.MasterUser;
 import org.mfsha.moosefs.config.MetaloggerListenHost;
+import org.mfsha.moosefs.config.StartupTimer;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.wire.MooseVersion;
@@ -54,8 +54,7 @@ import org.mfsha.moosefs.wire.MooseVersion;
  *   <li>{@code CHUNKS_WRITE_REP_LIMIT} is 0 for the same period with MooseFS 3. The end of a write starts a replication
  *       regardless of the delay, even to a chunkserver that has yet to register its copy. That replication fails, and
  *       mfsmaster forgets the copy (chunks.c, chunk_unlock and chunk_got_replicate_status, 3.0.117).
- *   <li>{@code INODE_REUSE_DELAY} is doubled until {@link #allowInodeReuse}. The previous master may have freed
- *       and assigned numbers in lost entries, and a takeover can reserve only numbers that are already free.
+ *   <li>The setting of each {@link StartupTimer} is overridden until {@link #endOverride}.
  *   <li>{@code CHANGELOG_SAVE_MODE} is 1 unless the operator chose 2. mfsmaster then writes each entry before it
  *       continues, so the changelog of a crashed master contains every acknowledged operation.
  * </ul>
@@ -89,8 +88,8 @@ public final class MasterLauncher {
 
     private volatile Optional<Path> replicationEnabledDir = Optional.empty();
     private volatile Optional<Path> publicPortDir = Optional.empty();
-    private volatile Optional<Path> inodeReuseDir = Optional.empty();
-    private volatile Duration inodeReuseDelay = Duration.ZERO;
+    private final Map<StartupTimer, Path> endedOverrides = new ConcurrentHashMap<>();
+    private volatile MasterConfigFile latestConfigured = MasterConfigFile.parse("");
     private volatile String version = "";
 
     /** The operations of a standby that need privileges or a real mfsmaster. Unit tests replace them. */
@@ -371,14 +370,14 @@ public final class MasterLauncher {
         writeConfiguration(replicaDir);
     }
 
-    /** Returns the operator's {@code INODE_REUSE_DELAY}, as of the latest start or reload of an mfsmaster. */
-    public Duration inodeReuseDelay() {
-        return inodeReuseDelay;
+    /** Returns how long after a takeover a timer is overridden, as of the latest start or reload of an mfsmaster. */
+    public Duration overrideDuration(StartupTimer timer) {
+        return timer.duration(latestConfigured);
     }
 
-    /** Applies the operator's {@code INODE_REUSE_DELAY} from the next reload of this replica's mfsmaster. */
-    public void allowInodeReuse(Path replicaDir) throws IOException {
-        inodeReuseDir = Optional.of(replicaDir);
+    /** Applies the operator's setting for a timer from the next reload of this replica's mfsmaster. */
+    public void endOverride(StartupTimer timer, Path replicaDir) throws IOException {
+        endedOverrides.put(timer, replicaDir);
         writeConfiguration(replicaDir);
     }
 
@@ -395,9 +394,11 @@ public final class MasterLauncher {
                         .isPresent()) {
             overrides.put(MasterConfigFile.CHUNKS_WRITE_REP_LIMIT, "0,0,0,0");
         }
-        inodeReuseDelay = InodeReuseDelay.of(configured);
-        if (!inodeReuseDir.equals(Optional.of(replicaDir))) {
-            overrides.put(InodeReuseDelay.KEY, InodeReuseDelay.doubled(configured));
+        latestConfigured = configured;
+        for (StartupTimer timer : StartupTimer.values()) {
+            if (!replicaDir.equals(endedOverrides.get(timer))) {
+                overrides.put(timer.key(), timer.override(configured));
+            }
         }
         boolean isPublic = publicPortDir.equals(Optional.of(replicaDir));
         MasterPorts ports = config.master().ports();

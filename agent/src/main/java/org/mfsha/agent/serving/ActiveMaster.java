@@ -24,6 +24,7 @@ import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.master.GuardedMaster;
+import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.proxy.Recovery;
 import org.mfsha.agent.serving.vip.VirtualIp;
@@ -35,6 +36,7 @@ import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.config.StartupTimer;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.SegmentedChangelog;
 
@@ -154,6 +156,16 @@ public final class ActiveMaster implements AutoCloseable {
         undrain(); // The takeover tried to unblock clients only once; this retries.
         Workers.start("broadcast-connections", () -> connections.runUntil(closed));
         sync.setMode(syncMode);
+    }
+
+    /** Restores the operator's setting for each {@link StartupTimer} when its time has passed. */
+    void scheduleEndOfOverrides(MasterLauncher launcher) {
+        for (StartupTimer timer : StartupTimer.values()) {
+            retries.runAfter(launcher.overrideDuration(timer), "could not restore " + timer.key(), () -> {
+                launcher.endOverride(timer, directory());
+                master().reload();
+            });
+        }
     }
 
     private long epoch() {

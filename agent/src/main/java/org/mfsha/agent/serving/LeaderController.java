@@ -255,7 +255,7 @@ public final class LeaderController {
             // Do not wait for the exit: a killed process that is blocked on disk I/O waits for the disk.
             var _ = master.stopped().thenRun(() -> onMasterStopped(master, epoch));
             cluster.history().add(request.toRecord(adoption, listeningAt, result.idsAreSafe()));
-            scheduleInodeReuse(standby.replica().directory(), epoch);
+            activeMaster.scheduleEndOfOverrides(launcher);
             return activeMaster;
         } finally {
             if (!listening) {
@@ -272,16 +272,6 @@ public final class LeaderController {
                 heartbeat.map(seen -> seen.status().position()),
                 Duration.ofMillis(heartbeat.map(PeerTable.LastSeen::ageMillis).orElse(0L)),
                 Duration.ofMillis(config.get().timing().leaseMillis()));
-    }
-
-    private void scheduleInodeReuse(Path replicaDir, long epoch) {
-        ReplicaThread.Work allow = () -> {
-            if (leaseOf(epoch).isPresent()) {
-                launcher.allowInodeReuse(replicaDir);
-                process.ifPresent(GuardedMaster::reload);
-            }
-        };
-        thread.runAfter(launcher.inodeReuseDelay(), () -> thread.run("restore INODE_REUSE_DELAY", allow));
     }
 
     /**

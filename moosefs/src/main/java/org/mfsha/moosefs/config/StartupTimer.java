@@ -1,0 +1,64 @@
+package org.mfsha.moosefs.config;
+
+import java.time.Duration;
+
+/**
+ * Lists the expiries that mfsmaster must hold back for some time after a takeover. A restarted mfsmaster measures such
+ * times from the start of its process, which on a standby was long ago. A setting is therefore overridden until the
+ * same time has passed since the takeover. Source references hold for 3.0.117 to 4.59.2.
+ */
+public enum StartupTimer {
+    /**
+     * The previous master may have freed and assigned inode numbers in lost entries, and a takeover can reserve only
+     * numbers that are already free.
+     */
+    INODE_REUSE(InodeReuseDelay.KEY),
+
+    /** A session that has expired during the outage gets two minutes to reconnect (sessions.c, sessions_check). */
+    SESSION_EXPIRY("SESSION_SUSTAIN_TIME"),
+
+    /**
+     * A standby counts every chunkserver as disconnected since it has loaded the metadata, and would remove an absent
+     * one too early, together with its maintenance mode (csdb.c, csdb_load and csdb_remove_unused).
+     */
+    CHUNKSERVER_REMOVAL("CS_DAYS_TO_REMOVE_UNUSED");
+
+    private static final Duration SESSION_GRACE = Duration.ofMinutes(2);
+    private static final Duration MAX_SESSION_SUSTAIN_TIME = Duration.ofDays(7);
+    private static final long DEFAULT_DAYS_TO_REMOVE = 7;
+    private static final String NEVER_REMOVE = "0";
+
+    private final String key;
+
+    StartupTimer(String key) {
+        this.key = key;
+    }
+
+    /** Returns the key in mfsmaster.cfg. */
+    public String key() {
+        return key;
+    }
+
+    /** Returns the value that replaces the operator's. */
+    public String override(MasterConfigFile configured) {
+        return switch (this) {
+            case INODE_REUSE -> InodeReuseDelay.doubled(configured);
+            case SESSION_EXPIRY -> Long.toString(MAX_SESSION_SUSTAIN_TIME.toSeconds());
+            case CHUNKSERVER_REMOVAL -> NEVER_REMOVE;
+        };
+    }
+
+    /** Returns the time from the takeover until the operator's value applies. */
+    public Duration duration(MasterConfigFile configured) {
+        return switch (this) {
+            case INODE_REUSE -> InodeReuseDelay.of(configured);
+            case SESSION_EXPIRY -> SESSION_GRACE;
+            case CHUNKSERVER_REMOVAL ->
+                Duration.ofDays(configured
+                        .value(key)
+                        .filter(days -> days.matches("0*[1-9][0-9]{0,2}")) // Other values disable the removal.
+                        .map(Long::parseLong)
+                        .orElse(DEFAULT_DAYS_TO_REMOVE));
+        };
+    }
+}
