@@ -71,6 +71,7 @@ final class AgentReplicaInputs implements ReplicaInputs {
                 : Duration.ofHours(config.get().master().replicaMaxAgeHours());
         return standby.age().compareTo(maxAge) > 0
                 || (standby.age().compareTo(maxAge.dividedBy(2)) > 0 && standby.needsCheckpoint())
+                || standby.isSuperseded()
                 || builder.versions(shared.leaderMasterVersion()).isReplaced();
     }
 

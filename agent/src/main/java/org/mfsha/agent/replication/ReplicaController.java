@@ -41,6 +41,7 @@ import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.storage.RejectedEntries;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.workers.Failures;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
@@ -228,6 +229,8 @@ public final class ReplicaController
             throw new IOException("interrupted while scanning the replicas on disk", e);
         }
         thread.repeat(CHECK_INTERVAL, "run the periodic replica check", standbyController::check);
+        var sync = new UnloggedStateSync(shared, cluster, launcher.saveRequest(), unmanagedMaster);
+        Workers.startVirtual("unlogged-state", sync::run);
     }
 
     /** Sets the initial state from the newest replica directory that the agent found at startup. */

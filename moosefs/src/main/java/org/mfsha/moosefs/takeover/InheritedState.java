@@ -96,7 +96,7 @@ public final class InheritedState {
         return writes;
     }
 
-    /** Returns the sessions that may have files open. */
+    /** Returns the sessions that may have files open, except those that have been disconnected for an hour. */
     public Set<Long> sessions() {
         return sessions;
     }

@@ -2,8 +2,11 @@ package org.mfsha.moosefs.takeover;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.MetadataFile;
@@ -12,9 +15,9 @@ import org.mfsha.moosefs.files.ParsedEntry;
 /**
  * Tracks the client sessions that are certain to exist at the current changelog position. Not thread-safe.
  *
- * <p>In MooseFS 3 the changelog does not show whether a session is connected: a disconnection is logged, but a
- * reconnection is not (sessions.c, sessions_disconnection and sessions_attach_session, 3.0.117). Every existing session
- * is therefore assumed to be able to reconnect.
+ * <p>MooseFS 4 logs when a session disconnects and reconnects. MooseFS 3 logs only the former (sessions.c,
+ * sessions_disconnection and sessions_attach_session, 3.0.117), so a session counts as disconnected only if the
+ * master's list of connected sessions has recently confirmed that.
  *
  * <p>Unrecognized entries: renewing a deleted session aborts the replay, whereas omitting a session makes its client
  * lose its open files unless it reconnects within ten seconds. The names of all session operations start with SES. An
@@ -29,19 +32,40 @@ final class SessionTracker implements Tracker {
 
     private static final long UNKNOWN_ROOT = 0;
 
-    /** The root inode of each session. */
-    private final SortedMap<Long, Long> sessions = new TreeMap<>();
+    private static final long CONNECTED = 0;
 
+    /** The layout of the section SESS in MooseFS 4 (sessions.c, sessions_store, 4.57.5 and 4.59.2). */
+    private static final int FORMAT_WITH_RECONNECTIONS = 0x16;
+
+    /** A list of connected sessions is ignored if the master has served for longer than this since it was requested. */
+    private static final long MAX_LIST_AGE_SECONDS = 120;
+
+    /** @param disconnectedAt the time of the last disconnection in seconds since 1970, or {@link #CONNECTED} */
+    private record Session(long root, long disconnectedAt) {}
+
+    private final SortedMap<Long, Session> sessions = new TreeMap<>();
+    private final boolean logsReconnections;
+
+    private Set<Long> listedAsDisconnected = Set.of();
+    private long listedAtSeconds;
     private boolean complete = true;
     private volatile boolean overflowed;
 
-    private SessionTracker() {}
+    private SessionTracker(boolean logsReconnections) {
+        this.logsReconnections = logsReconnections;
+    }
 
     /** Creates a tracker with the sessions of a checkpoint, or with none if they cannot be read. */
     static SessionTracker from(MetadataFile checkpoint, TolerantReader reader) throws IOException {
-        SessionTracker tracker = new SessionTracker();
+        SessionTracker tracker = new SessionTracker(checkpoint
+                .section("SESS")
+                .filter(section -> section.format() == FORMAT_WITH_RECONNECTIONS)
+                .isPresent());
         if (!reader.read(
-                checkpoint, "SESS", record -> tracker.put(record.value("session"), record.value("root inode")))) {
+                checkpoint,
+                "SESS",
+                record -> tracker.put(
+                        record.value("session"), record.value("root inode"), record.value("disconnected")))) {
             tracker.sessions.clear();
             tracker.complete = false;
         }
@@ -51,10 +75,10 @@ final class SessionTracker implements Tracker {
     @Override
     public void accept(ParsedEntry entry) throws MetadataException {
         switch (entry.operation()) {
-            case "SESADD" -> put(entry.numericResult(), root(entry, 1));
-            case "SESCHANGED" -> put(entry.number(0), root(entry, 2));
-            case "SESCONNECTED", "SESDISCONNECTED" ->
-                put(entry.number(0), sessions.getOrDefault(entry.number(0), UNKNOWN_ROOT));
+            case "SESADD" -> put(entry.numericResult(), root(entry, 1), CONNECTED);
+            case "SESCHANGED" -> put(entry.number(0), root(entry, 2), CONNECTED);
+            case "SESCONNECTED" -> put(entry.number(0), rootOf(entry.number(0)), CONNECTED);
+            case "SESDISCONNECTED" -> put(entry.number(0), rootOf(entry.number(0)), entry.timestampSeconds());
             case "SESDEL" -> sessions.remove(entry.number(0));
             default -> {
                 // Does not affect sessions.
@@ -62,9 +86,9 @@ final class SessionTracker implements Tracker {
         }
     }
 
-    private void put(long session, long root) {
+    private void put(long session, long root, long disconnectedAt) {
         if (sessions.size() < MAX_SESSIONS || sessions.containsKey(session)) {
-            sessions.put(session, root);
+            sessions.put(session, new Session(root, disconnectedAt));
         } else {
             complete = false;
             overflowed = true;
@@ -106,8 +130,40 @@ final class SessionTracker implements Tracker {
         return List.copyOf(sessions.keySet());
     }
 
+    /** Returns whether the changelog shows which sessions are connected. Thread-safe. */
+    boolean logsReconnections() {
+        return logsReconnections;
+    }
+
+    /** Records the master's list of connected sessions, which was requested at the given time. */
+    void listed(Set<Long> connected, long seconds) {
+        listedAsDisconnected = sessions.keySet().stream()
+                .filter(session -> !connected.contains(session))
+                .collect(Collectors.toUnmodifiableSet());
+        listedAtSeconds = seconds;
+    }
+
+    /**
+     * Returns since when a session has been disconnected, in seconds since 1970; empty if it may be connected.
+     *
+     * @param lastEntrySeconds the latest timestamp in the changelog
+     */
+    OptionalLong disconnectedSince(long id, long lastEntrySeconds) {
+        Session session = sessions.get(id);
+        boolean confirmed = logsReconnections
+                || (listedAsDisconnected.contains(id) && lastEntrySeconds - listedAtSeconds <= MAX_LIST_AGE_SECONDS);
+        return session != null && session.disconnectedAt != CONNECTED && confirmed
+                ? OptionalLong.of(session.disconnectedAt)
+                : OptionalLong.empty();
+    }
+
     /** Returns whether the session is known to have mounted this directory. */
     boolean isRoot(long session, long inode) {
-        return sessions.getOrDefault(session, UNKNOWN_ROOT) == inode;
+        return rootOf(session) == inode;
+    }
+
+    private long rootOf(long id) {
+        Session session = sessions.get(id);
+        return session == null ? UNKNOWN_ROOT : session.root;
     }
 }

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -17,9 +18,10 @@ import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
  * Computes the takeover entries, which a standby appends to its changelog before its gate opens. To do so it processes
  * every entry of the standby's changelog.
  *
- * <p>Sessions: {@code SESDISCONNECTED} restarts the full SESSION_SUSTAIN_TIME for every session. Without it, the
- * promoted master would delete the sessions that have not reconnected within ten seconds, because its process started
- * long ago (sessions.c, sessions_check).
+ * <p>Sessions: {@code SESDISCONNECTED} starts the SESSION_SUSTAIN_TIME for every session that may be connected. Without
+ * it, the promoted master would delete the sessions that have not reconnected within ten seconds, because its process
+ * started long ago (sessions.c, sessions_check). The time of a session that is already disconnected keeps running, so
+ * that a takeover does not renew the locks of a dead client.
  *
  * <p>Locks: {@code UNLOCK} releases a chunk that was locked for a truncation, or for a write to a file that no session
  * has open. Other write locks stay in force, and the recovery proxy resolves them ({@link InheritedState}). Without the
@@ -33,17 +35,25 @@ import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
  * <p>An unrecognized entry or section suppresses only the takeover entries that it makes unsafe; each {@link Tracker}
  * documents which ones. {@link #unrecognized} lists the unrecognized input.
  *
- * <p>Not thread-safe, except for {@link #unrecognized} and {@link #exceededLimits}.
+ * <p>Not thread-safe, except where noted.
  */
 public final class TakeoverEntries implements AutoCloseable {
     /** A plan that reserves identifiers has more entries than this, and reserves the inode numbers within these. */
     public static final int INODE_RESERVATION_ENTRIES = 1_000;
+
+    /**
+     * A mount that has been disconnected for this long no longer has buffered writes. It fails a write when it cannot
+     * reach the master in {@code mfsioretries} attempts (mastercomm.c, fs_sendandreceive; writedata.c, 3.0.117 and
+     * 4.59.2). The default of 30 takes 131 s, and this time covers 370.
+     */
+    private static final long ABANDONED_AFTER_SECONDS = 3_600;
 
     private final SessionTracker sessions;
     private final ChunkLockTracker locks;
     private final ChunkIdTracker nextChunkId;
     private final MountTracker mounts;
     private final FreeInodeTracker freeInodes;
+    private final RealSizeTracker realSizes;
     private final RecentCreations creations = new RecentCreations();
     private final List<Tracker> trackers;
     private final TolerantReader reader = new TolerantReader();
@@ -56,7 +66,8 @@ public final class TakeoverEntries implements AutoCloseable {
         this.nextChunkId = ChunkIdTracker.from(checkpoint, reader);
         this.mounts = MountTracker.from(checkpoint, reader);
         this.freeInodes = FreeInodeTracker.from(checkpoint, locks.openInodes()::forEach, reader);
-        this.trackers = List.of(sessions, locks, nextChunkId, mounts, freeInodes, creations);
+        this.realSizes = RealSizeTracker.from(checkpoint, reader);
+        this.trackers = List.of(sessions, locks, nextChunkId, mounts, freeInodes, realSizes, creations);
         this.nextVersion = checkpoint.version();
     }
 
@@ -76,7 +87,7 @@ public final class TakeoverEntries implements AutoCloseable {
     }
 
     /**
-     * Creates an instance from a checkpoint. Reads the sections SESS, OPEN, CHNK, NODE and FREE.
+     * Creates an instance from a checkpoint. Reads the sections SESS, OPEN, CHNK, NODE, FREE, SCLA and QUOT.
      *
      * @param nowSeconds the current time in seconds since 1970
      */
@@ -145,6 +156,28 @@ public final class TakeoverEntries implements AutoCloseable {
         return freeInodes.needsCheckpoint();
     }
 
+    /**
+     * Returns the version of a checkpoint from which the standby must be reloaded to correct its real sizes; empty if
+     * they are correct. See {@link RealSizeTracker}.
+     */
+    public OptionalLong checkpointForRealSizes() {
+        return realSizes.requiredCheckpoint();
+    }
+
+    /** Returns whether {@link #onConnectedSessions} is needed, which is the case with MooseFS 3. Thread-safe. */
+    public boolean needsConnectedSessions() {
+        return !sessions.logsReconnections();
+    }
+
+    /**
+     * Records the serving master's list of connected sessions. It is valid for two minutes.
+     *
+     * @param seconds the time of the request, in seconds since 1970
+     */
+    public void onConnectedSessions(Set<Long> connected, long seconds) {
+        sessions.listed(connected, seconds);
+    }
+
     /** Returns the address and mount point of each client session, as lines for the operator. */
     public List<String> mounts() {
         return mounts.mounts();
@@ -177,7 +210,9 @@ public final class TakeoverEntries implements AutoCloseable {
         }
         long seconds = Math.max(nowSeconds, lastSeconds);
         List<String> texts = new ArrayList<>();
-        sessions.existing().forEach(id -> texts.add(seconds + "|SESDISCONNECTED(" + id + ")"));
+        sessions.existing().stream()
+                .filter(id -> sessions.disconnectedSince(id, lastSeconds).isEmpty())
+                .forEach(id -> texts.add(seconds + "|SESDISCONNECTED(" + id + ")"));
         locks.unlockedAfter(nowSeconds).forEach(chunkId -> texts.add(nowSeconds + "|UNLOCK(" + chunkId + ")"));
         List<OpenWrite> writes = new ArrayList<>();
         for (ChunkLock lock : locks.locksAt(seconds)) {
@@ -205,7 +240,7 @@ public final class TakeoverEntries implements AutoCloseable {
         }
         boolean safe = !lost.mayExist()
                 || (nextChunkId.isKnown() && (!lost.mayHaveReachedClients() || freeInodes.covers(lost)));
-        return new Plan(entries, inherited(writes), safe);
+        return new Plan(entries, inherited(writes, seconds), safe);
     }
 
     private OpenWrite openWrite(ChunkLock lock, long nowSeconds) {
@@ -220,14 +255,16 @@ public final class TakeoverEntries implements AutoCloseable {
                 Duration.ofSeconds(Math.min(ChunkLockTracker.LOCK_SECONDS, lock.lockedUntilSeconds() - nowSeconds)));
     }
 
-    private InheritedState inherited(List<OpenWrite> writes) {
+    private InheritedState inherited(List<OpenWrite> writes, long nowSeconds) {
         OpenInodes open = locks.openInodes();
         List<InheritedState.RecentWrite> recent = locks.recentWrites(lastSeconds);
-        if (locks.hasAllOpenFiles()) {
-            return new InheritedState(writes, recent, open.sessions(), open::isOpen, creations.inodes(sessions));
-        }
-        Set<Long> all = Stream.concat(sessions.existing().stream(), open.sessions().stream())
+        boolean exact = locks.hasAllOpenFiles();
+        Set<Long> awaited = Stream.concat(open.sessions().stream(), exact ? Stream.of() : sessions.existing().stream())
+                .filter(id ->
+                        nowSeconds - sessions.disconnectedSince(id, lastSeconds).orElse(nowSeconds)
+                                < ABANDONED_AFTER_SECONDS)
                 .collect(Collectors.toUnmodifiableSet());
-        return new InheritedState(writes, recent, all, (_, _) -> true, creations.inodes(sessions));
+        return new InheritedState(
+                writes, recent, awaited, exact ? open::isOpen : (_, _) -> true, creations.inodes(sessions));
     }
 }

@@ -13,18 +13,18 @@ public record ClientList(List<Client> clients) {
     /**
      * A connected client. Each mount on a host is a separate client.
      *
+     * @param session the id of its session
      * @param address the client's dotted IPv4 address
      * @param version the version of its mfsmount
      */
-    public record Client(String address, MooseVersion version) {}
+    public record Client(long session, String address, MooseVersion version) {}
 
     static ClientList parse(Packet packet, String peer) throws ProtocolException {
         PayloadReader in = new PayloadReader("client list from " + peer, packet);
         int counters = in.u16();
         List<Client> clients = new ArrayList<>();
         while (in.remaining() > 0) {
-            in.skip(4); // session
-            clients.add(new Client(Ipv4.dotted(in.i32()), MooseVersion.ofWire(in.i32())));
+            clients.add(new Client(in.u32(), Ipv4.dotted(in.i32()), MooseVersion.ofWire(in.i32())));
             in.skip(in.length()); // info string supplied by the client
             in.skip(in.length()); // root directory
             in.skip(1

@@ -9,12 +9,15 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,7 +31,10 @@ import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.files.ReplicaDirAssembler;
 import org.mfsha.moosefs.files.ReplicaDirSource;
+import org.mfsha.moosefs.testing.OfflineRestore;
 import org.mfsha.moosefs.testing.RealMaster;
+import org.mfsha.moosefs.wire.ClientList;
+import org.mfsha.moosefs.wire.MasterProbe;
 
 /** Tests the files that mfsha reads, writes and appends to during a takeover against an unmodified mfsmaster. */
 @Tag("moosefs")
@@ -92,6 +98,70 @@ class RealMasterTakeoverIT {
             assertThat(mount.resolve("file")).isRegularFile();
         }
         assertThat(directory.resolve("promoted/log")).content().doesNotContain("expected", "garbage", "error");
+    }
+
+    /** The second takeover follows a reconnection, which MooseFS 3 does not log. */
+    @Test
+    void takeoversRenewLiveSessionButNotDeadOne() throws Exception {
+        long live = 1;
+        long dead = 2;
+        try (RealMaster first = RealMaster.startFresh(directory.resolve("first"))) {
+            first.stop();
+            first.start();
+            first.mount();
+            first.mountInForeground().destroyForcibly();
+            awaitConnected(first, live);
+            long diedBy = Instant.now().getEpochSecond();
+            Path replica = takeOverFrom(first, "second", diedBy + 10);
+            try (RealMaster second = RealMaster.startOn(
+                    directory.resolve("home"), replica, first.clients().getHostString())) {
+                awaitConnected(second, live);
+                long later = diedBy + Duration.ofHours(20).toSeconds();
+                MetadataFile result = OfflineRestore.run(takeOverFrom(second, "third", later));
+
+                Map<Long, Long> disconnectedAt = new TreeMap<>();
+                new TolerantReader()
+                        .read(
+                                result,
+                                "SESS",
+                                record -> disconnectedAt.put(record.value("session"), record.value("disconnected")));
+                assertThat(disconnectedAt).containsEntry(live, later);
+                assertThat(disconnectedAt.get(dead)).isBetween(diedBy - 60, diedBy);
+            }
+        }
+    }
+
+    private static Set<Long> connectedSessions(RealMaster master) throws IOException {
+        try (MasterProbe probe = MasterProbe.connect(master.clients(), Duration.ofSeconds(10))) {
+            return probe.clients().clients().stream()
+                    .map(ClientList.Client::session)
+                    .collect(Collectors.toSet());
+        }
+    }
+
+    private static void awaitConnected(RealMaster master, long onlySession) throws Exception {
+        long deadline = System.nanoTime() + Duration.ofSeconds(60).toNanos();
+        while (!connectedSessions(master).equals(Set.of(onlySession))) {
+            assertThat(System.nanoTime() - deadline).as("timeout").isNegative();
+            Thread.sleep(50); // mfsmaster does not announce sessions.
+        }
+    }
+
+    /** Kills a master, and returns a replica of it that includes the takeover entries. */
+    private Path takeOverFrom(RealMaster master, String name, long seconds) throws IOException {
+        Set<Long> connected = connectedSessions(master);
+        master.kill();
+        ReplicaDir replica = ReplicaDirAssembler.assemble(
+                ReplicaDirSource.scan(master.data()), directory.resolve(name), OptionalLong.empty());
+        try (TakeoverEntries planner = plannerFor(replica);
+                ChangelogFile changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion())) {
+            if (planner.needsConnectedSessions()) {
+                planner.onConnectedSessions(connected, Instant.now().getEpochSecond());
+            }
+            changelog.appendAll(planner.plan(changelog.nextVersion(), seconds, LostTail.NONE, true)
+                    .entries());
+        }
+        return replica.directory();
     }
 
     @Test

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,13 +46,78 @@ class TakeoverEntriesTest {
     }
 
     @Test
-    void renewsEveryExistingSessionIncludingDisconnectedOnes() throws Exception {
+    void renewsEverySessionOfMooseFs3WithoutListOfConnectedSessions() throws Exception {
         TakeoverEntries planner = plannerAfter(
                 sessions(1, 2),
                 "990|SESADD(#1,1,0,0000,0,0,999,999,1,9,0,1,0x0,1,x):3",
                 "991|SESDEL(1)",
                 "992|SESDISCONNECTED(2)");
         assertThat(plannedEntries(planner)).containsExactly("1000|SESDISCONNECTED(2)", "1000|SESDISCONNECTED(3)");
+    }
+
+    @Test
+    void renewsOnlySessionsOfMooseFs3ThatMayHaveReconnected() throws Exception {
+        TakeoverEntries planner = plannerAfter(sessions(1, 2, 3), "900|SESDISCONNECTED(1)", "900|SESDISCONNECTED(2)");
+        planner.onConnectedSessions(Set.of(2L), 950);
+        planner.accept(new ChangelogEntry(planner.nextVersion(), "960|SESCHANGED(3,#1,1,0,0000,0,0,1,x)"));
+
+        assertThat(plannedEntries(planner)).containsExactly("1000|SESDISCONNECTED(2)", "1000|SESDISCONNECTED(3)");
+    }
+
+    @Test
+    void ignoresOutdatedListOfConnectedSessions() throws Exception {
+        TakeoverEntries planner = plannerAfter(sessions(1), "700|SESDISCONNECTED(1)", "900|ACCESS(1)");
+        planner.onConnectedSessions(Set.of(), 750);
+
+        assertThat(plannedEntries(planner)).containsExactly("1000|SESDISCONNECTED(1)");
+    }
+
+    @Test
+    void renewsOnlyConnectedSessionsOfMooseFs4() throws Exception {
+        TakeoverEntries planner = plannerAfter(
+                Map.of("SESS 1.6", TestMetadataFiles.sessions(1, 2, 3)),
+                "900|SESCONNECTED(2)",
+                "900|SESCONNECTED(3)",
+                "910|SESDISCONNECTED(3)");
+
+        assertThat(planner.needsConnectedSessions()).isFalse();
+        assertThat(plannedEntries(planner)).containsExactly("1000|SESDISCONNECTED(2)");
+    }
+
+    /** The proxy would wait for that session, and report that its appends are at risk. */
+    @Test
+    void doesNotInheritSessionThatHasBeenDisconnectedForAnHour() throws Exception {
+        TakeoverEntries planner = plannerAfter(
+                Map.of(
+                        "SESS 1.6",
+                        TestMetadataFiles.sessions(1, 2, 3),
+                        "OPEN 1.0",
+                        TestMetadataFiles.openFiles(1, 5, 2, 5, 3, 5)),
+                "2000|SESCONNECTED(3)",
+                "2000|SESDISCONNECTED(1)",
+                "2001|SESDISCONNECTED(2)");
+
+        InheritedState inherited =
+                planner.plan(planner.nextVersion(), 5_600, LostTail.NONE, true).inherited();
+        assertThat(inherited.sessions()).containsExactlyInAnyOrder(2L, 3L);
+        assertThat(inherited.openers(5)).containsExactlyInAnyOrder(2L, 3L);
+    }
+
+    @Test
+    void requiresCheckpointWhenFileMayHaveReturnedToArchiveUnderRealSizeQuota() throws Exception {
+        TakeoverEntries planner = plannerAfter(
+                Map.of(),
+                "1000|SCSET(a,1,1,,0,0,C(0:0:0),K(2:0:255),A(1:0:65:255),T(0:0:0:255),1,(10:2:0),0,0,-):5",
+                "1000|QUOTA(2,0,128,0,0,0,0,0,0,0,0,1000,0)",
+                "8199|AUTOARCH(3,4294967295,0):1,0",
+                "8200|AUTOARCH(4,0,1):0,1");
+        assertThat(planner.checkpointForRealSizes()).isEmpty();
+
+        planner.accept(new ChangelogEntry(14, "8200|AUTOARCH(5,4294967295,0):1,0"));
+        assertThat(planner.checkpointForRealSizes()).hasValue(15);
+
+        planner.accept(new ChangelogEntry(15, "8201|QUOTA(2,0,0,0,0,0,0,0,0,0,0,0,0)"));
+        assertThat(planner.checkpointForRealSizes()).isEmpty();
     }
 
     @Test

@@ -102,7 +102,7 @@ class UnknownMooseFsIT {
         assertThat(planner.unrecognized())
                 .contains("changelog operation without a name")
                 .anyMatch(name -> name.matches("section SESS 1\\.1\\d"))
-                .hasSizeBetween(5, 7);
+                .hasSizeBetween(7, 9);
     }
 
     @Test

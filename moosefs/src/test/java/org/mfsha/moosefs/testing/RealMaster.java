@@ -111,6 +111,24 @@ public final class RealMaster implements AutoCloseable {
         run("timeout", "20", "umount", "-l", mountPoint.toString());
     }
 
+    /** Like {@link #mount}, but returns the mfsmount process, so that the caller can kill it. */
+    public Process mountInForeground() throws IOException, InterruptedException {
+        Path mountPoint = Files.createDirectories(home.resolve("mnt" + mounts.size()));
+        Process mount = new ProcessBuilder("mfsmount", "-f", "-H", host, mountPoint.toString())
+                .redirectErrorStream(true)
+                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                .start();
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
+        while (!Files.readString(Path.of("/proc/self/mounts")).contains(" " + mountPoint + " ")) {
+            if (mount.waitFor(20, TimeUnit.MILLISECONDS) || System.nanoTime() > deadline) {
+                mount.destroyForcibly();
+                throw new IOException("could not mount " + mountPoint);
+            }
+        }
+        mounts.add(mountPoint);
+        return mount;
+    }
+
     /** Stops mfsmaster gracefully, so that it saves its metadata. */
     public void stop() throws InterruptedException {
         process.destroy();

@@ -10,6 +10,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -57,6 +59,7 @@ public final class Standby implements ChangelogSink, AutoCloseable {
     private Lineage lineage;
     private volatile Position position;
     private volatile boolean gateOpened;
+    private volatile boolean superseded;
 
     private Standby(
             ReplicaDir replica,
@@ -354,6 +357,31 @@ public final class Standby implements ChangelogSink, AutoCloseable {
     /** Returns whether the free inode numbers are unknown until the replica is rebuilt from a newer checkpoint. */
     public synchronized boolean needsCheckpoint() {
         return takeoverEntries.needsCheckpoint();
+    }
+
+    /** See {@link TakeoverEntries#checkpointForRealSizes}. */
+    public synchronized OptionalLong checkpointForRealSizes() {
+        return takeoverEntries.checkpointForRealSizes();
+    }
+
+    /** Records that the serving master has saved the {@link #checkpointForRealSizes}. */
+    public void markSuperseded() {
+        superseded = true;
+    }
+
+    /** Returns whether a new standby would have more accurate real sizes than this one. */
+    public boolean isSuperseded() {
+        return superseded;
+    }
+
+    /** See {@link TakeoverEntries#needsConnectedSessions}. */
+    public boolean needsConnectedSessions() {
+        return takeoverEntries.needsConnectedSessions();
+    }
+
+    /** See {@link TakeoverEntries#onConnectedSessions}. */
+    public synchronized void onConnectedSessions(Set<Long> connected, long seconds) {
+        takeoverEntries.onConnectedSessions(connected, seconds);
     }
 
     /**

@@ -98,11 +98,11 @@ public final class FindingExamples {
                         List.of(new Chunkserver("10.77.0.31", new MooseVersion(4, 59, 2), true, false)),
                         List.of(),
                         false),
-                serving(List.of(), List.of(new Client("10.77.0.41", OLD)), false),
+                serving(List.of(), List.of(new Client(1, "10.77.0.41", OLD)), false),
                 new MovingPeersCheck(
                         serving(
                                 List.of(new Chunkserver("10.0.0.100", NEW, true, false)),
-                                List.of(new Client("10.0.0.100", NEW)),
+                                List.of(new Client(1, "10.0.0.100", NEW)),
                                 false),
                         List.of(Inet4Address.ofLiteral("10.0.0.100"))),
                 new SourceAddressCheck(List.of("10.77.0.99")),

@@ -131,9 +131,9 @@ final class MooseFsChecksTest {
         void reportsOlderChunkserversFirstAndThenOlderClients() {
             var master = new MasterInfo(new MooseVersion(4, 60, 0), 7, false);
             var clients = new ClientList(List.of(
-                    new Client("10.77.0.41", new MooseVersion(3, 0, 117)),
-                    new Client("10.77.0.41", new MooseVersion(3, 0, 117)),
-                    new Client("10.77.0.42", master.version())));
+                    new Client(1, "10.77.0.41", new MooseVersion(3, 0, 117)),
+                    new Client(1, "10.77.0.41", new MooseVersion(3, 0, 117)),
+                    new Client(1, "10.77.0.42", master.version())));
             var older = new ChunkserverList(List.of(new Chunkserver("10.77.0.31", VERSION, true, false)));
             var same = new ChunkserverList(List.of(new Chunkserver("10.77.0.31", master.version(), true, false)));
 
