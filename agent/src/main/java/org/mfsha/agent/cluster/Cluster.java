@@ -15,6 +15,7 @@ import java.util.concurrent.CountDownLatch;
  * @param events the input queue of this node's core
  * @param view the core's current view
  * @param history all known takeovers
+ * @param deletions the deletions that may be running on chunkservers
  * @param failed counted down after a fatal error; the process then exits
  */
 public record Cluster(
@@ -25,6 +26,7 @@ public record Cluster(
         EventQueue events,
         CurrentView view,
         TakeoverHistory history,
+        DeletionRecord deletions,
         CountDownLatch failed) {
     /** Returns a client that submits commands to this node's core and waits for their effect. */
     public CoreClient core() {

@@ -3,6 +3,7 @@ package org.mfsha.agent.cluster;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.mfsha.agent.cluster.codec.PeerCodec;
@@ -11,6 +12,7 @@ import org.mfsha.agent.cluster.transport.Received;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.Message;
+import org.mfsha.linux.BootClock;
 
 /**
  * Decodes datagrams from other nodes and dispatches them to the responsible components. Runs in the receiving thread
@@ -28,6 +30,7 @@ public final class MessageDispatcher implements Consumer<Received> {
     private volatile Consumer<Event> electionListener = _ -> {};
 
     private volatile BiConsumer<String, String> keyListener = (_, _) -> {};
+    private volatile Optional<DeletionRecord> deletions = Optional.empty();
 
     /** Decides from which nodes messages are accepted. */
     interface SenderFilter {
@@ -74,6 +77,11 @@ public final class MessageDispatcher implements Consumer<Received> {
      */
     public void setElectionListener(Consumer<Event> listener) {
         electionListener = listener;
+    }
+
+    /** Sets the receiver of the messages about deletions. Earlier ones are dropped, and their senders repeat them. */
+    public void setDeletionRecord(DeletionRecord record) {
+        deletions = Optional.of(record);
     }
 
     /** Sets the receiver of each peer's name and the fingerprint of its newest key. */
@@ -127,7 +135,15 @@ public final class MessageDispatcher implements Consumer<Received> {
                         health.acceptSettings(from.name(), values);
                     }
                 }
-                case PeerMessage.VoterReport report -> health.voters().accept(from.name(), report);
+                case PeerMessage.VoterReport report -> {
+                    health.voters().accept(from.name(), report);
+                    deletions.ifPresent(record -> record.reported(from.name(), report.recordsDeletions()));
+                }
+                case PeerMessage.Deletions message -> {
+                    if (filter.contains(from)) {
+                        deletions.ifPresent(record -> record.accept(from.name(), message, BootClock.nanos()));
+                    }
+                }
                 case PeerMessage.NewestKey(String fingerprint) -> keyListener.accept(from.name(), fingerprint);
                 case PeerMessage.Connections message -> connections.accept(message);
             }

@@ -135,7 +135,8 @@ public final class Network implements AutoCloseable {
         }
     }
 
-    private void send(NodeId to, PeerMessage message) {
+    /** Sends a message that does not depend on the election settings. */
+    public void send(NodeId to, PeerMessage message) {
         transport.send(to.name(), PeerCodec.encode(message));
     }
 

@@ -17,6 +17,7 @@ import org.mfsha.agent.admin.readiness.ReadinessMonitor;
 import org.mfsha.agent.admin.readiness.SettingsSync;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CurrentView;
+import org.mfsha.agent.cluster.DeletionRecord;
 import org.mfsha.agent.cluster.EventQueue;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.Members;
@@ -115,14 +116,21 @@ public final class Agent implements AutoCloseable {
         var peers = new PeerTable();
         var recoveries = new RecoveryTracker();
         this.dispatcher = new MessageDispatcher(peers, pauses, connections, recoveries, peerFilter);
+        var network = new Network(members, peerFilter, keys, session, dispatcher);
+        var deletions = new DeletionRecord(
+                new DeletionEnvironment(members, view, network),
+                Duration.ofMillis(config.timing().leaseMillis()),
+                BootClock.nanos());
+        dispatcher.setDeletionRecord(deletions);
         this.cluster = new Cluster(
                 members,
-                new Network(members, peerFilter, keys, session, dispatcher),
+                network,
                 peers,
                 dispatcher.health(),
                 new EventQueue(),
                 view,
                 TakeoverHistory.open(dataPath),
+                deletions,
                 failed);
 
         this.readiness =

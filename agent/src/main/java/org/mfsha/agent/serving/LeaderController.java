@@ -205,7 +205,10 @@ public final class LeaderController {
         long epoch = request.epoch();
         boolean listening = false;
         Recovery recovery = Recovery.prepare(
-                virtualIp, request.predecessor(config.get().cluster(), knownConnections, virtualIp.ports()), settings);
+                virtualIp,
+                request.predecessor(config.get().cluster(), knownConnections, virtualIp.ports()),
+                cluster.deletions(),
+                settings);
         request.phases().endPhase("prepare-proxy");
         try {
             // An unmanaged predecessor may have reloaded files that were edited after this agent had read them.

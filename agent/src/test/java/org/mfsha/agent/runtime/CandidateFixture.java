@@ -27,6 +27,7 @@ import java.util.function.UnaryOperator;
 import org.mfsha.agent.backup.archive.ArchiveFixtures;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CurrentView;
+import org.mfsha.agent.cluster.DeletionRecord;
 import org.mfsha.agent.cluster.EventQueue;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.Members;
@@ -385,14 +386,18 @@ final class CandidateFixture implements AutoCloseable {
         peers.recordLeaderClock(1, System.currentTimeMillis());
         var dispatcher = new MessageDispatcher(
                 peers, new PauseTracker(Optional::empty), knownConnections, new RecoveryTracker(), filter);
+        var network =
+                new Network(members, filter, KeyRing.of(new ClusterKey(new byte[ClusterKey.BYTES])), 1, dispatcher);
+        var view = new CurrentView(Views.idle(ReplicaStatus.EMPTY));
         return new Cluster(
                 members,
-                new Network(members, filter, KeyRing.of(new ClusterKey(new byte[ClusterKey.BYTES])), 1, dispatcher),
+                network,
                 peers,
                 dispatcher.health(),
                 new EventQueue(),
-                new CurrentView(Views.idle(ReplicaStatus.EMPTY)),
+                view,
                 TakeoverHistory.open(root),
+                new DeletionRecord(new DeletionEnvironment(members, view, network), Duration.ofMillis(500), 0),
                 new CountDownLatch(1));
     }
 

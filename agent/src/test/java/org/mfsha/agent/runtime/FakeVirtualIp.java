@@ -139,6 +139,11 @@ final class FakeVirtualIp implements VirtualIp {
     public void revealClientCloses() {}
 
     @Override
+    public SegmentQueue queueDeletions() throws IOException {
+        throw new IOException("no packet queues");
+    }
+
+    @Override
     public SegmentQueue queueChunkserverSegments() throws IOException {
         throw new IOException("no packet queues");
     }

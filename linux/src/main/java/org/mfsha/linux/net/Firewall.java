@@ -55,6 +55,18 @@ public final class Firewall implements AutoCloseable {
     private static final Map<Integer, Integer> CHUNK_CREATION_COMMANDS = Map.of(110, 20, 130, 32, 170, 36);
 
     /**
+     * Likewise for ANTOAN_NOP, MATOCS_REGISTER_FIRST, the MATOCS_MASTER_ACK of a chunk list, MATOCS_SET_VERSION and
+     * MATOCS_TRUNCATE.
+     */
+    private static final Map<Integer, Integer> OTHER_FREQUENT_COMMANDS = Map.of(0, 8, 99, 16, 104, 9, 140, 24, 160, 28);
+
+    /** CSTOMA_DELETE. */
+    private static final int DELETION_REPLY = 121;
+
+    /** The usual positions of a reply in a segment: first, or after other replies, the load or the space. */
+    private static final List<Integer> DELETION_REPLY_OFFSETS = List.of(0, 13, 14, 17, 21, 34, 48, 51);
+
+    /**
      * A segment may contain several commands, because mfsmaster sends all pending commands for a chunkserver in one
      * write.
      */
@@ -264,7 +276,47 @@ public final class Firewall implements AutoCloseable {
         List<String> rules = new ArrayList<>();
         rules.add("ip daddr != " + virtualIp + " accept");
         USUAL_TCP_HEADER_WORDS.forEach(words -> rules.add(payloadLength(words, 0) + " accept"));
-        return SegmentQueue.open(tableName(), rules, ports.chunkservers);
+        rules.add("meta nfproto ipv4 tcp dport " + ports.chunkservers + " jump pacing_queue");
+        var chain = new SegmentQueue.Chain("pacing", "input priority -1", rules);
+        return SegmentQueue.open(tableName(), "pacing", List.of(chain), SegmentQueue.HEAD_BYTES);
+    }
+
+    /**
+     * Diverts into a new queue every segment from mfsmaster that may contain a deletion command, and nearly every reply
+     * to one. The segments for which clients wait bypass it, unless they mix different commands. This method is
+     * thread-safe.
+     */
+    public SegmentQueue queueDeletions() throws IOException {
+        String ipv6 = "meta nfproto != ipv4 accept";
+        String otherProtocols = "meta l4proto != tcp accept";
+        List<String> commands = new ArrayList<>(List.of(
+                ipv6,
+                otherProtocols,
+                "tcp sport != " + ports.chunkservers + " accept",
+                "ip saddr != " + virtualIp + " accept"));
+        List<String> replies = new ArrayList<>(List.of(
+                ipv6,
+                otherProtocols,
+                "tcp dport != " + ports.chunkservers + " accept",
+                "ip daddr != " + virtualIp + " accept"));
+        for (int words : USUAL_TCP_HEADER_WORDS.reversed()) {
+            commands.add(payloadLength(words, 0) + " accept");
+            replies.add(payloadLength(words, 0) + " accept");
+            CHUNK_CREATION_COMMANDS.forEach((type, length) -> commands.addAll(exemptions(words, type, length)));
+            OTHER_FREQUENT_COMMANDS.forEach((type, length) -> commands.addAll(exemptions(words, type, length)));
+            for (int offset : DELETION_REPLY_OFFSETS) {
+                replies.add("tcp doff " + words + " @th," + (words * Integer.BYTES + offset) * Byte.SIZE + ",32 "
+                        + DELETION_REPLY + " goto deletions_queue");
+            }
+        }
+        commands.add("goto deletions_queue");
+        return SegmentQueue.open(
+                tableName(),
+                "deletions",
+                List.of( // A command is recorded last, and a reply is seen even if a switchover then blocks it.
+                        new SegmentQueue.Chain("deletion_commands", "output priority 2", commands),
+                        new SegmentQueue.Chain("deletion_replies", "input priority -2", replies)),
+                SegmentQueue.ALL_BYTES);
     }
 
     private String tableName() {
@@ -463,7 +515,8 @@ public final class Firewall implements AutoCloseable {
                 add rule %1$s divert ip saddr %2$s tcp sport { %3$s, %4$s } jump replies
                 """.formatted(name, virtualIp, Integer.toString(ports.chunkservers), Integer.toString(ports.clients)));
         for (int words : USUAL_TCP_HEADER_WORDS) {
-            CHUNK_CREATION_COMMANDS.forEach((type, length) -> appendCommandExemption(text, words, type, length));
+            CHUNK_CREATION_COMMANDS.forEach((type, length) -> exemptions(words, type, length)
+                    .forEach(rule -> text.append("add rule " + name + " commands " + rule + "\n")));
         }
         for (int words = MIN_TCP_HEADER_WORDS; words <= MAX_TCP_HEADER_WORDS; words++) {
             text.append("add rule " + name + " replies " + payloadLength(words, 0) + " accept\n");
@@ -472,14 +525,16 @@ public final class Firewall implements AutoCloseable {
         text.append('\n');
     }
 
-    private void appendCommandExemption(StringBuilder text, int headerWords, int type, int length) {
+    /** Returns the rules that accept the segments which consist only of messages of one type. */
+    private static List<String> exemptions(int headerWords, int type, int length) {
+        List<String> rules = new ArrayList<>();
         String types = "";
         for (int count = 1; count <= MAX_COMMANDS_PER_SEGMENT; count++) {
             int offset = headerWords * Integer.BYTES + (count - 1) * length;
             types += " @th," + offset * Byte.SIZE + ",32 " + type;
-            text.append("add rule " + name + " commands " + payloadLength(headerWords, count * length) + types);
-            text.append(" accept\n");
+            rules.add(payloadLength(headerWords, count * length) + types + " accept");
         }
+        return rules;
     }
 
     /** Returns an expression that matches segments with these lengths. With IP options, the payload is shorter. */

@@ -9,17 +9,23 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * Holds the TCP segments that arrive at a port until they are released, in any order (linux/netfilter/nfnetlink_queue.h).
+ * Holds the TCP segments of a port until they are released, in any order (linux/netfilter/nfnetlink_queue.h).
  * Segments pass if the queue is full or this process has exited. Released segments are still subject to the other rules of
- * {@link Firewall}. Requires CAP_NET_ADMIN. Not thread-safe.
+ * {@link Firewall}. Requires CAP_NET_ADMIN. Only {@link #decide} is thread-safe.
  */
 public final class SegmentQueue implements AutoCloseable {
     /** Covers the longest IP and TCP headers, and 80 bytes of payload. */
-    private static final int COPIED_BYTES = 200;
+    static final int HEAD_BYTES = 200;
 
-    private static final int MESSAGE_BYTES = 1024;
+    /** Covers any IPv4 packet. */
+    static final int ALL_BYTES = 0xffff;
+
+    /** The room for netlink's headers and attributes. */
+    private static final int OVERHEAD_BYTES = 1024;
 
     /** Keeps a write within the socket's send buffer. */
     private static final int MAX_VERDICTS_PER_WRITE = 256;
@@ -29,65 +35,93 @@ public final class SegmentQueue implements AutoCloseable {
     private static final int NFQA_PACKET_HDR = 1;
     private static final int NFQA_VERDICT_HDR = 2;
     private static final int NFQA_PAYLOAD = 10;
+    private static final int NF_DROP = 0;
     private static final int NF_ACCEPT = 1;
+    private static final int NF_INET_LOCAL_OUT = 3;
 
     private final String table;
+    private final String name;
+    private final List<Chain> chains;
     private final PacketQueue queue;
     private final byte[] verdict;
     private final MemorySegment buffer;
     private final List<Integer> released = new ArrayList<>();
+    private final MemorySegment singleVerdict;
+    private boolean closed;
+
+    /**
+     * A base chain that selects the segments.
+     *
+     * @param hook the hook and its priority, in nft's syntax
+     * @param rules they select a segment by jumping to the chain {@code NAME_queue}
+     */
+    record Chain(String name, String hook, List<String> rules) {}
 
     /**
      * A segment in the queue. A malformed one has no payload.
      *
-     * @param peer the sender's address and port
+     * @param outgoing whether this host is the sender
+     * @param peer the address and port of the other end: the receiver of an outgoing segment, otherwise the sender
      * @param sequence the sequence number of the first byte of the payload
      * @param length the length of the payload in bytes
      * @param head the start of the payload; valid until the next call of {@link #receive}
      */
-    public record Segment(int id, long peer, int sequence, int length, ByteBuffer head) {
+    public record Segment(int id, boolean outgoing, long peer, int sequence, int length, ByteBuffer head) {
         /** Decodes the start of an IPv4 packet with a TCP segment (RFC 791, RFC 9293). */
-        static Segment of(int id, ByteBuffer ip) {
+        static Segment of(int id, boolean outgoing, ByteBuffer ip) {
             try {
                 int tcp = (ip.get(0) & 0xf) * Integer.BYTES;
                 int payload = tcp + (ip.get(tcp + 12) >> 4 & 0xf) * Integer.BYTES;
-                long peer = (long) ip.getInt(12) << Short.SIZE | ip.getChar(tcp);
+                long peer = Integer.toUnsignedLong(ip.getInt(outgoing ? 16 : 12)) << Short.SIZE
+                        | ip.getChar(outgoing ? tcp + 2 : tcp);
                 return new Segment(
-                        id, peer, ip.getInt(tcp + 4), ip.getChar(2) - payload, ip.slice(payload, ip.limit() - payload));
+                        id,
+                        outgoing,
+                        peer,
+                        ip.getInt(tcp + 4),
+                        ip.getChar(2) - payload,
+                        ip.slice(payload, ip.limit() - payload));
             } catch (IndexOutOfBoundsException _) {
-                return new Segment(id, 0, 0, 0, ByteBuffer.allocate(0));
+                return new Segment(id, outgoing, 0, 0, 0, ByteBuffer.allocate(0));
             }
         }
     }
 
-    private SegmentQueue(String table, PacketQueue queue) {
+    private SegmentQueue(String table, String name, List<Chain> chains, int copiedBytes) throws IOException {
         this.table = table;
-        this.queue = queue;
+        this.name = name;
+        this.chains = chains;
+        this.queue = PacketQueue.inspecting(copiedBytes);
         this.verdict = Netlink.message(
                 NFQNL_MSG_VERDICT,
                 Netlink.REQUEST,
                 Netlink.netfilterHeader(0, queue.number()),
                 Netlink.attribute(NFQA_VERDICT_HDR, Netlink.bigEndian(NF_ACCEPT), Netlink.bigEndian(0)));
-        this.buffer = Arena.ofAuto().allocate(Math.max(MESSAGE_BYTES, MAX_VERDICTS_PER_WRITE * verdict.length));
+        this.buffer = Arena.ofAuto()
+                .allocate(Math.max(OVERHEAD_BYTES + copiedBytes, MAX_VERDICTS_PER_WRITE * verdict.length));
+        this.singleVerdict = Arena.ofAuto().allocate(verdict.length);
     }
 
     /**
      * Creates the queue and its rules.
      *
      * @param table an existing table of family {@code inet}
-     * @param exemptions rules that accept the segments which need not be queued
+     * @param copiedBytes how much of each packet is reported
      */
-    static SegmentQueue open(String table, List<String> exemptions, int port) throws IOException {
-        var opened = new SegmentQueue(table, PacketQueue.inspecting(COPIED_BYTES));
+    static SegmentQueue open(String table, String name, List<Chain> chains, int copiedBytes) throws IOException {
+        var opened = new SegmentQueue(table, name, chains, copiedBytes);
         try {
-            var script = new StringBuilder("""
-                    add chain inet %1$s pacing { type filter hook input priority -1; policy accept; }
-                    add chain inet %1$s pacing_queue
-                    """.formatted(table)).append(opened.flushScript());
-            exemptions.forEach(rule -> script.append("add rule inet " + table + " pacing " + rule + "\n"));
-            Nft.apply(script + "add rule inet " + table + " pacing meta nfproto ipv4 tcp dport " + port
-                    + " jump pacing_queue\n");
-            Nft.queue(table, "pacing_queue", opened.queue.number(), true);
+            var script = new StringBuilder("add chain inet " + table + " " + name + "_queue\n");
+            chains.forEach(chain -> script.append("add chain inet %s %s { type filter hook %s; policy accept; }\n"
+                    .formatted(table, chain.name(), chain.hook())));
+            script.append(opened.flushScript());
+            for (Chain chain : chains) {
+                chain.rules()
+                        .forEach(rule ->
+                                script.append("add rule inet " + table + " " + chain.name() + " " + rule + "\n"));
+            }
+            Nft.apply(script.toString());
+            Nft.queue(table, name + "_queue", opened.queue.number(), true);
             return opened;
         } catch (IOException e) {
             try (opened) {
@@ -98,7 +132,9 @@ public final class SegmentQueue implements AutoCloseable {
 
     /** The empty chains stay, because the kernel drops the packets of all queues when a hook is removed (net/netfilter/core.c). */
     private String flushScript() {
-        return "flush chain inet " + table + " pacing\nflush chain inet " + table + " pacing_queue\n";
+        return Stream.concat(chains.stream().map(Chain::name), Stream.of(name + "_queue"))
+                .map(chain -> "flush chain inet " + table + " " + chain + "\n")
+                .collect(Collectors.joining());
     }
 
     /** Returns the next segment; empty if there is none yet, which may be reported before the timeout. */
@@ -112,21 +148,42 @@ public final class SegmentQueue implements AutoCloseable {
             return Optional.empty(); // A verdict fails if the kernel has dropped its packet meanwhile.
         }
         int id = 0;
+        boolean outgoing = false;
         ByteBuffer ip = message.slice(0, 0);
         for (int at = Netlink.HEADER_BYTES + Integer.BYTES; at < length; at += (message.getChar(at) + 3) & ~3) {
             ByteBuffer value = message.slice(at + Integer.BYTES, message.getChar(at) - Integer.BYTES);
             switch (message.getShort(at + Short.BYTES)) {
-                case NFQA_PACKET_HDR -> id = value.getInt(0);
+                case NFQA_PACKET_HDR -> {
+                    id = value.getInt(0);
+                    outgoing = value.get(6) == NF_INET_LOCAL_OUT;
+                }
                 case NFQA_PAYLOAD -> ip = value;
                 default -> {}
             }
         }
-        return Optional.of(Segment.of(id, ip));
+        return Optional.of(Segment.of(id, outgoing, ip));
     }
 
     /** Lets a segment pass at the next call of {@link #receive} or {@link #close}. */
     public void release(int id) {
         released.add(id);
+    }
+
+    /** Releases or drops a segment immediately. Does nothing after {@link #close}, which has dropped it. */
+    public synchronized void decide(int id, boolean pass) throws IOException {
+        if (!closed) {
+            singleVerdict
+                    .asByteBuffer()
+                    .put(verdict, 0, verdict.length - 2 * Integer.BYTES)
+                    .putInt(pass ? NF_ACCEPT : NF_DROP)
+                    .putInt(id);
+            queue.socket().write(singleVerdict);
+        }
+    }
+
+    /** Returns whether the chains still exist. Another program may flush the ruleset. */
+    public boolean isInstalled() throws IOException {
+        return Nft.hasChain(table, name + "_queue");
     }
 
     private void sendVerdicts() throws IOException {
@@ -143,9 +200,12 @@ public final class SegmentQueue implements AutoCloseable {
     /** Removes the rules. Segments that were received but not released are dropped, and TCP retransmits them. */
     @Override
     public void close() throws IOException {
+        synchronized (this) {
+            closed = true;
+        }
         try (queue) {
             sendVerdicts();
-            if (Nft.hasChain(table, "pacing")) {
+            if (isInstalled()) {
                 Nft.apply(flushScript());
             }
             while (queue.socket().awaitReadable(Duration.ZERO)) {

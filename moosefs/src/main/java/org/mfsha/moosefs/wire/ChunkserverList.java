@@ -27,11 +27,17 @@ public record ChunkserverList(List<Chunkserver> servers) {
      * A chunkserver in the list.
      *
      * @param address the dotted IPv4 address with which it registered
+     * @param port the port at which it accepts clients
      * @param version its MooseFS version; 0.0.0 if it is not connected
      * @param connected whether its registration has started and its connection is still open
      * @param maintenance whether an operator has put it into MooseFS's chunkserver maintenance mode
      */
-    public record Chunkserver(String address, MooseVersion version, boolean connected, boolean maintenance) {}
+    public record Chunkserver(String address, int port, MooseVersion version, boolean connected, boolean maintenance) {
+        /** Returns {@code ADDRESS:PORT}, which identifies the chunkserver. */
+        public String endpoint() {
+            return address + ":" + port;
+        }
+    }
 
     /** Returns whether every chunkserver that is not in maintenance is connected. */
     public boolean allConnected() {
@@ -64,8 +70,9 @@ public record ChunkserverList(List<Chunkserver> servers) {
         MooseVersion version = MooseVersion.ofWire(flagsAndVersion & 0xff_ffff);
         String address = Ipv4.dotted(in.i32());
         in.skip(hasTwoAddresses ? 4 : 0); // the address as mapped for the requester (multilan.c)
-        in.skip(2 + 2 + 8 + 8 + 4); // port, id, used and total space, chunks
+        int port = in.i32() >>> Short.SIZE; // followed by the id
+        in.skip(8 + 8 + 4); // used and total space, chunks
         in.skip(8 + 8 + 4 + 4 + 4 + 4 + 4 + 1); // marked-for-removal space and chunks, errors, load, grace, labels
-        return new Chunkserver(address, version, (flags & 1) == 0, (flags & 2) != 0);
+        return new Chunkserver(address, port, version, (flags & 1) == 0, (flags & 2) != 0);
     }
 }

@@ -29,7 +29,11 @@ final class RegistrationTest {
     private Progress sample(long millis, String servers, long copies, boolean registering) {
         var list = IntStream.range(0, servers.length())
                 .mapToObj(i -> new Chunkserver(
-                        "10.0.0." + i, new MooseVersion(4, 59, 2), servers.charAt(i) == '+', servers.charAt(i) == 'm'))
+                        "10.0.0." + i,
+                        9422,
+                        new MooseVersion(4, 59, 2),
+                        servers.charAt(i) == '+',
+                        servers.charAt(i) == 'm'))
                 .toList();
         registration.observe(
                 new ChunkserverList(list), new ChunkProgress(copies, 1_000, 0, registering), nanos(millis));

@@ -33,9 +33,9 @@ class MasterProbeTest {
             MooseVersion none = new MooseVersion(0, 0, 0);
             assertThat(servers.servers())
                     .containsExactly(
-                            new ChunkserverList.Chunkserver("10.0.0.1", master, true, false),
-                            new ChunkserverList.Chunkserver("10.0.0.2", none, false, false),
-                            new ChunkserverList.Chunkserver("10.0.0.3", none, false, true));
+                            new ChunkserverList.Chunkserver("10.0.0.1", 9422, master, true, false),
+                            new ChunkserverList.Chunkserver("10.0.0.2", 9422, none, false, false),
+                            new ChunkserverList.Chunkserver("10.0.0.3", 9422, none, false, true));
             assertThat(servers.allConnected()).isFalse();
         }
     }
@@ -142,6 +142,7 @@ class MasterProbeTest {
         return ByteBuffer.allocate(69 + secondAddressBytes)
                 .putInt(flagsAndVersion)
                 .putInt(0x0a000000 | host)
+                .putShort(8 + secondAddressBytes, (short) 9422)
                 .array();
     }
 }

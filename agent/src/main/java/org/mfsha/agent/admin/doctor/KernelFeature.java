@@ -129,7 +129,8 @@ public enum KernelFeature {
             case PACKET_QUEUE ->
                 Finding.warning(
                         "synchronous replication cannot hold replies" + cause,
-                        "while this node is the leader, a host loss can lose the most recent changes; with SYNCHRONOUS = strict, clients are blocked",
+                        "while this node is the leader, a host loss can lose the most recent changes and chunk copies;"
+                                + " with SYNCHRONOUS = strict, clients are blocked",
                         "run `modprobe -a nfnetlink_queue nft_queue`, or use a kernel with CONFIG_NFT_QUEUE");
         };
     }

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.mfsha.agent.cluster.codec.PeerMessage.Connections;
+import org.mfsha.agent.cluster.codec.PeerMessage.Deletions;
 import org.mfsha.agent.cluster.codec.PeerMessage.ElectionMessage;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.codec.PeerMessage.Heartbeat;
@@ -30,6 +31,7 @@ import org.mfsha.core.NodeId;
 import org.mfsha.core.election.PauseView;
 import org.mfsha.core.history.Position;
 import org.mfsha.moosefs.config.MasterPorts;
+import org.mfsha.moosefs.recovery.Deletion;
 
 /**
  * Serializes and deserializes the messages between agents. A datagram that cannot be parsed is rejected as a whole.
@@ -50,6 +52,9 @@ public final class PeerCodec {
     private static final int NEWEST_KEY = 7;
     private static final int SETTINGS = 8;
     private static final int VOTER = 9;
+    private static final int DELETIONS = 10;
+    private static final List<Deletions.Kind> DELETION_KINDS =
+            List.of(Deletions.Kind.UPDATE, Deletions.Kind.CONFIRMATION, Deletions.Kind.QUERY, Deletions.Kind.PAGE);
     private static final HexFormat MAC = HexFormat.ofDelimiter(":");
     private static final int MAC_BYTES = 6;
     private static final int IPV4_BYTES = 4;
@@ -106,10 +111,20 @@ public final class PeerCodec {
                         out.writeUTF(setting.getValue());
                     }
                 }
-                case PeerMessage.VoterReport(boolean established, boolean lost) -> {
+                case PeerMessage.VoterReport(boolean established, boolean lost, boolean recordsDeletions) -> {
                     out.writeByte(VOTER);
                     out.writeBoolean(established);
                     out.writeBoolean(lost);
+                    if (recordsDeletions) {
+                        out.writeBoolean(true);
+                    }
+                }
+                case Deletions(var kind, long serial, var running, var finished) -> {
+                    out.writeByte(DELETIONS);
+                    out.writeByte(DELETION_KINDS.indexOf(kind));
+                    out.writeLong(serial);
+                    writeDeletions(out, running);
+                    writeDeletions(out, finished);
                 }
                 case Connections connections -> {
                     out.writeByte(CONNECTIONS);
@@ -142,7 +157,8 @@ public final class PeerCodec {
                 case CONNECTIONS -> readConnections(in);
                 case NEWEST_KEY -> new PeerMessage.NewestKey(in.readUTF());
                 case SETTINGS -> readSettings(in);
-                case VOTER -> new PeerMessage.VoterReport(in.readBoolean(), in.readBoolean());
+                case VOTER -> new PeerMessage.VoterReport(in.readBoolean(), in.readBoolean(), in.read() > 0);
+                case DELETIONS -> new Deletions(readKind(in), in.readLong(), readDeletions(in), readDeletions(in));
                 case PAUSE -> new PauseUpdate(in.readLong(), readNotice(in));
                 case RECOVERY -> new RecoveryReport(in.readLong(), readRecovery(in));
                 default -> throw new IOException("unknown message type " + kind);
@@ -159,6 +175,32 @@ public final class PeerCodec {
             values.put(in.readUTF(), in.readUTF());
         }
         return new PeerMessage.SettingsReport(values);
+    }
+
+    private static Deletions.Kind readKind(DataInputStream in) throws IOException {
+        int kind = in.readUnsignedByte();
+        if (kind >= DELETION_KINDS.size()) {
+            throw new IOException("unknown kind " + kind + " of a message about deletions");
+        }
+        return DELETION_KINDS.get(kind);
+    }
+
+    private static void writeDeletions(DataOutputStream out, List<Deletion> deletions) throws IOException {
+        out.writeByte(deletions.size());
+        for (Deletion deletion : deletions) {
+            out.writeInt((int) (deletion.connection() >> Short.SIZE));
+            out.writeShort((int) deletion.connection());
+            out.writeLong(deletion.chunk());
+        }
+    }
+
+    private static List<Deletion> readDeletions(DataInputStream in) throws IOException {
+        List<Deletion> deletions = new ArrayList<>();
+        for (int remaining = in.readUnsignedByte(); remaining > 0; remaining--) {
+            long connection = Integer.toUnsignedLong(in.readInt()) << Short.SIZE | in.readUnsignedShort();
+            deletions.add(new Deletion(connection, in.readLong()));
+        }
+        return deletions;
     }
 
     private static void writePorts(DataOutputStream out, MasterPorts ports) throws IOException {

@@ -6,6 +6,7 @@ import java.util.Map;
 import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.core.protocol.Message;
+import org.mfsha.moosefs.recovery.Deletion;
 
 /** A message that one agent sends to another in a single datagram. */
 public sealed interface PeerMessage {
@@ -75,8 +76,42 @@ public sealed interface PeerMessage {
      *
      * @param established whether the sender has ever accepted an epoch
      * @param lost whether the sender has no voter state although it is a voter of an existing cluster
+     * @param recordsDeletions whether the sender understands {@link Deletions}; false for release 0.1.0
      */
-    record VoterReport(boolean established, boolean lost) implements PeerMessage {}
+    record VoterReport(boolean established, boolean lost, boolean recordsDeletions) implements PeerMessage {
+        /** Creates a report of this release. */
+        public VoterReport(boolean established, boolean lost) {
+            this(established, lost, true);
+        }
+    }
+
+    /** A message about the deletions that may be running on chunkservers; see {@code DeletionRecord}. */
+    record Deletions(Kind kind, long serial, List<Deletion> running, List<Deletion> finished) implements PeerMessage {
+        /** The number of entries in both lists together that fits into a datagram. */
+        public static final int MAX_ENTRIES = 80;
+
+        /** The purpose of a message. */
+        public enum Kind {
+            /** Adds and removes entries. A positive serial requests a confirmation. */
+            UPDATE,
+            /** Confirms the update with the same serial. */
+            CONFIRMATION,
+            /** Requests the first entries, or those that follow the one in {@code running}. */
+            QUERY,
+            /** Replies to the query with the same serial. A page that is not full is the last. */
+            PAGE
+        }
+
+        public Deletions {
+            running = List.copyOf(running);
+            finished = List.copyOf(finished);
+        }
+
+        /** Creates a message that removes no entries. */
+        public static Deletions of(Kind kind, long serial, List<Deletion> running) {
+            return new Deletions(kind, serial, running, List.of());
+        }
+    }
 
     /** The cluster-wide settings in effect on the sender, by key; sent with each of its heartbeats. */
     record SettingsReport(Map<String, String> values) implements PeerMessage {

@@ -53,6 +53,7 @@ public enum ProblemId {
     LEADER_TASK_FAILED,
     RECOVERY_PROXY_FAILED,
     RECOVERY_MONITOR_FAILED,
+    DELETIONS_UNVERIFIED,
     HOSTS_NOT_RECONNECTED,
 
     // Disks, verification and the archive

@@ -19,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.mfsha.agent.cluster.DeletionRecord;
 import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.cluster.status.AppendOutcome;
 import org.mfsha.agent.cluster.status.Problem;
@@ -33,6 +34,7 @@ import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.moosefs.files.Printable;
 import org.mfsha.moosefs.recovery.AppendRisks;
+import org.mfsha.moosefs.recovery.DeletionCheck;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.Registration;
 import org.mfsha.moosefs.recovery.RegistrationPacer;
@@ -40,8 +42,8 @@ import org.mfsha.moosefs.takeover.InheritedState;
 import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
- * Manages the recovery of a newly promoted mfsmaster: proxies its clients, monitors chunk registration, and then
- * enables chunk replication.
+ * Manages the recovery of a newly promoted mfsmaster: proxies its clients, monitors chunk registration, verifies
+ * the deletions of the previous leader, and then enables chunk replication.
  *
  * <p>Call {@link #prepare} before the node acquires the virtual IP, {@link #start} when mfsmaster is listening, and
  * {@link #close} when the node stops serving. A failure of the proxy never fails the takeover; it is reported by
@@ -86,7 +88,12 @@ public final class Recovery implements AutoCloseable {
     }
 
     private record Running(
-            long startedAt, RegistrationMonitor monitor, Optional<ProxyLoop> loop, PortMove move, Thread thread) {}
+            long startedAt,
+            RegistrationMonitor monitor,
+            DeletionVerifier verifier,
+            Optional<ProxyLoop> loop,
+            PortMove move,
+            Thread thread) {}
 
     private final VirtualIp virtualIp;
     private final List<ClientConnection> awaitedChunkservers;
@@ -96,6 +103,7 @@ public final class Recovery implements AutoCloseable {
     private final PacingLoop pacing = new PacingLoop();
     private final long outageStartNanos;
     private final AbsentPeers absentPeers;
+    private final DeletionRecord deletions;
     private final Optional<ProxySockets> sockets;
     private final Set<Pause> pauses = EnumSet.noneOf(Pause.class);
     private final CountDownLatch closed = new CountDownLatch(1);
@@ -106,8 +114,9 @@ public final class Recovery implements AutoCloseable {
     private volatile boolean appendsPreserved;
     private volatile Duration outage = Duration.ZERO;
 
-    private Recovery(VirtualIp virtualIp, Predecessor predecessor, MasterConfig config) {
+    private Recovery(VirtualIp virtualIp, Predecessor predecessor, DeletionRecord deletions, MasterConfig config) {
         this.virtualIp = virtualIp;
+        this.deletions = deletions;
         this.formerChunkservers = predecessor.chunkservers().size();
         this.formerClients = predecessor.clients();
         this.awaitedChunkservers = predecessor.chunkservers().stream()
@@ -158,8 +167,9 @@ public final class Recovery implements AutoCloseable {
     }
 
     /** Starts to listen on the client port. The connections are held until {@link #start}. */
-    public static Recovery prepare(VirtualIp virtualIp, Predecessor predecessor, MasterConfig config) {
-        return new Recovery(virtualIp, predecessor, config);
+    public static Recovery prepare(
+            VirtualIp virtualIp, Predecessor predecessor, DeletionRecord deletions, MasterConfig config) {
+        return new Recovery(virtualIp, predecessor, deletions, config);
     }
 
     /** Loads and links the code that {@link #prepare} needs, so that this does not delay a takeover. */
@@ -209,9 +219,13 @@ public final class Recovery implements AutoCloseable {
         appendsPreserved = complete && notCarriedOver.isEmpty();
         var policy = new RecoveryPolicy(inherited, complete, outage, now);
         policy.reservationsCarriedOver(carriedOver);
+        deletions.startServing(now);
+        var verifier = new DeletionVerifier(
+                virtualIp, deletions, new DeletionCheck(expectation.replicationTimeout(), now), closed);
         var monitor = new RegistrationMonitor(
                 virtualIp,
                 expectation,
+                verifier::blockerAfterRegistration,
                 () -> {
                     replication.apply();
                     reload.run();
@@ -236,8 +250,9 @@ public final class Recovery implements AutoCloseable {
                         () -> closed.getCount() == 0 || monitor.progress().finished()));
         Thread polling = Workers.start("registration", () -> monitor.run(pacer));
         Thread thread = Workers.unstarted("recovery-proxy", () -> run(loop, move, polling, now));
-        running = Optional.of(new Running(now, monitor, loop, move, thread));
+        running = Optional.of(new Running(now, monitor, verifier, loop, move, thread));
         thread.start();
+        Workers.start("poll-deletions", verifier::run);
         Workers.startVirtual("absent-peers", () -> absentPeers.run(closed));
     }
 
@@ -380,16 +395,18 @@ public final class Recovery implements AutoCloseable {
      * serving.
      */
     public List<Problem> problems() {
-        return Stream.concat(
+        return Stream.of(
                         proxyFailure
                                 .map(reason ->
                                         "the recovery proxy failed, so appends may have been overwritten: " + reason)
                                 .map(ProblemId.RECOVERY_PROXY_FAILED::problem)
                                 .stream(),
-                        Stream.concat(
-                                running.flatMap(current -> current.monitor().problem()).stream()
-                                        .map(ProblemId.RECOVERY_MONITOR_FAILED::problem),
-                                absentPeers.problem().stream().map(ProblemId.HOSTS_NOT_RECONNECTED::problem)))
+                        running.flatMap(current -> current.verifier().problem()).stream()
+                                .map(ProblemId.DELETIONS_UNVERIFIED::problem),
+                        running.flatMap(current -> current.monitor().problem()).stream()
+                                .map(ProblemId.RECOVERY_MONITOR_FAILED::problem),
+                        absentPeers.problem().stream().map(ProblemId.HOSTS_NOT_RECONNECTED::problem))
+                .flatMap(problems -> problems)
                 .toList();
     }
 

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.recovery.Registration;
@@ -35,6 +36,7 @@ final class RegistrationMonitor {
 
     private final VirtualIp virtualIp;
     private final Registration.Expectation expectation;
+    private final Supplier<Optional<String>> blocker;
     private final Recovery.Reconfiguration replication;
     private final CountDownLatch closed;
     private volatile Registration.Progress progress = Registration.Progress.NONE;
@@ -48,15 +50,18 @@ final class RegistrationMonitor {
     /**
      * Creates the monitor; {@link #run} starts it.
      *
+     * @param blocker returns what replication must still wait for after the registration
      * @param closed released when the node stops serving
      */
     RegistrationMonitor(
             VirtualIp virtualIp,
             Registration.Expectation expectation,
+            Supplier<Optional<String>> blocker,
             Recovery.Reconfiguration replication,
             CountDownLatch closed) {
         this.virtualIp = virtualIp;
         this.expectation = expectation;
+        this.blocker = blocker;
         this.replication = replication;
         this.closed = closed;
     }
@@ -94,7 +99,8 @@ final class RegistrationMonitor {
                     sample(registration);
                 }
                 progress = registration.progress(BootClock.nanos());
-                waitingFor = Optional.of(registration.waitingFor(BootClock.nanos()));
+                Optional<String> blocked = progress.finished() && !replicating ? blocker.get() : Optional.empty();
+                waitingFor = Optional.of(blocked.orElse(registration.waitingFor(BootClock.nanos())));
                 if (pacing.getState() == Thread.State.NEW
                         && masterVersion.isPresent()
                         && RegistrationPacer.isUseful(masterVersion.get(), progress.copiesExpected())) {
@@ -103,7 +109,7 @@ final class RegistrationMonitor {
                 if (progress.finished() && duration.isEmpty()) {
                     finished(Duration.ofNanos(BootClock.nanos() - startedAt));
                 }
-                if (progress.finished() && !replicating) {
+                if (progress.finished() && !replicating && blocked.isEmpty()) {
                     enableReplication(registration);
                 }
             } while (!progress.settled()

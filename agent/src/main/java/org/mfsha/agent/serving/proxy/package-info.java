@@ -2,9 +2,10 @@
  * The recovery proxy, which relays client connections to a newly promoted mfsmaster after a takeover, until that
  * mfsmaster has learned the chunk locations and recovery is complete.
  *
- * <p>{@link org.mfsha.agent.serving.proxy.Recovery} manages one recovery and runs two threads:
- * {@code RegistrationMonitor} polls mfsmaster for the progress of chunk registration, and {@code ProxyLoop} relays all
- * connections. The decision logic is in {@link org.mfsha.moosefs.recovery}, the kernel interface is
+ * <p>{@link org.mfsha.agent.serving.proxy.Recovery} manages one recovery and its threads:
+ * {@code RegistrationMonitor} polls mfsmaster for the progress of chunk registration, {@code DeletionVerifier} asks
+ * the chunkservers about the previous leader's deletions, and {@code ProxyLoop} relays all connections.
+ * The decision logic is in {@link org.mfsha.moosefs.recovery}, the kernel interface is
  * {@link org.mfsha.linux.net.TransparentProxy}, and {@code docs/design/recovery.md} describes the design.
  */
 package org.mfsha.agent.serving.proxy;

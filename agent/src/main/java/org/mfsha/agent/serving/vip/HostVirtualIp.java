@@ -306,6 +306,11 @@ final class HostVirtualIp implements VirtualIp {
     }
 
     @Override
+    public SegmentQueue queueDeletions() throws IOException {
+        return firewall.queueDeletions();
+    }
+
+    @Override
     public void releaseClientPorts() throws IOException {
         proxy.release();
     }

@@ -130,6 +130,9 @@ public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
     /** Starts to hold the data that chunkservers send to mfsmaster. The caller must close the queue. */
     SegmentQueue queueChunkserverSegments() throws IOException;
 
+    /** See {@link Firewall#queueDeletions}. The caller must close the queue. */
+    SegmentQueue queueDeletions() throws IOException;
+
     /** Ends the reservation of {@link #openProxy}. */
     void releaseClientPorts() throws IOException;
 

@@ -109,6 +109,15 @@ final class PeerCodecTest {
     }
 
     @Test
+    void voterReportOfFirstReleaseDoesNotOfferToRecordDeletions() throws IOException {
+        byte[] current = PeerCodec.encode(new PeerMessage.VoterReport(true, false));
+
+        assertThat(PeerCodec.decode(current)).isEqualTo(new PeerMessage.VoterReport(true, false, true));
+        assertThat(PeerCodec.decode(Arrays.copyOf(current, current.length - 1)))
+                .isEqualTo(new PeerMessage.VoterReport(true, false, false));
+    }
+
+    @Test
     void rejectsUnsupportedProtocolVersionWithRemedy() {
         byte[] bytes = PeerCodec.encode(new PeerMessage.ElectionMessage(-1, new Message.LeaseDenied(1, 2)));
         bytes[0] = 99;
@@ -127,7 +136,7 @@ final class PeerCodecTest {
             message[1] = (byte) type;
             byte[] electionMessage = bytes.clone();
             electionMessage[2 + 2 * Long.BYTES] = (byte) type;
-            if (type == 0 || type > 9) {
+            if (type == 0 || type > 10) {
                 assertThatThrownBy(() -> PeerCodec.decode(message))
                         .isInstanceOf(IOException.class)
                         .hasMessageContaining("unknown message type");

@@ -33,6 +33,7 @@ import org.mfsha.core.protocol.Pause;
 import org.mfsha.core.protocol.ReplicaStatus;
 import org.mfsha.core.protocol.Resignation;
 import org.mfsha.moosefs.config.MasterPorts;
+import org.mfsha.moosefs.recovery.Deletion;
 
 /** Generates peer messages of every type with random content. The same seed yields the same messages. */
 final class RandomPeerMessages {
@@ -63,7 +64,15 @@ final class RandomPeerMessages {
         all.add(heartbeat());
         all.add(new PeerMessage.NewestKey("53022ff9"));
         all.add(new PeerMessage.SettingsReport(Map.of("SYNCHRONOUS", "on", "LEASE_MILLIS", "500")));
-        all.add(new PeerMessage.VoterReport(true, false));
+        all.add(new PeerMessage.VoterReport(true, false, false));
+        for (var kind : PeerMessage.Deletions.Kind.values()) {
+            var deletion = new Deletion(anyLong() >>> Short.SIZE, anyLong());
+            all.add(new PeerMessage.Deletions(
+                    kind,
+                    anyLong(),
+                    Collections.nCopies(PeerMessage.Deletions.MAX_ENTRIES - 1, deletion),
+                    List.of(new Deletion(0xffff_ffff_ffffL, -1))));
+        }
         all.add(connections());
         all.add(pauseUpdate());
         all.add(new PeerMessage.RecoveryReport(anyLong(), StatusExamples.registering(anyLong())));

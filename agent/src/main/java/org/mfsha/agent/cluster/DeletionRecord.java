@@ -1,0 +1,390 @@
+package org.mfsha.agent.cluster;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.mfsha.agent.cluster.codec.PeerMessage.Deletions;
+import org.mfsha.agent.cluster.codec.PeerMessage.Deletions.Kind;
+import org.mfsha.moosefs.recovery.Deletion;
+
+/**
+ * Keeps the deletions that may still be running on chunkservers in the memory of all nodes. It has no I/O, clock or
+ * threads. Times are nanoseconds on {@code CLOCK_BOOTTIME}. Thread-safe.
+ *
+ * <p>The leader holds a command until a quorum has recorded it, and the next leader collects the records of a quorum,
+ * so it learns of every command that has reached a chunkserver. An inherited deletion stays in all records until a
+ * leader has verified it. A superfluous entry is harmless, so the removal of entries is not confirmed.
+ */
+public final class DeletionRecord {
+    /** The time after which a request to another node is repeated. */
+    public static final Duration RETRY = Duration.ofMillis(50);
+
+    /** A leader without a quorum loses its lease. With this margin, it has done so before it stops holding commands. */
+    static final long HOLD_MARGIN = Duration.ofMillis(200).toNanos();
+
+    /** How long a new leader waits for more than a quorum, in case a node has restarted and lost its record. */
+    static final long COLLECTION_GRACE = Duration.ofMillis(500).toNanos();
+
+    /** The pause between two repetitions of the leader's record, which restore the records of the other nodes. */
+    static final long REFRESH_INTERVAL = Duration.ofSeconds(1).toNanos();
+
+    /** Removes the entries whose end was missed. */
+    static final long LIFETIME = Duration.ofMinutes(10).toNanos();
+
+    /** How long after the end of a leadership the commands of its mfsmaster can still be in the kernel's queues. */
+    static final long AFTERMATH = Duration.ofSeconds(2).toNanos();
+
+    /** Allows 2,000 chunkservers with MooseFS's default CHUNKS_HARD_DEL_LIMIT. */
+    static final int MAX_ENTRIES = 50_000;
+
+    private final Environment environment;
+    private final long holdTimeout;
+
+    /** When each entry was last added or repeated. */
+    private final NavigableMap<Deletion, Long> entries = new TreeMap<>();
+
+    private final Set<Deletion> inherited = new HashSet<>();
+    private final List<Deletion> unsent = new ArrayList<>();
+    private final Set<Deletion> unsentFinished = new LinkedHashSet<>();
+    private final Deque<Update> unconfirmed = new ArrayDeque<>();
+    private final Deque<Held> held = new ArrayDeque<>();
+
+    /** Whether each node keeps a record; no value for a node that has not reported this, or has stopped confirming. */
+    private final Map<String, Boolean> keepers = new HashMap<>();
+
+    private final Map<String, Query> queries = new HashMap<>();
+    private final Set<String> collectedFrom = new HashSet<>();
+    private boolean serving;
+    private long servingSince;
+    private long dropUntil;
+    private long sweptAt;
+    private long finishedSentAt;
+    private long refreshAt;
+    private Optional<Deletion> refreshedUpTo = Optional.empty();
+
+    /** Counts the commands of this node. An update's serial is the number of its last command. */
+    private long commands;
+
+    private long lastQuery;
+
+    /** The cluster as this node sees it. The methods are called with the record's lock held, and must not block. */
+    public interface Environment {
+        /** Returns the names of the other nodes. */
+        List<String> peers();
+
+        boolean isVoter(String node);
+
+        /** Returns the number of other voters that form a quorum with this node. */
+        int othersInQuorum();
+
+        /** Returns whether a leader can be chosen without a quorum. */
+        boolean isExternal();
+
+        boolean isLeader();
+
+        boolean hasLease(long now);
+
+        /** Sends a datagram, which may be lost. */
+        void send(String node, Deletions message);
+    }
+
+    /** A TCP segment from mfsmaster that waits in the kernel. Exactly one method is called, by any thread. */
+    public interface Segment {
+        void release();
+
+        void drop();
+    }
+
+    private record Held(long connection, long lastCommand, Segment segment) {}
+
+    private record Query(long serial, List<Deletion> after, long sentAt) {}
+
+    private static final class Update {
+        final Deletions message;
+        final Set<String> confirmedBy = new HashSet<>();
+        long waitingSince;
+        long sentAt;
+
+        Update(Deletions message, long now) {
+            this.message = message;
+            this.waitingSince = now;
+            this.sentAt = now;
+        }
+    }
+
+    /** Creates an empty record. */
+    public DeletionRecord(Environment environment, Duration lease, long now) {
+        this.environment = environment;
+        this.holdTimeout = lease.toNanos() + HOLD_MARGIN;
+        this.dropUntil = now;
+        this.sweptAt = now;
+    }
+
+    /**
+     * Inherits all entries, and starts to collect those of the other nodes. Call this before chunkservers can register.
+     */
+    public synchronized void startServing(long now) {
+        stopServing(now);
+        serving = true;
+        servingSince = now;
+        finishedSentAt = now;
+        refreshAt = now;
+        inherited.addAll(entries.keySet());
+    }
+
+    private void stopServing(long now) {
+        serving = false;
+        dropUntil = now + AFTERMATH;
+        held.forEach(waiting -> waiting.segment().drop());
+        refreshedUpTo = Optional.empty();
+        Stream.of(held, unconfirmed, unsent, unsentFinished, inherited, collectedFrom)
+                .forEach(Collection::clear);
+        queries.clear();
+    }
+
+    /**
+     * Records the commands in a segment from the local mfsmaster, and releases the segment when that is safe. An
+     * unmanaged mfsmaster does not wait, because only this node can adopt it. Call {@link #advance} soon afterwards.
+     */
+    public synchronized void offer(long connection, List<Deletion> found, Segment segment, long now) {
+        found.forEach(deletion -> add(deletion, now));
+        if (!serving) {
+            if (!found.isEmpty() && now - dropUntil < 0) {
+                segment.drop();
+            } else {
+                segment.release();
+            }
+        } else if (found.isEmpty() && held.stream().noneMatch(waiting -> waiting.connection() == connection)) {
+            segment.release();
+        } else { // Also without a command, because a retransmission can contain the rest of one.
+            found.forEach(unsentFinished::remove);
+            unsent.addAll(found);
+            commands += found.size();
+            held.add(new Held(connection, commands, segment));
+        }
+    }
+
+    private void add(Deletion deletion, long now) {
+        if (entries.size() < MAX_ENTRIES || entries.containsKey(deletion)) {
+            entries.put(deletion, now);
+        }
+    }
+
+    /** Forgets deletions that a chunkserver has reported as finished, or that have been verified. */
+    public synchronized void finished(Collection<Deletion> deletions) {
+        for (Deletion deletion : deletions) {
+            inherited.remove(deletion);
+            if (entries.remove(deletion) != null && serving) {
+                unsentFinished.add(deletion);
+            }
+        }
+    }
+
+    /** Records a node's periodic report of whether it keeps a record. Release 0.1.0 does not. */
+    public synchronized void reported(String node, boolean keepsRecord) {
+        keepers.put(node, keepsRecord);
+    }
+
+    /** Handles a message from another node. */
+    public synchronized void accept(String node, Deletions message, long now) {
+        switch (message.kind()) {
+            case UPDATE -> {
+                message.finished().forEach(entries::remove);
+                learn(message.running(), now);
+                if (message.serial() > 0) {
+                    environment.send(node, Deletions.of(Kind.CONFIRMATION, message.serial(), List.of()));
+                }
+            }
+            case CONFIRMATION -> {
+                unconfirmed.stream()
+                        .filter(update -> update.message.serial() == message.serial() && environment.isVoter(node))
+                        .forEach(update -> update.confirmedBy.add(node));
+                releaseConfirmed(now);
+            }
+            case QUERY ->
+                environment.send(
+                        node,
+                        Deletions.of(
+                                Kind.PAGE,
+                                message.serial(),
+                                pageAfter(message.running().stream().findFirst())));
+            case PAGE -> acceptPage(node, message, now);
+        }
+        sweep(now);
+    }
+
+    private void learn(List<Deletion> deletions, long now) {
+        for (Deletion deletion : deletions) {
+            boolean known = entries.containsKey(deletion);
+            add(deletion, now);
+            if (serving && !known && entries.containsKey(deletion)) {
+                inherited.add(deletion);
+            }
+        }
+    }
+
+    private List<Deletion> pageAfter(Optional<Deletion> last) {
+        return last.map(key -> entries.tailMap(key, false)).orElse(entries).keySet().stream()
+                .limit(Deletions.MAX_ENTRIES)
+                .toList();
+    }
+
+    private void acceptPage(String node, Deletions page, long now) {
+        Query query = queries.get(node);
+        if (query != null && query.serial() == page.serial()) {
+            learn(page.running(), now);
+            if (page.running().size() == Deletions.MAX_ENTRIES) {
+                ask(node, new Query(++lastQuery, List.of(page.running().getLast()), now));
+            } else {
+                queries.remove(node);
+                collectedFrom.add(node);
+            }
+        }
+    }
+
+    private void ask(String node, Query query) {
+        queries.put(node, query);
+        environment.send(node, Deletions.of(Kind.QUERY, query.serial(), query.after()));
+    }
+
+    /** Sends what is due, and applies the timeouts. A candidate calls this at least at the interval {@link #RETRY}. */
+    public synchronized void advance(long now) {
+        if (serving && !environment.isLeader()) {
+            stopServing(now);
+        }
+        if (serving) {
+            sendUpdates(now);
+            repeatUpdates(now);
+            releaseConfirmed(now);
+            collect(now);
+            refresh(now);
+        }
+        sweep(now);
+    }
+
+    private void sendUpdates(long now) {
+        while (!unsent.isEmpty() || (!unsentFinished.isEmpty() && now - finishedSentAt >= RETRY.toNanos())) {
+            List<Deletion> running =
+                    unsent.stream().limit(Deletions.MAX_ENTRIES).toList();
+            List<Deletion> finished = unsentFinished.stream()
+                    .limit(Deletions.MAX_ENTRIES - running.size())
+                    .toList();
+            unsent.subList(0, running.size()).clear();
+            finished.forEach(unsentFinished::remove);
+            finishedSentAt = unsentFinished.isEmpty() ? now : finishedSentAt;
+            var message =
+                    new Deletions(Kind.UPDATE, running.isEmpty() ? 0 : commands - unsent.size(), running, finished);
+            if (!running.isEmpty()) {
+                unconfirmed.add(new Update(message, now));
+            }
+            recipients().forEach(node -> environment.send(node, message));
+        }
+    }
+
+    private List<String> recipients() {
+        return environment.peers().stream()
+                .filter(node -> keepers.getOrDefault(node, false))
+                .toList();
+    }
+
+    private void repeatUpdates(long now) {
+        for (Update update : unconfirmed) {
+            List<String> missing = recipients().stream()
+                    .filter(node -> !update.confirmedBy.contains(node))
+                    .toList();
+            if (!environment.hasLease(now)) {
+                update.waitingSince = now;
+            }
+            if (now - update.waitingSince >= holdTimeout) {
+                // With external election or during a pause, the leader serves without a quorum.
+                missing.forEach(keepers::remove);
+            } else if (now - update.sentAt >= RETRY.toNanos()) {
+                update.sentAt = now;
+                var repeated = Deletions.of(Kind.UPDATE, update.message.serial(), update.message.running());
+                missing.forEach(node -> environment.send(node, repeated));
+            }
+        }
+    }
+
+    /** Without the lease, a successor may already have collected the records. */
+    private void releaseConfirmed(long now) {
+        if (held.isEmpty() || !environment.hasLease(now)) {
+            return;
+        }
+        long needed = Math.min(
+                environment.othersInQuorum(),
+                recipients().stream().filter(environment::isVoter).count());
+        while (!unconfirmed.isEmpty() && unconfirmed.getFirst().confirmedBy.size() >= needed) {
+            unconfirmed.removeFirst();
+        }
+        Update first = unconfirmed.peekFirst();
+        long confirmed = first == null
+                ? commands - unsent.size()
+                : first.message.serial() - first.message.running().size();
+        while (!held.isEmpty() && held.getFirst().lastCommand() <= confirmed) {
+            held.removeFirst().segment().release();
+        }
+    }
+
+    /** Continues for as long as this node serves, because a node that returns may have the only record of a command. */
+    private void collect(long now) {
+        for (String node : recipients()) {
+            Query query = queries.get(node);
+            long interval = now - servingSince < COLLECTION_GRACE ? RETRY.toNanos() : COLLECTION_GRACE;
+            if (query == null && !collectedFrom.contains(node)) {
+                ask(node, new Query(++lastQuery, List.of(), now));
+            } else if (query != null && now - query.sentAt() >= interval) {
+                ask(node, new Query(query.serial(), query.after(), now));
+            }
+        }
+    }
+
+    /** Sends one page at a time, so that a large record does not displace election messages. */
+    private void refresh(long now) {
+        if (now - refreshAt >= 0) {
+            List<Deletion> page = pageAfter(refreshedUpTo);
+            if (!page.isEmpty()) {
+                recipients().forEach(node -> environment.send(node, Deletions.of(Kind.UPDATE, 0, page)));
+            }
+            refreshedUpTo = page.size() < Deletions.MAX_ENTRIES ? Optional.empty() : Optional.of(page.getLast());
+            refreshAt = now + (refreshedUpTo.isEmpty() ? REFRESH_INTERVAL : RETRY.toNanos());
+        }
+    }
+
+    private void sweep(long now) {
+        if (now - sweptAt >= REFRESH_INTERVAL) {
+            sweptAt = now;
+            finished(entries.entrySet().stream()
+                    .filter(entry -> now - entry.getValue() >= LIFETIME && !inherited.contains(entry.getKey()))
+                    .map(Map.Entry::getKey)
+                    .toList());
+        }
+    }
+
+    /** Returns whether {@link #inherited} is complete. */
+    public synchronized boolean isCollected(long now) {
+        List<String> voters = environment.peers().stream()
+                .filter(node -> environment.isVoter(node) && keepers.getOrDefault(node, true))
+                .toList();
+        long replies = voters.stream().filter(collectedFrom::contains).count();
+        long needed = environment.isExternal() ? 0 : environment.othersInQuorum();
+        return replies == voters.size() || (replies >= needed && now - servingSince >= COLLECTION_GRACE);
+    }
+
+    /** Returns the deletions of earlier leaders that have not been verified yet. */
+    public synchronized Set<Deletion> inherited() {
+        return Set.copyOf(inherited);
+    }
+}

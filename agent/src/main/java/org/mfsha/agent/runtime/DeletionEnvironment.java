@@ -1,0 +1,48 @@
+package org.mfsha.agent.runtime;
+
+import java.util.List;
+import org.mfsha.agent.cluster.CurrentView;
+import org.mfsha.agent.cluster.DeletionRecord;
+import org.mfsha.agent.cluster.Members;
+import org.mfsha.agent.cluster.Network;
+import org.mfsha.agent.cluster.codec.PeerMessage;
+import org.mfsha.agent.config.Node;
+import org.mfsha.core.NodeId;
+
+/** Connects the record of deletions to the membership, the core's view and the network. Thread-safe. */
+record DeletionEnvironment(Members members, CurrentView view, Network network) implements DeletionRecord.Environment {
+    @Override
+    public List<String> peers() {
+        return members.cluster().peers().stream().map(Node::name).toList();
+    }
+
+    @Override
+    public boolean isVoter(String node) {
+        return members.cluster().isVoter(node);
+    }
+
+    @Override
+    public int othersInQuorum() {
+        return members.cluster().quorumSize() - 1;
+    }
+
+    @Override
+    public boolean isExternal() {
+        return members.cluster().isExternal();
+    }
+
+    @Override
+    public boolean isLeader() {
+        return view.get().leading().isPresent();
+    }
+
+    @Override
+    public boolean hasLease(long now) {
+        return view.get().leaseUntil().filter(until -> now < until).isPresent();
+    }
+
+    @Override
+    public void send(String node, PeerMessage.Deletions message) {
+        network.send(new NodeId(node), message);
+    }
+}

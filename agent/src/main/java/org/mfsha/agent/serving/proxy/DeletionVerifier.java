@@ -1,0 +1,140 @@
+package org.mfsha.agent.serving.proxy;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.Inet4Address;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.mfsha.agent.cluster.DeletionRecord;
+import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.workers.Failures;
+import org.mfsha.agent.workers.Workers;
+import org.mfsha.linux.BootClock;
+import org.mfsha.linux.net.TcpConnections;
+import org.mfsha.moosefs.recovery.Deletion;
+import org.mfsha.moosefs.recovery.DeletionCheck;
+import org.mfsha.moosefs.wire.ChunkserverList;
+import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
+import org.mfsha.moosefs.wire.ChunkserverProbe;
+import org.mfsha.moosefs.wire.MasterProbe;
+
+/**
+ * Sends the requests of a {@link DeletionCheck} to the chunkservers. {@link #run} needs a dedicated thread; the other
+ * methods may be called by any thread.
+ */
+final class DeletionVerifier {
+    private static final Logger LOG = System.getLogger(DeletionVerifier.class.getName());
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
+    private static final long INTERVAL_MILLIS = 250;
+
+    private final VirtualIp virtualIp;
+    private final DeletionRecord record;
+    private final DeletionCheck check;
+    private final CountDownLatch closed;
+
+    /** The chunkservers that are being asked. */
+    private final Set<String> busy = new HashSet<>();
+
+    private final Set<String> failed = new HashSet<>();
+
+    /** @param closed released when the node stops serving */
+    DeletionVerifier(VirtualIp virtualIp, DeletionRecord record, DeletionCheck check, CountDownLatch closed) {
+        this.virtualIp = virtualIp;
+        this.record = record;
+        this.check = check;
+        this.closed = closed;
+    }
+
+    /** Runs until the node stops serving, because a chunkserver, or a node with further deletions, may return late. */
+    void run() {
+        try {
+            while (!closed.await(INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
+                if (!record.inherited().isEmpty()) {
+                    poll();
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void poll() {
+        long requestedAt = BootClock.nanos();
+        try (MasterProbe master = virtualIp.probeMaster(REQUEST_TIMEOUT)) {
+            ChunkserverList list = master.chunkservers();
+            Set<String> sources = TcpConnections.established(
+                            List.of((Inet4Address) virtualIp.clientEndpoint().getAddress()),
+                            Set.of(virtualIp.ports().chunkservers()))
+                    .stream()
+                    .map(connection -> connection.remote().getAddress().getHostAddress())
+                    .collect(Collectors.toSet());
+            advance(list, sources, requestedAt);
+        } catch (IOException e) {
+            // The health check and the registration monitor report an mfsmaster that does not reply properly.
+            LOG.log(Level.DEBUG, () -> "could not list the chunkservers: " + e.getMessage());
+        }
+    }
+
+    private synchronized void advance(ChunkserverList list, Set<String> sources, long requestedAt) {
+        if (closed.getCount() == 0) {
+            return; // The record may already belong to a later leadership.
+        }
+        check.observe(list, sources, requestedAt);
+        Set<Deletion> inherited = record.inherited();
+        List<Deletion> verified = check.verified(inherited, BootClock.nanos());
+        if (!verified.isEmpty()) {
+            record.finished(verified);
+            LOG.log(Level.INFO, "verified {0} deletions of the previous leader", verified.size());
+        }
+        check.due(inherited, BootClock.nanos()).forEach((server, chunks) -> {
+            if (busy.add(server.endpoint())) {
+                Workers.startVirtual("verify-deletions", () -> ask(server, chunks));
+            }
+        });
+    }
+
+    private void ask(Chunkserver server, Set<Long> chunks) {
+        var endpoint = new InetSocketAddress(Inet4Address.ofLiteral(server.address()), server.port());
+        try (ChunkserverProbe probe = ChunkserverProbe.connect(endpoint)) {
+            for (long chunk : chunks) {
+                ChunkserverProbe.Presence presence = probe.find(chunk);
+                synchronized (this) {
+                    check.replied(server, chunk, presence, BootClock.nanos());
+                }
+            }
+        } catch (IOException e) {
+            synchronized (this) {
+                LOG.log(
+                        failed.add(server.endpoint()) ? Level.WARNING : Level.DEBUG,
+                        "could not ask chunkserver {0} about the deletions of the previous leader, retrying: {1}",
+                        server.endpoint(),
+                        Failures.message(e));
+            }
+        } finally {
+            synchronized (this) {
+                busy.remove(server.endpoint());
+            }
+        }
+    }
+
+    /** Returns what chunk jobs must still wait for. Call this only when registration has finished. */
+    synchronized Optional<String> blockerAfterRegistration() {
+        long now = BootClock.nanos();
+        check.registrationFinished(now);
+        boolean collected = record.isCollected(now); // First, so that the deletions include the collected ones.
+        return check.blocker(collected, record.inherited(), now);
+    }
+
+    /** See {@link DeletionCheck#problem}. */
+    synchronized Optional<String> problem() {
+        return check.problem(record.inherited(), BootClock.nanos());
+    }
+}

@@ -1,0 +1,278 @@
+package org.mfsha.agent.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.mfsha.agent.cluster.codec.PeerMessage.Deletions;
+import org.mfsha.moosefs.recovery.Deletion;
+
+/** Runs the records of two candidates, a witness and a remote standby on a simulated network. */
+class DeletionRecordTest {
+    private static final Duration LEASE = Duration.ofMillis(500);
+    private static final long CONNECTION = 1;
+    private static final Deletion DELETION = new Deletion(CONNECTION, 7);
+
+    private final List<Node> nodes = new ArrayList<>();
+    private final Deque<Runnable> network = new ArrayDeque<>();
+    private final List<String> verdicts = new ArrayList<>();
+    private BooleanSupplier lost = () -> false;
+    private boolean external;
+    private long now;
+    private final Node m1 = new Node("m1");
+    private final Node m2 = new Node("m2");
+    private final Node witness = new Node("w1");
+    private final Node remote = new Node("r1");
+
+    private final class Node implements DeletionRecord.Environment {
+        final String name;
+        DeletionRecord record = new DeletionRecord(this, LEASE, now);
+        boolean reachable = true;
+        boolean leader;
+        boolean lease;
+        int received;
+
+        Node(String name) {
+            this.name = name;
+            nodes.add(this);
+        }
+
+        void serve() {
+            leader = true;
+            lease = true;
+            record.startServing(now);
+        }
+
+        void fail() {
+            leader = false;
+            lease = false;
+            reachable = false;
+        }
+
+        void restart() {
+            record = new DeletionRecord(this, LEASE, now);
+            peers().forEach(peer -> record.reported(peer, true));
+        }
+
+        @Override
+        public List<String> peers() {
+            return nodes.stream()
+                    .filter(node -> node != this)
+                    .map(node -> node.name)
+                    .toList();
+        }
+
+        @Override
+        public boolean isVoter(String node) {
+            return !node.equals("r1");
+        }
+
+        @Override
+        public int othersInQuorum() {
+            return 1;
+        }
+
+        @Override
+        public boolean isExternal() {
+            return external;
+        }
+
+        @Override
+        public boolean isLeader() {
+            return leader;
+        }
+
+        @Override
+        public boolean hasLease(long time) {
+            return lease;
+        }
+
+        @Override
+        public void send(String to, Deletions message) {
+            assertThat(message.running().size() + message.finished().size()).isLessThanOrEqualTo(Deletions.MAX_ENTRIES);
+            for (Node node : nodes) {
+                if (node.name.equals(to) && reachable && node.reachable && !lost.getAsBoolean()) {
+                    node.received++;
+                    network.add(() -> node.record.accept(name, message, now));
+                }
+            }
+        }
+    }
+
+    @BeforeEach
+    void start() {
+        nodes.forEach(Node::restart);
+        m1.serve();
+        run(10);
+    }
+
+    private void run(long millis) {
+        for (long elapsed = 0; elapsed < millis; elapsed += 10) {
+            now += Duration.ofMillis(10).toNanos();
+            nodes.forEach(node -> node.record.advance(now));
+            while (!network.isEmpty()) {
+                network.removeFirst().run();
+            }
+        }
+    }
+
+    private void offer(Node node, String name, long connection, List<Deletion> found) {
+        var segment = new DeletionRecord.Segment() {
+            @Override
+            public void release() {
+                verdicts.add(name);
+            }
+
+            @Override
+            public void drop() {
+                verdicts.add(name + " dropped");
+            }
+        };
+        node.record.offer(connection, found, segment, now);
+    }
+
+    private void delete(Node node) {
+        offer(node, "deletion", CONNECTION, List.of(DELETION));
+    }
+
+    private Set<Deletion> takeOver(Node from, Node to) {
+        from.fail();
+        to.reachable = true;
+        to.serve();
+        for (int i = 0; i < 10_000 && !to.record.isCollected(now); i++) {
+            run(10);
+        }
+        assertThat(to.record.isCollected(now)).isTrue();
+        return to.record.inherited();
+    }
+
+    @Test
+    void holdsOnlyTheCommandsConnectionUntilAnotherVoterHasRecordedIt() {
+        m2.reachable = false;
+        witness.reachable = false;
+        delete(m1);
+        offer(m1, "same connection", CONNECTION, List.of());
+        offer(m1, "other connection", CONNECTION + 1, List.of());
+        run(400);
+        assertThat(remote.received).isGreaterThan(1);
+        assertThat(verdicts).containsExactly("other connection");
+
+        witness.reachable = true;
+        run(60);
+        assertThat(verdicts).containsExactly("other connection", "deletion", "same connection");
+        assertThat(takeOver(m1, m2)).containsExactly(DELETION);
+    }
+
+    @Test
+    void successorKnowsEveryReleasedCommandDespitePacketLoss() {
+        for (int seed = 0; seed < 20; seed++) {
+            var random = new SplittableRandom(seed);
+            lost = () -> random.nextInt(100) < 30;
+            nodes.forEach(Node::restart);
+            verdicts.clear();
+            m2.fail();
+            m2.reachable = seed % 2 == 0;
+            m1.reachable = true;
+            m1.serve();
+            for (long chunk = 0; chunk < 400; chunk++) {
+                offer(m1, Long.toString(chunk), chunk % 3, List.of(new Deletion(chunk % 3, chunk)));
+                run(random.nextInt(20) == 0 ? 20 : 0);
+            }
+            Set<Long> released =
+                    new HashSet<>(verdicts.stream().map(Long::valueOf).toList());
+
+            assertThat(released).isNotEmpty();
+            assertThat(takeOver(m1, m2).stream().map(Deletion::chunk))
+                    .as("seed %d", seed)
+                    .containsAll(released);
+        }
+    }
+
+    @Test
+    void leaderWithoutLeaseNeverReleasesCommand() {
+        delete(m1);
+        m1.lease = false;
+        run(5_000);
+        assertThat(verdicts).isEmpty();
+
+        m1.fail();
+        run(10);
+        delete(m1);
+        assertThat(verdicts).containsExactly("deletion dropped", "deletion dropped");
+    }
+
+    @Test
+    void leaderThatServesWithoutQuorumWaitsOnceAndLaterRestoresTheRecord() {
+        external = true;
+        m1.reachable = false;
+        delete(m1);
+        run(LEASE.toMillis() + 100);
+        assertThat(verdicts).isEmpty();
+        run(200);
+        offer(m1, "next", CONNECTION, List.of(new Deletion(CONNECTION, 8)));
+        run(10);
+        assertThat(verdicts).containsExactly("deletion", "next");
+
+        m1.reachable = true;
+        m1.record.reported("m2", true);
+        run(1_100);
+        witness.reachable = false;
+        assertThat(takeOver(m1, m2)).hasSize(2);
+    }
+
+    @Test
+    void finishedAndExpiredDeletionsAreNotInherited() {
+        offer(m1, "reply missed", CONNECTION, List.of(new Deletion(CONNECTION, 8)));
+        run(Duration.ofNanos(DeletionRecord.LIFETIME).toMillis() + 2_000);
+        delete(m1);
+        run(10);
+        m1.record.finished(List.of(DELETION));
+        run(100);
+
+        assertThat(takeOver(m1, m2)).isEmpty();
+    }
+
+    @Test
+    void deletionsOfAdoptedMasterSurviveSecondTakeoverUntilVerified() {
+        m1.leader = false;
+        m1.restart();
+        List<Deletion> many = LongStream.range(0, 3L * Deletions.MAX_ENTRIES)
+                .mapToObj(chunk -> new Deletion(CONNECTION, chunk))
+                .toList();
+        offer(m1, "unmanaged", CONNECTION, many);
+        assertThat(verdicts).containsExactly("unmanaged");
+
+        m1.serve();
+        run(Duration.ofNanos(DeletionRecord.LIFETIME).toMillis() + 2_000);
+        m1.record.finished(many.subList(0, 1));
+        run(100);
+        m2.restart();
+
+        assertThat(takeOver(m1, m2)).containsExactlyInAnyOrderElementsOf(many.subList(1, many.size()));
+    }
+
+    @Test
+    void nodesOfFirstReleaseGetNoMessagesAndAreNotAwaited() {
+        for (Node old : List.of(m2, witness)) {
+            m1.record.reported(old.name, false);
+            old.received = 0;
+        }
+        m1.serve();
+        delete(m1);
+        run(10);
+
+        assertThat(verdicts).containsExactly("deletion");
+        assertThat(m1.record.isCollected(now)).isTrue();
+        assertThat(m2.received + witness.received).isZero();
+    }
+}
