@@ -1,5 +1,5 @@
 /*
- * Slows down fsync and shifts the wall clock for the processes of one lab host (LD_PRELOAD); see HostFaults.java.
+ * Slows down fsync and chunk deletions, and shifts the wall clock, on one lab host (LD_PRELOAD); see HostFaults.java.
  *
  * MFSHA_LAB_FAULTS names a file that contains a struct faults in native byte order. The file is memory-mapped, so
  * changes take effect immediately.
@@ -10,6 +10,7 @@
 #include <fcntl.h>
 #include <stdint.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/time.h>
 #include <time.h>
@@ -18,27 +19,32 @@
 struct faults {
     int64_t fsync_millis;
     int64_t clock_seconds;
+    int64_t deletion_millis;
+    int64_t running_deletions;
 };
 
-static const struct faults no_faults;
-static const volatile struct faults *faults = &no_faults;
+static struct faults no_faults;
+static volatile struct faults *faults = &no_faults;
 
 __attribute__((constructor)) static void map_faults(void) {
     const char *path = getenv("MFSHA_LAB_FAULTS");
-    int fd = path == NULL ? -1 : open(path, O_RDONLY | O_CLOEXEC);
+    int fd = path == NULL ? -1 : open(path, O_RDWR | O_CLOEXEC);
     if (fd >= 0) {
-        void *mapped = mmap(NULL, sizeof(struct faults), PROT_READ, MAP_SHARED, fd, 0);
+        void *mapped = mmap(NULL, sizeof(struct faults), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
         if (mapped != MAP_FAILED)
             faults = mapped;
         close(fd);
     }
 }
 
-static int call_after_delay(const char *name, int fd) {
-    int64_t millis = faults->fsync_millis;
+static void delay(int64_t millis) {
     struct timespec remaining = {.tv_sec = millis / 1000, .tv_nsec = millis % 1000 * 1000000};
     while (millis > 0 && nanosleep(&remaining, &remaining) != 0 && errno == EINTR) {
     }
+}
+
+static int call_after_delay(const char *name, int fd) {
+    delay(faults->fsync_millis);
     int (*real)(int) = dlsym(RTLD_NEXT, name);
     return real(fd);
 }
@@ -49,6 +55,17 @@ int fsync(int fd) {
 
 int fdatasync(int fd) {
     return call_after_delay("fdatasync", fd);
+}
+
+int unlink(const char *path) {
+    int64_t millis = faults->deletion_millis;
+    if (millis == 0 || strstr(path, "/chunk_") == NULL)
+        return unlinkat(AT_FDCWD, path, 0);
+    __atomic_fetch_add(&faults->running_deletions, 1, __ATOMIC_SEQ_CST);
+    delay(millis);
+    int result = unlinkat(AT_FDCWD, path, 0);
+    __atomic_fetch_sub(&faults->running_deletions, 1, __ATOMIC_SEQ_CST);
+    return result;
 }
 
 int clock_gettime(clockid_t clock, struct timespec *now) {

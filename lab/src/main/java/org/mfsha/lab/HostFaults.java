@@ -7,25 +7,29 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 
 /**
- * Injects a slow disk or a wrong wall clock into a host's agent and mfsmaster. Network namespaces share the disk and
+ * Injects a slow disk or a wrong wall clock into a host's daemons. Network namespaces share the disk and
  * the clock, so a preloaded library simulates these faults ({@code lab/src/main/c/host-faults.c}). Changes apply
  * immediately, also to running processes.
  */
 public final class HostFaults {
     private static final int FSYNC_OFFSET = 0;
     private static final int CLOCK_OFFSET = Long.BYTES;
+    private static final int DELETION_OFFSET = 2 * Long.BYTES;
+    private static final int RUNNING_OFFSET = 3 * Long.BYTES;
 
     private HostFaults() {}
 
-    /** Enables fault injection on all hosts with an agent. Must be called before the agents start. */
+    /** Enables fault injection on all hosts with an agent or a chunkserver. Must be called before they start. */
     public static void enable(Lab lab) throws IOException {
         for (Host host : lab.hosts()) {
-            if (host.hasAgent()) {
-                Files.write(file(host), new byte[2 * Long.BYTES]);
+            if (host.hasAgent() || host.kind() == HostKind.CHUNKSERVER) {
+                Files.write(file(host), new byte[RUNNING_OFFSET + Long.BYTES]);
+                Files.setPosixFilePermissions(file(host), PosixFilePermissions.fromString("rw-rw-rw-"));
             }
         }
     }
@@ -33,6 +37,18 @@ public final class HostFaults {
     /** Adds this time to every fsync; zero removes the fault. */
     public static void delayFsync(Host host, Duration delay) throws IOException {
         write(host, FSYNC_OFFSET, delay.toMillis());
+    }
+
+    /** Adds this time to every deletion of a chunk that starts from now on; zero removes the fault. */
+    static void delayDeletions(Host host, Duration delay) throws IOException {
+        write(host, DELETION_OFFSET, delay.toMillis());
+    }
+
+    /** Returns the number of delayed deletions that have not ended. */
+    static long runningDeletions(Host host) throws IOException {
+        return ByteBuffer.wrap(Files.readAllBytes(file(host)))
+                .order(ByteOrder.nativeOrder())
+                .getLong(RUNNING_OFFSET);
     }
 
     /** Shifts the host's wall clock forwards or backwards by whole seconds; zero removes the fault. */

@@ -89,7 +89,7 @@ final class HostFiles {
      * hosts.
      */
     void restrictExports(String password) throws IOException {
-        String options = " / rw,alldirs,maproot=0:0,password=" + password;
+        String options = " / rw,alldirs,admin,maproot=0:0,password=" + password;
         List<String> exports = new ArrayList<>();
         for (Host host : spec.hosts()) {
             if (host.kind() == HostKind.CLIENT || host.kind() == HostKind.CANDIDATE) {

@@ -16,6 +16,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.mfsha.lab.Keepalived;
 import org.mfsha.lab.Lab;
+import org.mfsha.lab.SurplusCopies;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.experiment.Observation.InjectedFault;
 import org.mfsha.lab.experiment.Schedule.PlannedFault;
@@ -126,6 +127,9 @@ final class ChaosRun implements AutoCloseable {
                     .verify()
                     .violations()
                     .forEach(detail -> violations.add(new Violation(Rule.IDS_ARE_UNIQUE, detail)));
+            new SurplusCopies(lab)
+                    .verifyAndRemove()
+                    .forEach(detail -> violations.add(new Violation(Rule.COPIES_MATCH_DISKS, detail)));
             lab.incidents().stream()
                     .filter(incidents::add)
                     .filter(line -> !line.contains("No space left on device")) // A full disk is one of the faults.

@@ -31,6 +31,7 @@ import java.util.function.Function;
 import org.mfsha.lab.HostFaults;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.ProcessSelector.Named;
+import org.mfsha.lab.SurplusCopies;
 import org.mfsha.lab.experiment.Topology.Role;
 
 /**
@@ -88,6 +89,7 @@ enum FaultKind {
     SECOND_TAKEOVER(LEADER, false, NOTHING, TWO_TAKEOVERS, 500, 3000, FaultKind::secondTakeover),
     MASTER_KILLED_WITH_SLOW_DISKS(LEADER, false, NOTHING, TWO_TAKEOVERS, 1500, 3000, FaultKind::slowElection),
     MASTER_KILLED_WITH_WRONG_CLOCK(LEADER, false, NOTHING, TAKEOVER, 1500, 3000, FaultKind::wrongClock),
+    HOST_LOST_WHILE_DELETING(LEADER, true, AT_FAULT_START, TAKEOVER, 1000, 3000, FaultKind::slowDeletions),
     STANDBY_DISK_SLOW(STANDBY, true, NOTHING, NONE, 2000, 5000, FaultKind::slowDisk),
     WITNESS_DISK_SLOW(WITNESS, true, NOTHING, NONE, 2000, 5000, FaultKind::slowDisk),
     STANDBY_MASTER_KILLED(STANDBY, false, NOTHING, NONE, 500, 1500, kill(MFSMASTER)),
@@ -240,6 +242,7 @@ enum FaultKind {
                     MASTER_FROZEN_SHORTLY,
                     MASTER_FROZEN,
                     HOST_LOST,
+                    HOST_LOST_WHILE_DELETING,
                     CHUNKSERVER_LATE,
                     SECOND_TAKEOVER,
                     STANDBY_MASTER_KILLED,
@@ -269,6 +272,7 @@ enum FaultKind {
                 || (role == candidate
                         && (this == EVERYTHING_KILLED
                                 || this == HOST_LOST
+                                || this == HOST_LOST_WHILE_DELETING
                                 || this == STANDBY_LOST
                                 || this == HOST_LOST_DURING_COMMAND
                                 || this == STANDBY_LOST_DURING_COMMAND
@@ -322,6 +326,15 @@ enum FaultKind {
                         scene -> HostFaults.shiftClock(scene.host(STANDBY), offset),
                         scene -> HostFaults.shiftClock(scene.host(STANDBY), Duration.ZERO))
                 .and(Fault.kill(role, MFSMASTER));
+    }
+
+    private static Fault slowDeletions(Role role, SplittableRandom random) {
+        Duration delay = Duration.ofMillis(random.nextLong(300, 8_000));
+        return new Fault(
+                        "surplus copies are deleted in " + delay.toMillis() + " ms each",
+                        topology -> new SurplusCopies(topology.lab()).startDeleting(delay),
+                        topology -> new SurplusCopies(topology.lab()).examineSoon())
+                .and(Fault.powerLoss(role));
     }
 
     private static Fault killAllAgents(Role role) {

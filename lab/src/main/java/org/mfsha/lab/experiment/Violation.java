@@ -9,6 +9,7 @@ record Violation(Rule rule, String detail) {
         OPERATIONS_COMPLETE("operation that has not ended"),
         LOCKS_ARE_EXCLUSIVE("lock granted to two clients"),
         IDS_ARE_UNIQUE("inode number issued twice"),
+        COPIES_MATCH_DISKS("chunk copy that is missing on the disks"),
         NO_INCIDENTS("mfsmaster or the recovery proxy failed"),
         SINGLE_MASTER("two masters"),
         MONITOR_SEES_LEADER("the split-brain monitor did not see the leader"),

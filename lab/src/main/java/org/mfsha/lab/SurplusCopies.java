@@ -1,0 +1,184 @@
+package org.mfsha.lab;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeoutException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.mfsha.lab.system.Await;
+import org.mfsha.lab.system.Commands;
+
+/**
+ * Makes mfsmaster delete surplus chunk copies from slow disks, and compares its list of these copies with the disks.
+ * Needs {@link HostFaults#enable}, and an export with the option {@code admin} for client1. Not thread-safe.
+ */
+public final class SurplusCopies {
+    private static final Duration TIMEOUT = Duration.ofSeconds(40);
+
+    /** In all, about as many as the chunkservers delete at once with the default CHUNKS_SOFT_DEL_LIMIT. */
+    private static final int FILES_PER_GOAL = 10;
+
+    private static final Pattern FILE_INFO = Pattern.compile(
+            "(?m)^(\\S+):$|chunk 0: ([0-9A-F]{16}_[0-9A-F]{8})|copy \\d+: ([0-9.]+):\\d+.*status:VALID");
+
+    private final Lab lab;
+    private final Host client;
+    private final Path directory;
+    private final List<Host> chunkservers;
+
+    /** The addresses of the chunkservers that have a file's only chunk, according to mfsmaster and to the disks. */
+    private record Copies(String file, int goal, Set<String> listed, Set<String> stored) {}
+
+    /** Uses the directory {@code surplus} in the root of the file system. */
+    public SurplusCopies(Lab lab) throws IOException, InterruptedException {
+        this.lab = lab;
+        this.client = lab.host("client1");
+        this.directory = lab.mount(client.name()).resolve("surplus");
+        this.chunkservers = lab.hosts(HostKind.CHUNKSERVER);
+    }
+
+    /** Creates files, lowers their goals by one, and returns when chunkservers are deleting the surplus copies. */
+    public void startDeleting(Duration perDeletion) throws IOException, InterruptedException, TimeoutException {
+        Files.createDirectories(directory);
+        for (int goal = 1; goal < chunkservers.size(); goal++) {
+            setGoal(goal + 1, "a", List.of(directory.toString()));
+            for (String file : files(goal)) {
+                Files.writeString(Path.of(file), file);
+            }
+        }
+        Await.until(
+                "all copies of the new files",
+                TIMEOUT,
+                () -> copies().stream().allMatch(file -> file.listed().size() > file.goal()));
+        setDelay(perDeletion);
+        for (int goal = 1; goal < chunkservers.size(); goal++) {
+            setGoal(goal, "a", files(goal));
+        }
+        Await.until(
+                "a deletion in progress",
+                TIMEOUT,
+                () -> copies().stream().anyMatch(file -> !file.listed().containsAll(file.stored())));
+    }
+
+    /**
+     * Makes the disks fast again, and has mfsmaster examine half of the files as soon as it may. Its chunk loop would
+     * do so within five minutes. A false copy then destroys a real one in that half, and stays listed in the other.
+     */
+    public void examineSoon() throws IOException, InterruptedException {
+        setDelay(Duration.ZERO);
+        for (int goal = 1; goal < chunkservers.size(); goal++) {
+            setGoal(goal, "b", files(goal).subList(0, FILES_PER_GOAL / 2));
+        }
+    }
+
+    /** Returns the number of slow deletions that are in progress. */
+    public long running() throws IOException {
+        long count = 0;
+        for (Host chunkserver : chunkservers) {
+            count += HostFaults.runningDeletions(chunkserver);
+        }
+        return count;
+    }
+
+    /**
+     * Waits until the slow deletions have ended and chunk jobs are enabled, and removes the files.
+     *
+     * @return a description of each file that had too few copies on the disks, or a listed copy that was not there
+     */
+    public List<String> verifyAndRemove() throws IOException, InterruptedException, TimeoutException {
+        if (!Files.exists(directory)) {
+            return List.of();
+        }
+        setDelay(Duration.ZERO);
+        Await.until(
+                "the end of the deletions and of the recovery",
+                TIMEOUT.multipliedBy(3),
+                () -> running() == 0
+                        && lab.leader().filter(leader -> !leader.recovering()).isPresent());
+        List<String> damaged = damaged();
+        damaged.retainAll(damaged()); // A copy can be deleted between reading the list and reading the disks.
+        Commands.run("rm", "-r", directory.toString());
+        return damaged;
+    }
+
+    private List<String> damaged() throws IOException, InterruptedException {
+        return new ArrayList<>(copies().stream()
+                .filter(file ->
+                        file.stored().size() < file.goal() || !file.stored().containsAll(file.listed()))
+                .map(Copies::toString)
+                .toList());
+    }
+
+    private void setDelay(Duration delay) throws IOException {
+        for (Host chunkserver : chunkservers) {
+            HostFaults.delayDeletions(chunkserver, delay);
+        }
+    }
+
+    private List<String> files(int goal) {
+        return Stream.iterate(0, i -> i < FILES_PER_GOAL, i -> i + 1)
+                .map(i -> directory.resolve(goal + "-" + i).toString())
+                .toList();
+    }
+
+    /** Any change of the storage class puts a chunk into the queue of urgent jobs (chunks.c, chunk_change_file). */
+    private void setGoal(int goal, String variant, List<String> files) throws IOException, InterruptedException {
+        String name = "copies" + goal + variant;
+        String mount = client.mountPoint().toString();
+        boolean version4 = client.moosefs().version().major() >= 4;
+        List<String> create = version4 ? List.of("-M", mount) : List.of(mount, "create");
+        // This fails if the class exists. After any other failure, the next command fails too.
+        var _ = Commands.tryRun(
+                tool(version4 ? "mfscreatesclass" : "mfsscadmin", create, List.of("-K", goal + "*", name)));
+        Commands.run(tool("mfssetsclass", List.of(name), files));
+    }
+
+    private List<String> tool(String program, List<String> first, List<String> rest) {
+        return client.namespace()
+                .inside(Stream.of(List.of(client.moosefs().program(program).toString()), first, rest)
+                        .flatMap(List::stream)
+                        .toList());
+    }
+
+    /** Does not read the files, because a read would make mfsmaster drop a false copy. */
+    private List<Copies> copies() throws IOException, InterruptedException {
+        List<Copies> copies = new ArrayList<>();
+        Map<String, Set<String>> stored = new HashMap<>();
+        for (int goal = 1; goal < chunkservers.size(); goal++) {
+            Matcher info = FILE_INFO.matcher(Commands.run(tool("mfsfileinfo", List.of(), files(goal))));
+            while (info.find()) {
+                if (info.group(1) != null) {
+                    copies.add(new Copies(info.group(1), goal, new TreeSet<>(), new TreeSet<>()));
+                } else if (info.group(2) != null) {
+                    stored.put(
+                            "chunk_" + info.group(2) + ".mfs", copies.getLast().stored());
+                } else {
+                    copies.getLast().listed().add(info.group(3));
+                }
+            }
+        }
+        if (stored.size() != FILES_PER_GOAL * (chunkservers.size() - 1)) {
+            throw new LabException("mfsfileinfo did not show a chunk for each file in " + directory + ": " + copies);
+        }
+        for (Host chunkserver : chunkservers) {
+            for (int folder = 0; folder < 256; folder++) {
+                Path path = chunkserver.var("hdd").resolve("%02X".formatted(folder));
+                stored.forEach((name, addresses) -> {
+                    if (Files.exists(path.resolve(name))) {
+                        addresses.add(chunkserver.address());
+                    }
+                });
+            }
+        }
+        return copies;
+    }
+}
