@@ -1,7 +1,7 @@
 package org.mfsha.agent.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.atIndex;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -99,10 +99,10 @@ final class LostChangeReporterTest {
     }
 
     @Test
-    void failsOnFileThatIsNotChangelog() throws IOException {
-        Path file = write("a", "what is this\n");
+    void reportsEntriesOnBothSidesOfDamagedLine() throws IOException {
+        Path file = write("a", "1: 5|ACCESS(1)\nwhat is this\n3: 5|ACCESS(1)\n");
 
-        assertThatThrownBy(() -> lostChanges(List.of(file), 1)).isInstanceOf(IOException.class);
+        assertThat(lostChanges(List.of(file), 1)).hasSize(3).contains(LostChange.unknown(2), atIndex(1));
     }
 
     private List<LostChange> lostChanges(List<Path> changelogs, long version) throws IOException {

@@ -12,6 +12,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 
@@ -34,6 +35,7 @@ public final class ChangelogFile implements AutoCloseable {
     private long[] offsetIndex = new long[16]; // element i is the offset of the entry firstVersion + i * index interval
     private long nextVersion;
     private long sizeBytes;
+    private volatile boolean isNameUnsynced;
     private volatile boolean fsyncFailed; // After a failed fsync the state on disk is unknown.
 
     private ChangelogFile(Path file, FileChannel channel, long firstVersion) {
@@ -72,7 +74,8 @@ public final class ChangelogFile implements AutoCloseable {
         if (versionIfEmpty < 1) {
             throw new IllegalArgumentException("invalid metadata version: " + versionIfEmpty);
         }
-        if (Files.notExists(file)) {
+        boolean isNew = Files.notExists(file);
+        if (isNew) {
             Files.createFile(file);
         }
         long first = firstVersion(file, versionIfEmpty);
@@ -80,12 +83,42 @@ public final class ChangelogFile implements AutoCloseable {
                 FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS);
         try {
             ChangelogFile changelog = new ChangelogFile(file, channel, first);
-            changelog.load();
+            changelog.isNameUnsynced = isNew;
+            changelog.index();
+            changelog.dropPartialLine();
             return changelog;
         } catch (IOException | RuntimeException e) {
             channel.close();
             throw e;
         }
+    }
+
+    /**
+     * Opens a file that may be damaged, for reading only, and without modifying it. The result contains the entries
+     * before the first gap or damaged line.
+     *
+     * @return empty if the file does not start with an intact entry
+     */
+    public static Optional<ChangelogFile> openIntactPrefix(Path file) throws IOException {
+        long first;
+        try {
+            first = firstVersion(file, 0);
+        } catch (MetadataException _) {
+            return Optional.empty(); // The first line is damaged.
+        }
+        if (first == 0) {
+            return Optional.empty();
+        }
+        var changelog = new ChangelogFile(file, FileChannel.open(file, LinkOption.NOFOLLOW_LINKS), first);
+        try {
+            changelog.index();
+        } catch (MetadataException _) {
+            // The index ends before the damage.
+        } catch (IOException | RuntimeException e) {
+            changelog.close();
+            throw e;
+        }
+        return Optional.of(changelog);
     }
 
     /** Appends an entry if it has the next version, and returns the result. */
@@ -203,7 +236,7 @@ public final class ChangelogFile implements AutoCloseable {
     }
 
     /**
-     * Flushes all appended entries to stable storage.
+     * Flushes all appended entries to stable storage, and the name of a file that {@link #open} has created.
      *
      * @throws IOException if this or any earlier fsync failed. The kernel reports a failure only once and discards the
      *     data that it could not write
@@ -214,6 +247,12 @@ public final class ChangelogFile implements AutoCloseable {
         }
         try {
             channel.force(false);
+            if (isNameUnsynced) {
+                try (FileChannel directory = FileChannel.open(file.resolveSibling("."))) {
+                    directory.force(true);
+                }
+                isNameUnsynced = false;
+            }
         } catch (ClosedChannelException e) {
             throw e;
         } catch (IOException e) {
@@ -240,13 +279,16 @@ public final class ChangelogFile implements AutoCloseable {
         }
     }
 
-    private void load() throws IOException {
+    private void index() throws IOException {
         offsetIndex[0] = 0;
         try (ChangelogReader reader = ChangelogReader.open(file)) {
             while (reader.next().isPresent()) {
                 advance(reader.nextOffset() - sizeBytes);
             }
         }
+    }
+
+    private void dropPartialLine() throws IOException {
         if (channel.size() > sizeBytes) {
             channel.truncate(sizeBytes);
             channel.force(true);

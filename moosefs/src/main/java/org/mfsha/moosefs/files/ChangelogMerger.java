@@ -10,13 +10,12 @@ import java.util.PriorityQueue;
 
 /**
  * Merges several changelog files into one gap-free sequence of entries. Entries that occur in several files must be
- * identical, and a gap in one file may be filled from another. Holds one entry per file in memory.
+ * identical, and a gap in one file may be filled from another. Damaged lines count as gaps. Holds one entry per file in memory.
  */
 final class ChangelogMerger implements AutoCloseable {
     private final PriorityQueue<Cursor> cursors = new PriorityQueue<>(
             Comparator.comparingLong(cursor -> cursor.entry().version()));
     private final List<ChangelogReader> readers = new ArrayList<>();
-    private final List<Path> filesWithPartialLine = new ArrayList<>();
     private long nextVersion;
 
     private record Cursor(ChangelogReader reader, ChangelogEntry entry) {}
@@ -29,8 +28,7 @@ final class ChangelogMerger implements AutoCloseable {
         ChangelogMerger merger = new ChangelogMerger(fromVersion);
         try {
             for (Path file : files) {
-                var last = ChangelogSearch.lastVersion(file);
-                if (last.isEmpty() || last.getAsLong() >= fromVersion) {
+                if (!ChangelogSearch.endsBefore(file, fromVersion)) {
                     ChangelogReader reader = ChangelogReader.openWithGaps(file);
                     merger.readers.add(reader);
                     merger.refill(reader);
@@ -76,9 +74,19 @@ final class ChangelogMerger implements AutoCloseable {
         return nextVersion;
     }
 
-    /** Returns the files found so far that end with a partial line. */
+    /** Returns the files found so far that have a partial line or zero bytes. */
     List<Path> filesWithPartialLine() {
-        return List.copyOf(filesWithPartialLine);
+        return readers.stream()
+                .filter(ChangelogReader::hasPartialLine)
+                .map(ChangelogReader::file)
+                .toList();
+    }
+
+    /** Returns the error of a line that was skipped so far, and that an interrupted write does not explain. */
+    Optional<MetadataException> malformedLine() {
+        return readers.stream()
+                .flatMap(reader -> reader.malformedLine().stream())
+                .findFirst();
     }
 
     @Override
@@ -94,8 +102,5 @@ final class ChangelogMerger implements AutoCloseable {
             entry = reader.next();
         }
         entry.ifPresent(next -> cursors.add(new Cursor(reader, next)));
-        if (reader.hasPartialLine()) {
-            filesWithPartialLine.add(reader.file());
-        }
     }
 }

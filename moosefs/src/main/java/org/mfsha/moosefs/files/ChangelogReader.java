@@ -14,10 +14,16 @@ import java.util.Optional;
  * <p>Versions must be consecutive. A partial line at the end of the file, left by a writer that has died or is still
  * writing, is not returned; {@link #hasPartialLine} reports it. A partially written entry in the middle of the file counts as
  * missing, like any other entry that mfsmaster failed to write.
+ *
+ * <p>A power failure can replace any unsynced block with zeros, at the end of the file or before later blocks. A reader
+ * from {@link #openWithGaps} continues after such damage.
  */
 public final class ChangelogReader implements AutoCloseable {
     private static final int BUFFER_BYTES = 128 * 1024;
     private static final int MAX_LINE_BYTES = ChangelogEntry.MAX_TEXT_CHARS + 40;
+
+    /** More than mfsmaster writes before the kernel's write-back. Reading a huge sparse file would take hours. */
+    private static final long MAX_HOLE_BYTES = 256L << 20;
 
     private final Path file;
     private final InputStream input;
@@ -29,6 +35,8 @@ public final class ChangelogReader implements AutoCloseable {
     private long nextOffset;
     private long lastVersion;
     private boolean hasPartialLine;
+    private boolean followsDamage;
+    private Optional<MetadataException> malformedLine = Optional.empty();
 
     private ChangelogReader(Path file, InputStream input, boolean rejectGaps) {
         this.file = file;
@@ -56,8 +64,8 @@ public final class ChangelogReader implements AutoCloseable {
     }
 
     /**
-     * Opens a file at its first entry and tolerates gaps. Intended for callers that do not need every entry, or that
-     * get the missing ones from another source.
+     * Opens a file at its first entry, tolerates gaps and skips damaged lines. Intended for callers that do not need
+     * every entry, or that get the missing ones from another source.
      */
     public static ChangelogReader openWithGaps(Path file) throws IOException {
         return new ChangelogReader(file, Files.newInputStream(Fifos.requireNotFifo(file)), false);
@@ -76,31 +84,57 @@ public final class ChangelogReader implements AutoCloseable {
     /**
      * Returns the next complete entry, or empty at the end of the file.
      *
-     * @throws MetadataException if a complete line is malformed
+     * @throws MetadataException if a complete line is malformed and gaps are not tolerated
      * @throws GapException if versions are missing and gaps are not tolerated
      */
     public Optional<ChangelogEntry> next() throws IOException {
+        for (long length = readLine(); length > 0; length = readLine()) {
+            String text = lineBytes.toString(StandardCharsets.ISO_8859_1);
+            try {
+                return Optional.of(parseAndValidate(text));
+            } catch (MetadataException e) {
+                if (rejectGaps) {
+                    throw e;
+                }
+                followsDamage = true;
+                if (text.indexOf(0) >= 0) {
+                    hasPartialLine = true;
+                } else if (malformedLine.isEmpty()) {
+                    malformedLine = Optional.of(e);
+                }
+            } finally {
+                nextOffset += length;
+            }
+        }
+        return Optional.empty();
+    }
+
+    /**
+     * Reads a line into {@link #lineBytes}, which keeps only the start of a line that is too long for an entry.
+     *
+     * @return the length of the line with its terminator, or 0 at the end of the readable part of the file
+     */
+    private long readLine() throws IOException {
         lineBytes.reset();
+        long length = 0;
         while (true) {
             int end = position;
             while (end < limit && buffer[end] != '\n') {
                 end++;
             }
-            lineBytes.write(buffer, position, end - position);
-            boolean ended = end < limit;
-            position = ended ? end + 1 : end;
-            if (lineBytes.size() > MAX_LINE_BYTES) {
-                throw new MetadataException(
-                        file + ": line at offset " + nextOffset + " is longer than " + MAX_LINE_BYTES + " bytes");
+            if (length <= MAX_LINE_BYTES) {
+                lineBytes.write(buffer, position, end - position);
             }
-            if (ended) {
-                return Optional.of(parseAndValidate(lineBytes.toString(StandardCharsets.ISO_8859_1)));
+            length += end - position;
+            if (end < limit || (rejectGaps && length > MAX_LINE_BYTES)) {
+                position = Math.min(end + 1, limit);
+                return length + 1;
             }
             position = 0;
-            limit = Math.max(0, input.read(buffer));
+            limit = length > MAX_HOLE_BYTES ? 0 : Math.max(0, input.read(buffer));
             if (limit == 0) {
-                hasPartialLine = lineBytes.size() > 0;
-                return Optional.empty();
+                hasPartialLine |= length > 0;
+                return 0;
             }
         }
     }
@@ -115,9 +149,17 @@ public final class ChangelogReader implements AutoCloseable {
         return nextOffset;
     }
 
-    /** Returns whether the file ends with a partial line. Valid once the end has been reached. */
+    /**
+     * Returns whether the file ends with a partial line, or a line with zero bytes was skipped. Valid once the end has
+     * been reached.
+     */
     public boolean hasPartialLine() {
         return hasPartialLine;
+    }
+
+    /** Returns the error of the first skipped line that an interrupted write does not explain. */
+    Optional<MetadataException> malformedLine() {
+        return malformedLine;
     }
 
     @Override
@@ -126,9 +168,16 @@ public final class ChangelogReader implements AutoCloseable {
     }
 
     private ChangelogEntry parseAndValidate(String text) throws MetadataException {
+        if (text.length() > MAX_LINE_BYTES) {
+            throw new MetadataException(
+                    file + ": line at offset " + nextOffset + " is longer than " + MAX_LINE_BYTES + " bytes");
+        }
+        if (text.indexOf(0) >= 0) { // What follows the zeros can look like an entry with a shorter version.
+            throw new MetadataException(file + ": malformed line at offset " + nextOffset + ": it contains zero bytes");
+        }
         ChangelogEntry entry;
         try {
-            entry = ChangelogEntry.splitLast(text, lastVersion);
+            entry = ChangelogEntry.splitLast(text, followsDamage ? 0 : lastVersion);
         } catch (MetadataException e) {
             throw new MetadataException(file + ": malformed line at offset " + nextOffset + ": " + e.getMessage());
         }
@@ -140,7 +189,7 @@ public final class ChangelogReader implements AutoCloseable {
             throw new GapException(lastVersion + 1, entry.version(), file + " offset " + nextOffset);
         }
         lastVersion = entry.version();
-        nextOffset += text.length() + 1;
+        followsDamage = false;
         return entry;
     }
 }

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /** Locates a given version, or the last version, in a changelog file without reading the whole file. Thread-safe. */
@@ -14,8 +15,28 @@ public final class ChangelogSearch {
 
     private ChangelogSearch() {}
 
-    /** Returns the version of the last complete line, or empty if there is none or it is malformed. */
+    /** Returns the version of the last intact entry, if any. Reads the whole file only if its end is damaged. */
     public static OptionalLong lastVersion(Path file) throws IOException {
+        OptionalLong last = versionOfLastLine(file);
+        try (ChangelogReader reader = ChangelogReader.openWithGaps(file)) {
+            Optional<ChangelogEntry> entry = reader.next();
+            // The last line may be stale data from another file.
+            if (entry.isPresent() && last.orElse(0) >= entry.get().version()) {
+                return last;
+            }
+            for (last = OptionalLong.empty(); entry.isPresent(); entry = reader.next()) {
+                last = OptionalLong.of(entry.get().version());
+            }
+            return last;
+        }
+    }
+
+    /** Returns whether a file has intact entries, and all of them precede a version. */
+    public static boolean endsBefore(Path file, long version) throws IOException {
+        return lastVersion(file).orElse(version) < version;
+    }
+
+    private static OptionalLong versionOfLastLine(Path file) throws IOException {
         try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {
             long size = in.length();
             int bytes = (int) Math.min(TAIL_BYTES, size);
@@ -28,11 +49,14 @@ public final class ChangelogSearch {
                 return OptionalLong.empty();
             }
             int start = text.lastIndexOf('\n', end - 1) + 1;
+            if (text.indexOf(0, start, end) >= 0) {
+                return OptionalLong.empty();
+            }
             try {
                 return OptionalLong.of(
                         ChangelogEntry.splitLast(text.substring(start, end), 0).version());
             } catch (MetadataException _) {
-                return OptionalLong.empty(); // A sequential read of the file will report the error.
+                return OptionalLong.empty(); // The caller then reads the file sequentially.
             }
         }
     }

@@ -10,7 +10,7 @@ import java.util.List;
  * @param checkpointVersion the version of the checkpoint, which is also that of the first entry to apply
  * @param nextVersion the version after the last entry; equal to the checkpoint's version if the changelog is empty
  * @param metadataId identifies the installation
- * @param filesWithPartialLine the source files whose last line was incomplete and was dropped
+ * @param filesWithPartialLine the source files with an incomplete line or zero bytes, which were dropped
  */
 public record ReplicaDir(
         Path directory, long checkpointVersion, long nextVersion, long metadataId, List<Path> filesWithPartialLine) {

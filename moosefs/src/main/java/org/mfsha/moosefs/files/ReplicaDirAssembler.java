@@ -29,9 +29,33 @@ public final class ReplicaDirAssembler {
     private ReplicaDirAssembler() {}
 
     /**
+     * The longest consistent history in a set of files.
+     *
+     * @param nextVersion the version after its last entry
+     * @param damage why it may end before the last entry in the files, or empty if it does not
+     */
+    public record Extent(long nextVersion, Optional<String> damage) {}
+
+    /** Reads all changelogs of a source, and returns how far {@link #assemble} can get with them. Modifies nothing. */
+    public static Extent extentOf(ReplicaDirSource source) throws IOException {
+        try (ChangelogMerger merger =
+                ChangelogMerger.open(source.changelogs(), source.checkpoint().version())) {
+            try {
+                while (merger.next().isPresent()) {
+                    // Only the end is needed.
+                }
+                return new Extent(merger.nextVersion(), merger.malformedLine().map(Exception::getMessage));
+            } catch (GapException | DivergedException e) {
+                return new Extent(merger.nextVersion(), Optional.of(String.valueOf(e.getMessage())));
+            }
+        }
+    }
+
+    /**
      * Builds a replica in {@code target}, which must be empty or not exist.
      *
-     * @param untilVersion the first version to exclude; all earlier entries must be available
+     * @param untilVersion the first version to exclude; all earlier entries must be available, and any other damage is
+     *     ignored. If it is empty, only the remains of an interrupted write are ignored
      * @throws GapException if entries are missing
      * @throws DivergedException if two files contain different entries for the same version
      * @throws MetadataException if a file is malformed or the changelogs end before {@code untilVersion}
@@ -48,6 +72,9 @@ public final class ReplicaDirAssembler {
         List<Path> filesWithPartialLine;
         try (ChangelogMerger merger = ChangelogMerger.open(source.changelogs(), checkpoint.version())) {
             write(merger, target.resolve(ReplicaDir.CHANGELOG_NAME), untilVersion.orElse(Long.MAX_VALUE));
+            if (untilVersion.isEmpty() && merger.malformedLine().isPresent()) {
+                throw merger.malformedLine().get();
+            }
             nextVersion = merger.nextVersion();
             filesWithPartialLine = merger.filesWithPartialLine();
         }

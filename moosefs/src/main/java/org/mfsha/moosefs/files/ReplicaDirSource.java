@@ -68,6 +68,11 @@ public record ReplicaDirSource(MetadataFile checkpoint, List<Path> changelogs, L
         return new ReplicaDirSource(checkpoint, extended, ignored);
     }
 
+    /** Returns a copy with another checkpoint. */
+    public ReplicaDirSource startingAt(MetadataFile other) {
+        return new ReplicaDirSource(other, changelogs, ignored);
+    }
+
     private static MetadataFile newest(Path directory, List<MetadataFile> checkpoints, List<String> ignored)
             throws MetadataException {
         List<Long> ids = checkpoints.stream()

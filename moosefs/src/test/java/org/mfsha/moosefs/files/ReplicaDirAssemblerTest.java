@@ -139,6 +139,23 @@ class ReplicaDirAssemblerTest {
         assertThat(replica.nextVersion()).isEqualTo(7);
     }
 
+    @Test
+    void importsChangelogThatEndsWithZeros() throws Exception {
+        writeCheckpoint("metadata.mfs", 5, 77);
+        writeFile("changelog.0.mfs", "5: a\n6: b" + "\0".repeat(256 << 10));
+        ReplicaDir replica = ReplicaDirAssembler.assemble(ReplicaDirSource.scan(source), target, ALL);
+        assertThat(replica.changelog()).hasContent("5: a\n");
+        assertThat(replica.filesWithPartialLine()).containsExactly(source.resolve("changelog.0.mfs"));
+    }
+
+    @Test
+    void refusesToImportLinesOfAnUnknownFormat() throws Exception {
+        writeCheckpoint("metadata.mfs", 5, 77);
+        writeFile("changelog.0.mfs", "5: a\n6|b\n");
+        assertThatThrownBy(() -> ReplicaDirAssembler.assemble(ReplicaDirSource.scan(source), target, ALL))
+                .hasMessageContaining("malformed line at offset 5");
+    }
+
     private void writeCheckpoint(String name, long version, long id) throws IOException {
         TestMetadataFiles.write(source.resolve(name), version, id, Map.of());
     }
