@@ -44,7 +44,7 @@ public final class LostChangeStore {
                 .sorted(Comparator.comparingLong(LostChange::version))
                 .collect(Collectors.toCollection(ArrayDeque::new));
         Path file = file(epoch);
-        Path temporary = Files.createDirectories(directory).resolve(file.getFileName() + ".new");
+        Path temporary = DurableFile.createDirectories(directory).resolve(file.getFileName() + ".new");
         long count = 0;
         try (var in = Files.exists(file) ? Files.newBufferedReader(file) : new BufferedReader(Reader.nullReader());
                 var out = Files.newBufferedWriter(temporary)) {

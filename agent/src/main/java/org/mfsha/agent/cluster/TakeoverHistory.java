@@ -54,7 +54,7 @@ public final class TakeoverHistory {
         Optional<TakeoverRecord> update = mergeInMemory(record);
         if (update.isPresent()) {
             synchronized (file) { // A separate lock, so that readers do not wait for the disk.
-                file.append(update.get());
+                var _ = file.append(update.get());
             }
         }
     }

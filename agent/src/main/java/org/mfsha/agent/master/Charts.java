@@ -10,10 +10,10 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.util.Optional;
+import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.storage.Ownership;
 
 /**
@@ -100,7 +100,7 @@ public final class Charts {
             if (owner.isPresent()) {
                 owner.get().apply(temporary);
             }
-            Files.move(temporary, target, StandardCopyOption.REPLACE_EXISTING);
+            DurableFile.install(temporary, target);
         } finally {
             Files.deleteIfExists(temporary);
         }

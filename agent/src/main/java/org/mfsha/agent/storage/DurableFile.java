@@ -156,6 +156,15 @@ public final class DurableFile {
         return Optional.of(List.copyOf(body));
     }
 
+    /** Creates a directory and its missing parents, so that they survive a power failure. Returns the directory. */
+    public static Path createDirectories(Path directory) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            createDirectories(requireNonNull(directory.toAbsolutePath().getParent()));
+            fsyncParent(Files.createDirectories(directory));
+        }
+        return directory;
+    }
+
     /** Fsyncs the directory of a file, so that the file's creation, renaming or deletion is durable. */
     public static void fsyncParent(Path file) throws IOException {
         fsyncDirectory(requireNonNull(file.toAbsolutePath().getParent()));

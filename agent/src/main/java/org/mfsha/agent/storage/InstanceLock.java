@@ -2,7 +2,6 @@ package org.mfsha.agent.storage;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
@@ -20,7 +19,7 @@ public final class InstanceLock implements AutoCloseable {
      * @throws IOException if an agent holds the lock
      */
     public static InstanceLock acquire(Path dataPath) throws IOException {
-        Files.createDirectories(dataPath);
+        DurableFile.createDirectories(dataPath);
         Path file = dataPath.resolve("lock");
         FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         if (channel.tryLock() == null) {

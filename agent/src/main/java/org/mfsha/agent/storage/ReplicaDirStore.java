@@ -52,7 +52,7 @@ public final class ReplicaDirStore {
         this.root = root;
         this.ownership = ownership;
         for (String name : List.of("", "replicas", "leader-log", "archive", "run")) {
-            ownership.restrictAccess(Files.createDirectories(root.resolve(name)));
+            ownership.restrictAccess(DurableFile.createDirectories(root.resolve(name)));
         }
         ownership.enableSetGroupId(runDirectory());
         this.rejectedEntries = new RejectedEntries(root.resolve("skipped-entries"));
@@ -195,11 +195,14 @@ public final class ReplicaDirStore {
         return (int) Files.getAttribute(probe, "unix:uid");
     }
 
-    /** Moves a directory or file into the archive, and appends a timestamp and the label to its name. */
+    /** Moves a directory or file into the archive durably, and appends a timestamp and the label to its name. */
     public Path archive(Path source, String label) throws IOException {
         String name = source.getFileName() + "-" + TIMESTAMP_FORMAT.format(Instant.now()) + "-" + label;
         Path target = root.resolve("archive").resolve(name);
         Files.move(source, target);
+        // Otherwise a discarded replica could be the newest one again after a power failure.
+        DurableFile.fsyncParent(target);
+        DurableFile.fsyncParent(source);
         return target;
     }
 

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.time.Duration;
@@ -21,6 +20,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.mfsha.agent.config.MasterFiles;
 import org.mfsha.agent.master.OfflineRestore;
+import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.storage.FileTrees;
 import org.mfsha.agent.storage.Ownership;
 import org.mfsha.agent.storage.progress.FileReadTracker;
@@ -94,7 +94,7 @@ public final class Restorer {
 
     private MetadataFile restoreInto(Timeline timeline, RestoreTarget restoreTarget, Path destination)
             throws IOException, InterruptedException {
-        Path target = Files.createDirectories(destination.toAbsolutePath());
+        Path target = DurableFile.createDirectories(destination.toAbsolutePath());
         List<Path> existing = Archive.list(target);
         if (!existing.isEmpty()) {
             throw new IOException(destination + " is not empty (it contains "
@@ -244,12 +244,12 @@ public final class Restorer {
         Path reserved = destination.resolve("reserved.tmp"); // mfsmaster's user can modify the working directory.
         if (issued.reserveIn(restored, reserved, Instant.now().getEpochSecond())) {
             ownership.apply(reserved);
-            Files.move(reserved, file, StandardCopyOption.ATOMIC_MOVE);
+            DurableFile.install(reserved, file);
         } else {
             output.accept("WARNING: MooseFS is newer than mfsha, which cannot reserve the identifiers that were issued"
                     + " after this version. Unmount ALL clients before you use this metadata, or they can overwrite"
                     + " other files.");
-            Files.move(restored.path(), file, StandardCopyOption.ATOMIC_MOVE);
+            DurableFile.install(restored.path(), file);
         }
         Files.deleteIfExists(destination.resolve("mfsmaster-restore.cfg"));
         Files.deleteIfExists(destination.resolve("mfsmaster-restore.log"));

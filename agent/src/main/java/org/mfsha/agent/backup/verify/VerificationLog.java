@@ -28,7 +28,7 @@ public final class VerificationLog {
     /** Appends a result. */
     public synchronized void add(Verification verification) {
         cache(verification);
-        file.append(verification);
+        var _ = file.append(verification);
     }
 
     /** Returns the most recent results, oldest first. */

@@ -112,11 +112,15 @@ public final class KeyFile {
             Files.deleteIfExists(temporary);
             write(temporary, String.join("\n", lines) + "\n");
             Files.move(temporary, real, StandardCopyOption.ATOMIC_MOVE);
-            try (FileChannel directory = FileChannel.open(real.getParent())) {
-                directory.force(true);
-            }
+            fsyncParent(real);
         } catch (IOException e) {
             throw new KeyException("could not replace " + file + ": " + e, e);
+        }
+    }
+
+    private static void fsyncParent(Path file) throws IOException {
+        try (FileChannel directory = FileChannel.open(file.resolveSibling("."))) {
+            directory.force(true);
         }
     }
 
@@ -131,6 +135,7 @@ public final class KeyFile {
                 channel.write(buffer);
             }
             channel.force(true);
+            fsyncParent(file);
         } catch (FileAlreadyExistsException e) {
             String remedy =
                     " and is not overwritten, because nodes that use the old key could no longer communicate with this one;"

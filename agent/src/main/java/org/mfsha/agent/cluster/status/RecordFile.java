@@ -10,6 +10,9 @@ import java.nio.file.StandardOpenOption;
 import java.time.DateTimeException;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.mfsha.agent.storage.DurableFile;
+import org.mfsha.agent.workers.Workers;
 import tools.jackson.core.JacksonException;
 import tools.jackson.jr.ob.JSON;
 
@@ -43,12 +46,28 @@ public final class RecordFile<R extends Record> {
                 .toList();
     }
 
-    /** Appends a record. A write failure is logged and otherwise ignored. */
-    public void append(R record) {
+    /**
+     * Appends a record, and fsyncs it in the background, because takeovers and heartbeats must not wait for the disk. A
+     * failure is logged and otherwise ignored.
+     *
+     * @return a future that completes when the fsync has ended
+     */
+    public CompletableFuture<Void> append(R record) {
         try {
             Files.writeString(file, toLine(record) + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
         } catch (IOException e) {
             LOG.log(Level.ERROR, "could not append a " + type.getSimpleName() + " to " + file, e);
+            return CompletableFuture.completedFuture(null);
+        }
+        return CompletableFuture.runAsync(this::fsync, task -> Workers.startVirtual("fsync", task));
+    }
+
+    private void fsync() {
+        try {
+            DurableFile.fsyncFile(file);
+            DurableFile.fsyncParent(file);
+        } catch (IOException e) {
+            LOG.log(Level.ERROR, "could not fsync {0}: {1}", file, e.getMessage());
         }
     }
 
