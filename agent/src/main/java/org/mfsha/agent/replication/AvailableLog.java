@@ -14,7 +14,7 @@ import org.mfsha.moosefs.files.MetadataException;
  *
  * @param lineage the epochs that the entries belong to
  * @param serving whether this node's mfsmaster is serving in the last of these epochs
- * @param changelogs the files that contain the entries, oldest first; each starts at or after the end of the previous one
+ * @param changelogs the files that contain the entries; they may overlap
  * @param endVersion the first version that is never returned, even if the files contain it
  */
 record AvailableLog(Lineage lineage, boolean serving, List<ChangelogFile> changelogs, long endVersion) {

@@ -3,7 +3,6 @@ package org.mfsha.agent.replication;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,11 +11,16 @@ import java.util.OptionalLong;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.ActiveMaster;
 import org.mfsha.agent.storage.QuarantineMarker;
+import org.mfsha.agent.storage.SyncedCheckpoint;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.replica.LocalData;
 import org.mfsha.moosefs.files.ChangelogFile;
-import org.mfsha.moosefs.files.ReplicaDir;
+import org.mfsha.moosefs.files.ChangelogSearch;
+import org.mfsha.moosefs.files.MetadataException;
+import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.files.ReplicaDirAssembler;
+import org.mfsha.moosefs.files.ReplicaDirAssembler.Extent;
 import org.mfsha.moosefs.files.ReplicaDirSource;
 
 /**
@@ -31,6 +35,8 @@ import org.mfsha.moosefs.files.ReplicaDirSource;
  * @param metadataId the ID that MooseFS assigned to the metadata
  * @param nextVersion the version after the last entry
  * @param readableLogs the open changelog files from which entries can be served to other nodes
+ * @param scanned the files from which all entries before {@code nextVersion} were read; empty if the data was in use
+ *     until now, in which case mfsmaster's own changelog may have later entries
  */
 record DiskData(
         Path directory,
@@ -39,7 +45,8 @@ record DiskData(
         OptionalLong cutoffVersion,
         long metadataId,
         long nextVersion,
-        List<ChangelogFile> readableLogs) {
+        List<ChangelogFile> readableLogs,
+        Optional<ReplicaDirSource> scanned) {
     private static final Logger LOG = System.getLogger(DiskData.class.getName());
 
     DiskData {
@@ -48,8 +55,8 @@ record DiskData(
     }
 
     /**
-     * Scans a replica directory. Excludes the entries that its {@link QuarantineMarker} marks as not part of the committed
-     * history.
+     * Scans a replica directory, without modifying it. The result ends before the first entry that is missing or damaged
+     * in all files, or that its {@link QuarantineMarker} marks as not part of the committed history.
      *
      * @throws IOException if the directory has no complete checkpoint, or if all of its data is marked as invalid
      */
@@ -72,30 +79,31 @@ record DiskData(
         return new LocalData.Files(lineage, cutoffVersion, metadataId);
     }
 
-    private static DiskData scanAll(Path directory, List<Path> leaderLogFiles, Lineage lineage) throws IOException {
+    private static ReplicaDirSource list(Path directory, List<Path> leaderLogFiles) throws IOException {
         ReplicaDirSource source = ReplicaDirSource.scan(directory);
-        List<ChangelogFile> readableLogs = new ArrayList<>();
-        long next = source.checkpoint().version();
-        List<Path> files = new ArrayList<>();
-        Path changelog = directory.resolve(ReplicaDir.CHANGELOG_NAME);
-        if (Files.exists(changelog)) {
-            files.add(changelog);
+        for (Path leaderLogFile : leaderLogFiles) {
+            source = source.plus(leaderLogFile);
         }
-        files.addAll(leaderLogFiles);
-        for (Path file : files) {
-            try {
-                ChangelogFile opened = ChangelogFile.open(file, next);
-                readableLogs.add(opened);
-                next = Math.max(next, opened.nextVersion());
-            } catch (IOException e) {
-                // Building a replica reads the file separately and more carefully. The entries only cannot be served to
-                // other nodes.
-                LOG.log(
-                        Level.WARNING,
-                        "could not open changelog {0}, so other nodes cannot fetch its entries: {1}",
-                        file,
-                        e.getMessage());
-            }
+        return source;
+    }
+
+    private static DiskData scanAll(Path directory, List<Path> leaderLogFiles, Lineage lineage) throws IOException {
+        ReplicaDirSource newest = list(directory, leaderLogFiles);
+        // A newer checkpoint may have holes. It is used only if the changelogs do not lead up to it.
+        ReplicaDirSource source =
+                syncedCheckpoint(directory).map(newest::startingAt).orElse(newest);
+        Extent extent = ReplicaDirAssembler.extentOf(source);
+        if (extent.nextVersion() < newest.checkpoint().version()) {
+            source = newest;
+            extent = ReplicaDirAssembler.extentOf(source);
+        }
+        if (extent.damage().isPresent()) {
+            LOG.log(
+                    Level.WARNING,
+                    "the changelog of replica {0} is damaged, so only the entries before version {1} are used: {2}",
+                    directory,
+                    Long.toString(extent.nextVersion()),
+                    extent.damage().get());
         }
         return new DiskData(
                 directory,
@@ -103,8 +111,29 @@ record DiskData(
                 lineage,
                 OptionalLong.empty(),
                 source.checkpoint().metadataId(),
-                next,
-                readableLogs);
+                extent.nextVersion(),
+                openLogs(source, leaderLogFiles),
+                Optional.of(source));
+    }
+
+    private static Optional<MetadataFile> syncedCheckpoint(Path directory) throws IOException {
+        try {
+            return SyncedCheckpoint.open(directory);
+        } catch (MetadataException _) {
+            return Optional.empty(); // The build logs it among the ignored files.
+        }
+    }
+
+    /** Opens the leader log, and those of mfsmaster's many changelogs that continue the checkpoint. */
+    private static List<ChangelogFile> openLogs(ReplicaDirSource source, List<Path> leaderLogFiles) throws IOException {
+        List<ChangelogFile> logs = new ArrayList<>();
+        for (Path file : source.changelogs()) {
+            if (leaderLogFiles.contains(file)
+                    || !ChangelogSearch.endsBefore(file, source.checkpoint().version())) {
+                ChangelogFile.openIntactPrefix(file).ifPresent(logs::add);
+            }
+        }
+        return logs;
     }
 
     /** Returns the data that a stopped standby leaves on disk. */
@@ -116,7 +145,8 @@ record DiskData(
                 OptionalLong.empty(),
                 standby.replica().metadataId(),
                 standby.nextVersion(),
-                List.of(standby.changelog()));
+                List.of(standby.changelog()),
+                Optional.empty());
     }
 
     /** Returns the data that a stopped leader leaves on disk. */
@@ -128,7 +158,8 @@ record DiskData(
                 OptionalLong.empty(),
                 serving.metadataId(),
                 serving.position().version(),
-                serving.changelogs());
+                serving.changelogs(),
+                Optional.empty());
     }
 
     /** Returns a view of this data that excludes the entries from {@code version} on. */
@@ -140,7 +171,30 @@ record DiskData(
                 OptionalLong.of(version),
                 metadataId,
                 Math.min(nextVersion, version),
-                List.of());
+                List.of(),
+                scanned);
+    }
+
+    /** Scans the files again, because a replica could not be built from them. */
+    DiskData rescan() throws IOException {
+        DiskData found = scanAll(directory, leaderLogFiles, lineage);
+        if (cutoffVersion.isEmpty()) {
+            return found;
+        }
+        found.close();
+        return found.truncatedAt(cutoffVersion.getAsLong(), lineage);
+    }
+
+    /** Returns the files from which to build a replica. */
+    ReplicaDirSource source() throws IOException {
+        return scanned.isPresent() ? scanned.get() : list(directory, leaderLogFiles);
+    }
+
+    /** Returns the first version to exclude from a replica, given the first one that is not committed, if any. */
+    OptionalLong buildLimit(OptionalLong uncommitted) {
+        return scanned.isPresent()
+                ? OptionalLong.of(Math.min(nextVersion, uncommitted.orElse(nextVersion)))
+                : uncommitted;
     }
 
     Position position() {

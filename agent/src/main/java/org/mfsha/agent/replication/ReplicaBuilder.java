@@ -83,13 +83,10 @@ final class ReplicaBuilder {
      *     committed history
      */
     Standby fromLocal(DiskData data, OptionalLong untilVersion) throws IOException, InterruptedException {
-        ReplicaDirSource source = ReplicaDirSource.scan(data.directory());
-        for (Path leaderLogFile : data.leaderLogFiles()) {
-            source = source.plus(leaderLogFile);
-        }
+        OptionalLong limit = data.buildLimit(untilVersion);
         return store.takeCheckpointRequest(data.directory())
-                ? saveAndLoad(source, data.lineage(), untilVersion)
-                : assembleAndLoad(source, data.lineage(), untilVersion);
+                ? saveAndLoad(data.source(), data.lineage(), limit)
+                : assembleAndLoad(data.source(), data.lineage(), limit);
     }
 
     /** Builds a replica whose checkpoint includes all entries of the source. */
@@ -236,8 +233,7 @@ final class ReplicaBuilder {
                     () -> FileReadTracker.size(directory.resolve(ReplicaDir.CHANGELOG_NAME)));
             ReplicaDir replica = ReplicaDirAssembler.assemble(source, directory, untilVersion);
             replica.filesWithPartialLine()
-                    .forEach(
-                            file -> LOG.log(Level.WARNING, "ignoring the incomplete last line of changelog {0}", file));
+                    .forEach(file -> LOG.log(Level.WARNING, "ignoring an incomplete line of changelog {0}", file));
             FileReadTracker loaded = FileReadTracker.byChild(List.of(replica.checkpoint()));
             var replayed = new AtomicLong();
             progress.start(

@@ -41,7 +41,8 @@ sealed interface ReplicaState {
     default AvailableLog availableLog() {
         return switch (this) {
             case NoData _ -> AvailableLog.NONE;
-            case OnDisk(DiskData data) -> new AvailableLog(data.lineage(), false, data.readableLogs());
+            case OnDisk(DiskData data) ->
+                new AvailableLog(data.lineage(), false, data.readableLogs(), data.nextVersion());
             case Hot(Standby standby) ->
                 new AvailableLog(
                         standby.lineage(),

@@ -21,11 +21,11 @@ import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ArchiveConfig;
 import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.agent.storage.SyncedCheckpoint;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.MetadataFile;
-import org.mfsha.moosefs.files.ReplicaDir;
 
 /**
  * Periodically archives changelog entries and checkpoints and prunes the archive, on a thread with the lowest CPU
@@ -141,8 +141,9 @@ public final class ArchiveService implements AutoCloseable {
             Optional<ActiveFiles> active = source.activeFiles()
                     .filter(each -> !each.lineage().records().isEmpty());
             if (active.isPresent()) {
-                // Pin the checkpoint with a hard link, because a serving mfsmaster may replace the file at any time.
-                Files.createLink(pinned, active.get().replicaDir().resolve(ReplicaDir.CHECKPOINT_NAME));
+                // The entries before the checkpoint may be deleted only when it is durable. The second link is outside
+                // the reach of mfsmaster's user.
+                Files.createLink(pinned, SyncedCheckpoint.update(active.get().replicaDir()));
                 problems = maintain(active.get(), MetadataFile.open(pinned), config);
                 Files.delete(pinned);
             } else {

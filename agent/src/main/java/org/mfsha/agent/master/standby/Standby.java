@@ -22,6 +22,7 @@ import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.storage.RejectedEntries;
 import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.agent.storage.SyncedCheckpoint;
 import org.mfsha.agent.storage.TakeoverMarker;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
@@ -123,6 +124,7 @@ public final class Standby implements ChangelogSink, AutoCloseable {
             }
             // The gate has renamed the changelog and removed its own files.
             DurableFile.fsyncDirectory(replica.directory());
+            SyncedCheckpoint.update(replica.directory());
             loaded = true;
             return new Standby(replica, store, lineage, changelog, filter, lines, gate, master, pid);
         } finally {

@@ -18,8 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.config.ArchiveConfig;
+import org.mfsha.agent.storage.DiskTrace;
 import org.mfsha.agent.storage.FileTrees;
 import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.agent.storage.SyncedCheckpoint;
 import org.mfsha.agent.storage.TestOwnership;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.moosefs.files.ChangelogEntry;
@@ -367,6 +369,20 @@ class ArchiveServiceTest {
         poll(1);
 
         assertThat(archived()).containsExactly("checkpoint 10", "entries 10-20");
+    }
+
+    @Test
+    void fsyncsNewCheckpointBeforeEntriesAreDropped() throws Exception {
+        poll(2);
+        Path checkpoint = replicaDir.resolve("metadata.mfs.back");
+        Files.delete(checkpoint);
+        ArchiveFixtures.writeCheckpoint(checkpoint, 20, ArchiveFixtures.METADATA_ID);
+
+        DiskTrace trace = DiskTrace.of(() -> poll(1));
+
+        assertThat(dropped).endsWith(20L);
+        assertThat(trace.synced()).containsSubsequence(replicaDir.resolve("mfsha.checkpoint"), replicaDir);
+        assertThat(SyncedCheckpoint.open(replicaDir).orElseThrow().version()).isEqualTo(20);
     }
 
     private void poll(int times) {

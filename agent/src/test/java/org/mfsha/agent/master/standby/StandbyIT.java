@@ -32,6 +32,7 @@ import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.serving.ReplayBarrier;
 import org.mfsha.agent.storage.DiskTrace;
+import org.mfsha.agent.storage.SyncedCheckpoint;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
@@ -291,7 +292,12 @@ final class StandbyIT {
 
             try (Stream<Path> files = Files.list(replica.directory())) {
                 assertThat(files.filter(file -> !file.getFileName().toString().startsWith(".")))
-                        .containsExactlyInAnyOrder(replica.checkpoint(), replica.changelog());
+                        .containsExactlyInAnyOrder(
+                                replica.checkpoint(),
+                                SyncedCheckpoint.open(replica.directory())
+                                        .orElseThrow()
+                                        .path(),
+                                replica.changelog());
             }
         });
     }
