@@ -79,7 +79,7 @@ groups:
       command: "systemctl status mfsha"
 
   - alert: MfshaUnplannedTakeover
-    expr: sum by (job, instance) (increase(mfsha_takeovers_total{reason=~"lease-lost|master-lost"}[15m])) > 0
+    expr: sum by (job, instance) (increase(mfsha_takeovers_total{reason=~"lease-lost|master-lost|cold-start"}[15m])) > 0
     for: 0s
     labels:
       severity: warning

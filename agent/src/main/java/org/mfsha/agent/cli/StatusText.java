@@ -212,7 +212,11 @@ public final class StatusText {
             return (appendsPreserved ? "no acknowledged change was lost" : "no acknowledged changelog entry was lost")
                     + (count == 0 ? "" : "; " + count + " unacknowledged changes were lost");
         }
-        return count == 0 ? "no change is known to be lost" : count + " changes were LOST";
+        if (count > 0) {
+            return (takeover.reason().equals(TakeoverRecord.COLD_START) ? "at least " : "") + count
+                    + " changes were LOST";
+        }
+        return takeover.mayHaveUnknownLoss() ? "the last changes may be LOST" : "no change is known to be lost";
     }
 
     private static String header(TakeoverRecord takeover) {

@@ -38,6 +38,8 @@ import org.mfsha.agent.serving.ReplayBarrier;
 import org.mfsha.agent.serving.ReplicaThread;
 import org.mfsha.agent.serving.ReservationTransfer;
 import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.storage.ColdStartMarker;
+import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.storage.RejectedEntries;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.workers.Failures;
@@ -46,10 +48,13 @@ import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Action;
+import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.ReplicaStatus;
 import org.mfsha.core.replica.Eligibility.Condition;
 import org.mfsha.core.replica.Eligibility.Reason;
+import org.mfsha.core.replica.Step;
 import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.wire.DownloadLimit;
 
 /**
@@ -63,6 +68,10 @@ public final class ReplicaController
     private static final Logger LOG = System.getLogger(ReplicaController.class.getName());
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
     private static final int SCAN_TIMEOUT_MINUTES = 10;
+    private static final Duration FINAL_FSYNC_TIMEOUT = Duration.ofSeconds(5);
+
+    /** Covers hosts that boot at different speeds, and leaves most of the two minutes for which clients retry. */
+    private static final Duration COLD_START_WAIT = Duration.ofSeconds(30);
 
     private volatile Config config;
     private final ReplicaDirStore store;
@@ -92,7 +101,8 @@ public final class ReplicaController
             KnownConnections knownConnections,
             UnmanagedMaster unmanagedMaster,
             Cluster cluster,
-            Supplier<List<Condition>> hostConditions) {
+            Supplier<List<Condition>> hostConditions)
+            throws IOException {
         var logFetchClient = new LogFetchClient(cluster.network()::request);
         this.rollback = new EpochRollback(store);
         this.config = config;
@@ -102,7 +112,8 @@ public final class ReplicaController
         this.virtualIp = virtualIp;
         this.unmanagedMaster = unmanagedMaster;
         this.cluster = cluster;
-        this.shared = new SharedState(cluster.peers());
+        this.shared = new SharedState(
+                cluster.peers(), ColdStartMarker.open(config.local().dataPath()));
         this.thread = new ReplicaThread(cluster.failed()::countDown);
         this.readiness = new StandbyReadiness(cluster.peers(), () -> {
             List<Condition> found = new ArrayList<>(hostConditions.get());
@@ -211,6 +222,10 @@ public final class ReplicaController
      * @throws IOException if the scan takes longer than {@link #SCAN_TIMEOUT_MINUTES} minutes
      */
     public void start() throws IOException {
+        if (shared.coldStart.isCold()) {
+            LOG.log(Level.WARNING, "this host has lost power or crashed: its last changelog entries may be missing");
+            cluster.events().post(new Event.ColdStarted(COLD_START_WAIT.toNanos()));
+        }
         var scanned = new CountDownLatch(1);
         thread.run("scan the replicas on disk", () -> {
             try {
@@ -258,6 +273,21 @@ public final class ReplicaController
     /** Starts fetching entries from another node, and posts the result to the core; see {@link Action.FetchTail}. */
     public void fetchTail(NodeId from, Position upTo) {
         standbyController.fetchTail(from, upTo);
+    }
+
+    /** Starts to rebuild the standby without its diverged entries; see {@link Action.TruncateLog}. */
+    public void truncateLog(long fromVersion, long epoch) {
+        thread.run(
+                "discard the diverged changelog entries",
+                () -> standbyController.truncate(new Step.Lost(fromVersion, epoch)));
+    }
+
+    /** Returns the lowest version at which the standby's log can be truncated, which is that of its checkpoint. */
+    public long checkpointVersion() {
+        return shared.state
+                .ifHot()
+                .map(standby -> standby.replica().checkpointVersion())
+                .orElse(0L);
     }
 
     /** Fsyncs the standby's changelog, on the calling thread. */
@@ -358,11 +388,14 @@ public final class ReplicaController
         return shared.state.ifHot().map(Standby::mounts).orElse(List.of());
     }
 
-    /** Returns the timestamp of this node's last changelog entry in Unix seconds, or empty if it is unknown. */
-    public OptionalLong lastEntryTimeSeconds() {
+    /** Returns the timestamp of this node's last entry before a version in Unix seconds, or empty if it is unknown. */
+    public OptionalLong lastEntryTimeSeconds(long beforeVersion) {
         ReplicaState state = shared.state;
         try {
-            return state.availableLog().readFrom(state.position().version() - 1).stream()
+            return state
+                    .availableLog()
+                    .readFrom(Math.min(beforeVersion, state.position().version()) - 1)
+                    .stream()
                     .findFirst()
                     .map(ChangelogEntry::seconds)
                     .orElse(OptionalLong.empty());
@@ -499,5 +532,25 @@ public final class ReplicaController
                 default -> {}
             }
         });
+        Thread fsync = Workers.startVirtual("fsync", this::fsyncAfterClose);
+        try {
+            if (!fsync.join(FINAL_FSYNC_TIMEOUT)) {
+                LOG.log(Level.WARNING, "the final fsync of the changelog did not finish in time");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void fsyncAfterClose() {
+        try {
+            List<ChangelogFile> logs = shared.state.availableLog().changelogs();
+            if (!logs.isEmpty()) {
+                DurableFile.fsyncFile(logs.getLast().file());
+            }
+            shared.coldStart.onStopped();
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not fsync the changelog after the stop: {0}", e.getMessage());
+        }
     }
 }

@@ -65,6 +65,11 @@ final class RoleChange implements LocalReplica {
     }
 
     @Override
+    public boolean isColdStart() {
+        return shared.coldStart.isCold();
+    }
+
+    @Override
     public Detached detachStandby(TakeoverRequest request, LongSupplier leaseUntilNanos)
             throws IOException, InterruptedException {
         standbyController.leaveStandbyRole();

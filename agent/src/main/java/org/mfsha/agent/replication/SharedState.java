@@ -4,6 +4,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.serving.ReplicaThread;
+import org.mfsha.agent.storage.ColdStartMarker;
 import org.mfsha.core.history.Position;
 
 /**
@@ -31,9 +32,12 @@ final class SharedState {
      */
     record PendingRollback(long version, CompletableFuture<DiskData> stopped) {}
 
+    final ColdStartMarker coldStart;
+
     private final PeerTable peers;
 
-    SharedState(PeerTable peers) {
+    SharedState(PeerTable peers, ColdStartMarker coldStart) {
+        this.coldStart = coldStart;
         this.peers = peers;
     }
 

@@ -67,6 +67,7 @@ final class StandbyController {
     private final AtomicInteger fetchGeneration = new AtomicInteger();
 
     private Optional<Step.Lost> reportedLoss = Optional.empty();
+    private Step.Source buildSource = Step.Source.LEADER;
     private boolean closed;
 
     /** @param prepareTakeover runs whenever a new standby has become hot */
@@ -234,6 +235,21 @@ final class StandbyController {
         shared.state = new ReplicaState.OnDisk(DiskData.of(standby));
     }
 
+    /** Rebuilds the standby without the given entries, which stay in the replaced files. */
+    void truncate(Step.Lost lost) throws IOException {
+        if (shared.state instanceof ReplicaState.Hot(Standby standby)
+                && standby.replica().checkpointVersion() <= lost.fromVersion()) {
+            String reason = "`mfsha failover` discards the diverged entries from version " + lost.fromVersion();
+            stopStandby(standby, reason);
+            DiskData data = DiskData.of(standby);
+            shared.state = new ReplicaState.OnDisk(data.truncatedAt(lost.fromVersion(), data.lineage()));
+            rollback.add(data.directory(), new QuarantineMarker(lost.fromVersion(), reason), data.lineage());
+            data.close();
+            sources.tryReportLostChanges(data, lost);
+            reconcile();
+        }
+    }
+
     /**
      * Stops the standby and quarantines its replica, which is not part of the committed history. The replica must not
      * be used for a takeover or as a source of changelog entries.
@@ -298,6 +314,7 @@ final class StandbyController {
             if (buildExecutor.tryStart(description, request.build())) {
                 shared.notReadyReason = "building a replica " + description;
                 reportedLoss = step.lost();
+                buildSource = step.source();
             }
         }
     }
@@ -380,8 +397,21 @@ final class StandbyController {
     private void onBuildFailed(long buildId, String description, String reason) {
         if (buildExecutor.finish(buildId, false)) {
             shared.notReadyReason = "could not build a replica " + description + " (" + reason + "); retrying";
+            if (buildSource == Step.Source.LOCAL_FILES && shared.state instanceof ReplicaState.OnDisk(DiskData data)) {
+                rescan(data);
+            }
             coordinator.onBuildFailed();
             events.selfChanged();
+        }
+    }
+
+    /** Lowers the reported position if the files no longer reach it. Other nodes would wait for the missing entries. */
+    private void rescan(DiskData data) {
+        try {
+            shared.state = new ReplicaState.OnDisk(data.rescan());
+            data.close();
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not scan replica {0}: {1}", data.directory(), e.getMessage());
         }
     }
 
@@ -429,6 +459,9 @@ final class StandbyController {
         fsyncInBackground();
         boolean readinessChanged =
                 shared.state instanceof ReplicaState.Hot(Standby standby) && readiness.check(standby);
+        if (shared.state.ifServing().isPresent() || readiness.isCaughtUp()) {
+            shared.coldStart.onRecovered();
+        }
         if (readinessChanged || !shared.state.equals(before)) {
             events.selfChanged();
         }
@@ -443,6 +476,9 @@ final class StandbyController {
                                 "replace a standby after a failed fsync", () -> onStandbyFailed(standby, reason)));
             case ReplicaState.Serving(ActiveMaster activeMaster) ->
                 backgroundSync.fsync(activeMaster.changelogs().getLast(), activeMaster::markLeaderLogUnsynced);
+            case ReplicaState.OnDisk(DiskData data)
+            when !data.readableLogs().isEmpty() ->
+                backgroundSync.fsync(data.readableLogs().getLast(), reason -> LOG.log(Level.ERROR, "{0}", reason));
             default -> {}
         }
     }

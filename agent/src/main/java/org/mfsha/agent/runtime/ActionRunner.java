@@ -83,6 +83,7 @@ final class ActionRunner {
             case Action.Follow(NodeId leader, Lineage lineage) -> onReplica(replica -> replica.follow(leader, lineage));
             case Action.LoseLeader _ -> onReplica(ReplicaController::onLeaderLost);
             case Action.FetchTail(NodeId from, Position upTo) -> onReplica(replica -> replica.fetchTail(from, upTo));
+            case Action.TruncateLog(long from, long epoch) -> onReplica(replica -> replica.truncateLog(from, epoch));
             case Action.StartServing(Lineage lineage, long until, boolean complete) ->
                 onLeader(leader -> leader.startServing(new TakeoverRequest(
                         lineage, until, complete, takeoverTimer.startedAtMillis(), takeoverTimer.phases())));

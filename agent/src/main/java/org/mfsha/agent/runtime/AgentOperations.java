@@ -82,8 +82,7 @@ final class AgentOperations {
                 new ReloadOperation(cluster.members()::config, cluster.network().keys(), reconfigure);
         this.settings = new SettingsOperation(cluster.members()::config);
         this.permits = new RestartPermits(cluster.members()::cluster, cluster.peers());
-        var failover = new FailoverOperation(
-                self, cluster.core(), node::lastEntryTimeSeconds, node::mounts, node::notReadyReason);
+        var failover = new FailoverOperation(self, cluster.core(), node);
 
         table.add(Api.STATUS, (_, _) -> status.collect());
         table.add(Api.HISTORY, (_, _) -> cluster.history().all());

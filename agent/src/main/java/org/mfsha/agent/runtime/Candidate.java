@@ -256,7 +256,8 @@ final class Candidate implements LocalNode {
                         configSync,
                         failoverManager));
         operations.add(Api.APPLY, (request, _) -> applyConfig(request.dryRun()));
-        var newCluster = new NewClusterOperation(cluster, configSync, this::lastEntryTimeSeconds, this::mounts);
+        var newCluster =
+                new NewClusterOperation(cluster, configSync, () -> lastEntryTimeSeconds(Long.MAX_VALUE), this::mounts);
         operations.add(Api.NEW_CLUSTER_PREVIEW, (_, _) -> newCluster.preview());
         operations.add(Api.NEW_CLUSTER, newCluster);
         operations.add(Api.REINIT, (request, _) -> replica.reinit(request.dryRun()));
@@ -359,8 +360,13 @@ final class Candidate implements LocalNode {
     }
 
     @Override
-    public OptionalLong lastEntryTimeSeconds() {
-        return replica.lastEntryTimeSeconds();
+    public OptionalLong lastEntryTimeSeconds(long beforeVersion) {
+        return replica.lastEntryTimeSeconds(beforeVersion);
+    }
+
+    @Override
+    public long checkpointVersion() {
+        return replica.checkpointVersion();
     }
 
     @Override

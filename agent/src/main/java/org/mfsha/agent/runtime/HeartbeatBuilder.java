@@ -130,7 +130,7 @@ final class HeartbeatBuilder {
 
     private String format(Ineligible ineligible) {
         return ineligible.reason()
-                + (ineligible.onlyDataLoss()
+                + (ineligible.canBeForced()
                         ? " (or run `mfsha failover` on " + self + " to accept the data loss)"
                         : "");
     }

@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.mfsha.agent.admin.hooks.HookService;
 import org.mfsha.agent.admin.operations.FailoverManagerOperations;
+import org.mfsha.agent.admin.operations.FailoverOperation;
 import org.mfsha.agent.admin.operations.Maintenance;
 import org.mfsha.agent.backup.verify.VerificationLog;
 import org.mfsha.agent.backup.verify.VerifyService;
@@ -24,7 +25,7 @@ import org.mfsha.core.election.Coordinator;
  * The part of the agent that differs between a candidate and a witness. The default methods describe a node without
  * metadata, mfsmaster, virtual IP or hooks. Apart from starting and closing, the methods may be called from any thread.
  */
-sealed interface LocalNode extends Closeable permits Candidate, Witness {
+sealed interface LocalNode extends Closeable, FailoverOperation.Replica permits Candidate, Witness {
     /**
      * Starts the components that must run before the node votes. Returns when the local log position is known: a vote
      * without it could elect a leader that lacks this node's entries.
@@ -62,7 +63,7 @@ sealed interface LocalNode extends Closeable permits Candidate, Witness {
         return List.of();
     }
 
-    /** Returns the reason why this node's replica cannot serve immediately; an empty string if there is none. */
+    @Override
     default String notReadyReason() {
         return "";
     }
@@ -72,14 +73,19 @@ sealed interface LocalNode extends Closeable permits Candidate, Witness {
         return false;
     }
 
-    /** Returns the address and mount point of each client session in this node's standby. */
+    @Override
     default List<String> mounts() {
         return List.of();
     }
 
-    /** Returns the timestamp of this node's last changelog entry, in seconds since 1970. */
-    default OptionalLong lastEntryTimeSeconds() {
+    @Override
+    default OptionalLong lastEntryTimeSeconds(long beforeVersion) {
         return OptionalLong.empty();
+    }
+
+    @Override
+    default long checkpointVersion() {
+        return 0;
     }
 
     /** Returns the state of the recovery after this node's takeover. */

@@ -257,7 +257,7 @@ public final class LeaderController {
             activeMaster.start(settings.synchronous());
             // Do not wait for the exit: a killed process that is blocked on disk I/O waits for the disk.
             var _ = master.stopped().thenRun(() -> onMasterStopped(master, epoch));
-            cluster.history().add(request.toRecord(adoption, listeningAt, result.idsAreSafe()));
+            cluster.history().add(request.toRecord(adoption, listeningAt, result.idsAreSafe(), replica.isColdStart()));
             activeMaster.scheduleEndOfOverrides(launcher);
             return activeMaster;
         } finally {

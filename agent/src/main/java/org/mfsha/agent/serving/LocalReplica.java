@@ -28,6 +28,9 @@ public interface LocalReplica {
     /** Returns the log position. */
     Position position();
 
+    /** Returns whether the host has lost power or crashed since this node last served or followed a leader. */
+    boolean isColdStart();
+
     /**
      * Ends the standby role. If the standby replicates from an unmanaged mfsmaster, runs the {@link Adoption} first.
      *

@@ -123,15 +123,15 @@ public record TakeoverRequest(
      *
      * @param adoption present if the takeover replaced an unmanaged mfsmaster
      * @param idsAreSafe see {@link TakeoverEntries.Plan#idsAreSafe}
+     * @param coldStart see {@link LocalReplica#isColdStart}
      */
-    TakeoverRecord toRecord(Optional<Adoption.Result> adoption, Instant listeningAt, boolean idsAreSafe) {
+    TakeoverRecord toRecord(
+            Optional<Adoption.Result> adoption, Instant listeningAt, boolean idsAreSafe, boolean coldStart) {
         return new TakeoverRecord(
                 epoch(),
                 lineage.last().orElseThrow().leader().name(),
                 previousLeader(),
-                adoption.isPresent()
-                        ? ADOPTION
-                        : isRollback(lineage) ? TakeoverRecord.ROLLBACK : RecordJson.label(reason()),
+                adoption.isPresent() ? ADOPTION : reasonLabel(coldStart),
                 Instant.ofEpochMilli(startedAtMillis),
                 Optional.of(listeningAt),
                 reason() == EpochRecord.Reason.LEASE_LOST ? phases.phasesSinceLoss() : phases.phases(),
@@ -142,5 +142,14 @@ public record TakeoverRequest(
                         .orElse(hasAllAcked && reason() != EpochRecord.Reason.FIRST_START),
                 Optional.empty(),
                 idsAreSafe ? Optional.empty() : Optional.of(IDS_AT_RISK));
+    }
+
+    private String reasonLabel(boolean coldStart) {
+        if (isRollback(lineage)) {
+            return TakeoverRecord.ROLLBACK;
+        }
+        return coldStart && reason() == EpochRecord.Reason.LEASE_LOST
+                ? TakeoverRecord.COLD_START
+                : RecordJson.label(reason());
     }
 }

@@ -13,8 +13,6 @@ import org.mfsha.moosefs.files.ReplicaDirSource;
  * mfsmaster has served. It therefore needs no fsync. Not thread-safe.
  */
 public final class TakeoverMarker {
-    private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
-
     private final Path file;
 
     TakeoverMarker(Path file) {
@@ -57,7 +55,7 @@ public final class TakeoverMarker {
     }
 
     private static String identity(Path replicaDir, long epoch) throws IOException {
-        return Files.readAllLines(BOOT_ID).getFirst() + " " + replicaDir.getFileName() + " " + epoch + "\n";
+        return BootId.read() + " " + replicaDir.getFileName() + " " + epoch + "\n";
     }
 
     private void write(String text) throws IOException {

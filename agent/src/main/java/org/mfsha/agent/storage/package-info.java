@@ -4,8 +4,10 @@
  * DATA_PATH/voter-state         this node's promised and accepted epochs; fsynced before it replies
  * DATA_PATH/election-settings   the election settings that this node last used
  * DATA_PATH/session             the session number of the current agent process
+ * DATA_PATH/last-boot           shows whether the host went down while the agent was running
  * DATA_PATH/replicas/N/         one directory per replica, never shared with an earlier term as leader:
  *     metadata.mfs.back         a checkpoint
+ *     metadata.mfs.synced       a hard link to the latest checkpoint that has been fsynced
  *     changelog.0.mfs           all changelog entries since the checkpoint
  *     mfsha.lineage             the epochs that these entries belong to
  * DATA_PATH/leader-log/         the leader's copy of the entries that its mfsmaster writes, by epoch

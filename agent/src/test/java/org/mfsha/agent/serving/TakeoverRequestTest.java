@@ -67,7 +67,8 @@ final class TakeoverRequestTest {
                 Optional.of(new Adoption.Result(true, AppendReservations.UNKNOWN)));
 
         assertThat(adoptions)
-                .map(adoption -> request.toRecord(adoption, Instant.EPOCH, true).hasAllAcked())
+                .map(adoption ->
+                        request.toRecord(adoption, Instant.EPOCH, true, false).hasAllAcked())
                 .containsExactly(false, false, true);
         assertThat(adoptions.stream().flatMap(Optional::stream))
                 .map(adoption -> adoption.lostTail().mayHaveReachedClients())
@@ -79,10 +80,28 @@ final class TakeoverRequestTest {
     void historyAdvisesRemountingOnlyIfTheReservationWasInsufficient(boolean idsAreSafe) {
         var lineage = new Lineage(List.of(new EpochRecord(2, new NodeId("a"), 100, Reason.LEASE_LOST)));
         var record = new TakeoverRequest(lineage, 0, false, 0, new PhaseTimer())
-                .toRecord(Optional.empty(), Instant.EPOCH, idsAreSafe)
+                .toRecord(Optional.empty(), Instant.EPOCH, idsAreSafe, false)
                 .withLost(List.of(), 1)
                 .withRecovery(Optional.empty());
 
         assertThat(StatusText.render(record).contains("remount the clients")).isNotEqualTo(idsAreSafe);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "a, LEASE_LOST, true, cold-start, the last changes may be LOST",
+        "b, LEASE_LOST, false, lease-lost, the last changes may be LOST",
+        "b, FORCED, true, forced, the last changes may be LOST",
+        "a, LEASE_LOST, false, lease-lost, no change is known to be lost"
+    })
+    void historyStatesWhetherUnlistedChangesMayBeLost(
+            String previousLeader, Reason reason, boolean coldStart, String label, String summary) {
+        var lineage = new Lineage(List.of(
+                new EpochRecord(1, new NodeId(previousLeader), 1, Reason.FIRST_START),
+                new EpochRecord(2, new NodeId("a"), 100, reason)));
+        var record = new TakeoverRequest(lineage, 0, false, 0, new PhaseTimer())
+                .toRecord(Optional.empty(), Instant.EPOCH, true, coldStart);
+
+        assertThat(StatusText.render(record)).contains(label, summary);
     }
 }

@@ -195,6 +195,7 @@ final class Campaign extends Role {
      * candidate.
      */
     private void onPreVotePassed(CampaignState campaign) {
+        state.coldStart = state.coldStart.beginningAt(now);
         if (catchUpStage.verdict(campaign, Map.of()) instanceof LogComparison.Verdict.Ineligible ineligible) {
             catchUpStage.markIneligible(campaign, ineligible, campaign.deadline());
         } else {
@@ -440,9 +441,8 @@ final class Campaign extends Role {
         if (!preVotePassed) {
             return "not enough voters replied within the election timeout";
         }
-        return catchUpStage.verdict(campaign, Map.of())
-                        instanceof LogComparison.Verdict.Ineligible(String reason, boolean _)
-                ? reason
+        return catchUpStage.verdict(campaign, Map.of()) instanceof LogComparison.Verdict.Ineligible ineligible
+                ? ineligible.reason()
                 : "this node lacked changelog entries that no voter had";
     }
 

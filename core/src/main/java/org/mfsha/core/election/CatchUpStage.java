@@ -254,18 +254,37 @@ final class CatchUpStage extends Role {
         if (isRemoved(campaign)) {
             return new LogComparison.Verdict.Ineligible("this node was removed from the cluster");
         }
+        List<NodeId> failing = failures.entrySet().stream()
+                .filter(entry -> entry.getValue() >= MAX_FETCH_ATTEMPTS)
+                .map(Map.Entry::getKey)
+                .toList();
         List<NodeId> lostHolders = Stream.concat(
                         Stream.of(context.members.self()),
-                        failures.entrySet().stream()
-                                .filter(entry -> entry.getValue() >= MAX_FETCH_ATTEMPTS)
-                                .map(Map.Entry::getKey)
-                                .filter(node -> isLostHolder(campaign, node)))
+                        failing.stream().filter(node -> isLostHolder(campaign, node)))
                 .toList();
+        if (state.backoff.isLossAccepted(now)) {
+            LogComparison.Verdict verdict = compareLogs(campaign)
+                    .verdict(
+                            lostHolders,
+                            failing.stream().filter(this::hasUsedUpGrace).toList());
+            return verdict instanceof LogComparison.Verdict.Ineligible ineligible && ineligible.onlyDataLoss()
+                    ? new LogComparison.Verdict.Ready()
+                    : verdict;
+        }
         LogComparison.Verdict verdict = compareLogs(campaign).verdict(lostHolders);
-        boolean lossAccepted = verdict instanceof LogComparison.Verdict.Ineligible(String _, boolean onlyDataLoss)
-                && onlyDataLoss
-                && state.backoff.isLossAccepted(now);
-        return lossAccepted ? new LogComparison.Verdict.Ready() : verdict;
+        return verdict instanceof LogComparison.Verdict.Ineligible
+                ? verdict
+                : state.coldStart
+                        .blocker(silentInSyncNodes(campaign), now)
+                        .<LogComparison.Verdict>map(reason -> new LogComparison.Verdict.Ineligible(reason, true))
+                        .orElse(verdict);
+    }
+
+    private List<NodeId> silentInSyncNodes(CampaignState campaign) {
+        return otherCandidates(campaign).stream()
+                .filter(campaign.inSync()::mayContain)
+                .filter(node -> !campaign.peerStatuses().containsKey(node))
+                .toList();
     }
 
     /** Returns whether the promises show that this node is no longer a candidate of the cluster. */
@@ -278,16 +297,18 @@ final class CatchUpStage extends Role {
      * Returns whether to stop waiting for the entries that a node announced in its resignation. A node that does not
      * reply is not waited for any longer. A node that replies, even if only to deny its vote, is alive and may still be
      * reading its disk. It gets {@link org.mfsha.core.Timing#graceNanos} from the first failed fetch, across any
-     * number of campaigns. Only entries announced earlier are ever abandoned, never entries that the node reports
-     * <em>now</em>.
+     * number of campaigns. Only the operator can abandon the entries that the node reports <em>now</em>.
      */
     private boolean isLostHolder(CampaignState campaign, NodeId holder) {
         boolean unreachable =
                 !campaign.promises().containsKey(holder) && !campaign.deniedBy().contains(holder);
-        return unreachable
-                || Optional.ofNullable(state.backoff.fetchFailingSince().get(holder))
-                        .filter(since -> now - since >= timing.graceNanos())
-                        .isPresent();
+        return unreachable || hasUsedUpGrace(holder);
+    }
+
+    private boolean hasUsedUpGrace(NodeId holder) {
+        return Optional.ofNullable(state.backoff.fetchFailingSince().get(holder))
+                .filter(since -> now - since >= timing.graceNanos())
+                .isPresent();
     }
 
     /**
@@ -372,11 +393,25 @@ final class CatchUpStage extends Role {
         catchingUpCampaign().ifPresent(campaign -> {
             var catchUp = (CatchUp) campaign.stage();
             if (catchUp.fetching().map(Fetch::from).equals(Optional.of(from))) {
+                offerFailover(catchUp.fetching().orElseThrow());
                 long retryAt = now + timing.retryNanos();
                 state.campaign =
                         Optional.of(campaign.withStage(catchUp.failed(from, retryAt), campaign.deadline(), retryAt));
             }
         });
+    }
+
+    /**
+     * Lets the operator force a failover if a node keeps reporting entries that it does not deliver. Its files may be
+     * damaged, so that it never takes over itself. The campaigns continue, in case it recovers.
+     */
+    private void offerFailover(Fetch failed) {
+        if (hasUsedUpGrace(failed.from()) && !state.backoff.isLossAccepted(now)) {
+            String reason = "node " + failed.from() + " reports entries up to version "
+                    + failed.upTo().version() + " but cannot send them; wait if it is loading its metadata";
+            state.backoff =
+                    state.backoff.withIneligible(Optional.of(new LogComparison.Verdict.Ineligible(reason, true)));
+        }
     }
 
     private Optional<CampaignState> catchingUpCampaign() {

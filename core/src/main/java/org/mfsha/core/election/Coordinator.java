@@ -72,6 +72,7 @@ public final class Coordinator implements ElectionStateMachine {
             case Event.HeartbeatReceived(NodeId node) -> context.newCluster.onHeartbeatReceived(node);
             case Event.NewClusterRequested request -> context.newCluster.onRequest(request);
             case Event.FailbackConfigured(long delayNanos) -> context.leader.failback.onConfigured(delayNanos);
+            case Event.ColdStarted(long waitNanos) -> context.state.coldStart = new ColdStart(waitNanos);
             case Event.LocalStatusChanged(var status) -> context.state.updateLocalStatus(status);
             case Event.TailFetched(var status) -> {
                 context.state.updateLocalStatus(status);

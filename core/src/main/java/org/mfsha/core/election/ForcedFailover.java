@@ -1,6 +1,8 @@
 package org.mfsha.core.election;
 
 import java.util.Optional;
+import org.mfsha.core.election.LogComparison.Verdict.Ineligible;
+import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
 
 /**
@@ -8,6 +10,8 @@ import org.mfsha.core.protocol.Event;
  * only on nodes that will not return. This overrides only the data loss check, and only for one takeover. Promises,
  * leases and waiting times apply as in any campaign, and entries on reachable nodes are still fetched. A forced
  * failover therefore never produces a second leader or a leader without a quorum.
+ *
+ * <p>A node whose log has diverged needs two requests. The first makes it discard the diverged entries.
  */
 final class ForcedFailover extends Role {
     private static final int LOSS_ACCEPTED_ELECTION_TIMEOUTS = 4;
@@ -22,9 +26,18 @@ final class ForcedFailover extends Role {
             context.reply(false, blocker.get());
             return;
         }
+        state.campaign = Optional.empty();
+        Optional<Action.TruncateLog> truncation = state.backoff.ineligible().flatMap(Ineligible::truncation);
+        if (truncation.isPresent()) {
+            // The standby is not hot until it has been rebuilt, which may take longer than an accepted loss lasts.
+            state.backoff = state.backoff.withIneligible(Optional.empty()).backoffUntil(now + electionTimeout());
+            context.log("the operator accepted the loss of diverged entries: " + request.loss());
+            context.emit(truncation.get());
+            context.reply(true, "this node is discarding its diverged entries");
+            return;
+        }
         long until = now + LOSS_ACCEPTED_ELECTION_TIMEOUTS * electionTimeout() + timing.catchUpNanos();
         state.backoff = state.backoff.acceptingLoss(until, now);
-        state.campaign = Optional.empty();
         context.log("the operator accepted data loss for a forced failover: " + request.loss());
         context.reply(true, "this node is starting an election");
     }
@@ -51,8 +64,8 @@ final class ForcedFailover extends Role {
             return Optional.of(
                     "no problem was found with this node's metadata: it takes over automatically once a quorum is reachable");
         }
-        LogComparison.Verdict.Ineligible ineligible = state.backoff.ineligible().get();
-        if (!ineligible.onlyDataLoss()) {
+        Ineligible ineligible = state.backoff.ineligible().get();
+        if (!ineligible.canBeForced()) {
             return Optional.of("a failover cannot be forced: " + ineligible.reason());
         }
         return ineligible.reason().equals(loss)

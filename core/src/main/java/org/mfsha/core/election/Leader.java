@@ -44,6 +44,7 @@ final class Leader extends Role {
         var lease = new Lease(grants, until, round, now + timing.renewNanos());
         state.follower = state.follower.withoutLeader().withContact(context.members.self(), lineage.epoch(), now);
         state.backoff = state.backoff.reset(now);
+        state.coldStart = ColdStart.NONE;
         if (state.leadership.isPresent()) {
             LeaderState bumped = state.leadership.get().withEpochBump(lineage, memberSet, lease);
             context.updateLeadership(bumped);

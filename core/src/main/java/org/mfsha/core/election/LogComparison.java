@@ -13,6 +13,7 @@ import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.history.RollbackVersion;
+import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.InSyncSet;
 import org.mfsha.core.protocol.Message.Promise;
 import org.mfsha.core.protocol.ReplicaStatus;
@@ -36,11 +37,24 @@ public final class LogComparison {
          * The node must not become the leader.
          *
          * @param onlyDataLoss whether the only problem is that entries would be lost, which the operator may accept
+         * @param truncation present if the node's log has diverged: the entries that it must discard first, which the
+         *     operator may request
          */
-        record Ineligible(String reason, boolean onlyDataLoss) implements Verdict {
+        record Ineligible(String reason, boolean onlyDataLoss, Optional<Action.TruncateLog> truncation)
+                implements Verdict {
             /** Creates a verdict that the operator cannot override. */
             public Ineligible(String reason) {
                 this(reason, false);
+            }
+
+            /** Creates a verdict about a log that has not diverged. */
+            public Ineligible(String reason, boolean onlyDataLoss) {
+                this(reason, onlyDataLoss, Optional.empty());
+            }
+
+            /** Returns whether a forced failover can make the node the leader. */
+            public boolean canBeForced() {
+                return onlyDataLoss || truncation.isPresent();
             }
         }
     }
@@ -100,13 +114,20 @@ public final class LogComparison {
      * @param lostHolders nodes that resigned and then became unreachable; their last entries are considered lost
      */
     public Verdict verdict(List<NodeId> lostHolders) {
+        return verdict(lostHolders, List.of());
+    }
+
+    /** @param ignored nodes whose entries the operator has given up, although they report them */
+    Verdict verdict(List<NodeId> lostHolders, List<NodeId> ignored) {
         Optional<NodeId> mismatchedNode = findMetadataIdMismatch();
         if (mismatchedNode.isPresent()) {
             return new Verdict.Ineligible("node " + mismatchedNode.get()
                     + " has a different metadata ID than this node: one of the two belongs to another cluster");
         }
         Position local = resolve(localStatus.position());
-        List<Holder> holders = holders(lostHolders);
+        List<Holder> holders = holders(lostHolders).stream()
+                .filter(holder -> !ignored.contains(holder.node()))
+                .toList();
         Optional<Holder> best = holders.stream()
                 .map(holder -> new Holder(holder.node(), commonPrefix(holder.position())))
                 .max(Comparator.comparing(holder -> comparable(holder.position())));
@@ -134,7 +155,7 @@ public final class LogComparison {
         if (needed.epoch() <= history.epoch() && comparable(local).isBehind(needed)) {
             return Optional.of("the previous leader had reached version " + needed.version()
                     + " well before it failed, but this node is at version " + local.version()
-                    + ": bring back an in-sync node (" + inSync.names() + ")");
+                    + remedy(inSync));
         }
         boolean isOfLastLog = history.normalise(new Position(inSync.epoch(), 0)).epoch() >= history.epoch();
         boolean isKnown = isOfLastLog && !inSync.nodes().isEmpty();
@@ -143,9 +164,19 @@ public final class LogComparison {
                         && !comparable(holder.position()).isBehind(needed));
         return isKnown && !isReachable
                 ? Optional.of("this node was not in sync with the previous leader: entries after version "
-                        + local.version() + " exist only on " + inSync.names()
-                        + (inSync.nodes().size() == 1 ? "; bring it back" : "; bring one of them back"))
+                        + local.version() + " existed only on " + inSync.names() + remedy(inSync))
                 : Optional.empty();
+    }
+
+    /** Names the in-sync nodes that may still have the missing entries. A node that has replied does not. */
+    private String remedy(InSyncSet inSync) {
+        List<String> absent = inSync.nodes().stream()
+                .filter(node -> !promises.containsKey(node))
+                .map(NodeId::name)
+                .toList();
+        return absent.isEmpty()
+                ? "; no node has the missing entries any longer"
+                : "; bring back " + String.join(" or ", absent);
     }
 
     /**
@@ -166,7 +197,7 @@ public final class LogComparison {
 
     private Verdict verdictWhenBehind(Position local, Holder best) {
         if (history.relationOf(local) instanceof Lineage.Relation.DivergesAt(long version)) {
-            return diverged(version);
+            return diverged(history, local, version);
         }
         if (RollbackVersion.matches(best.position().version())) {
             return new Verdict.Ineligible(
@@ -186,15 +217,22 @@ public final class LogComparison {
                 .orElse(Lineage.EMPTY);
         return switch (holderLineage.relationOf(local)) {
             case Lineage.Relation.Prefix _ -> new Verdict.Fetch(best.node(), upTo);
-            case Lineage.Relation.DivergesAt(long version) -> diverged(version);
+            case Lineage.Relation.DivergesAt(long version) -> diverged(holderLineage, local, version);
             case Lineage.Relation.Unrelated _ ->
                 new Verdict.Ineligible("node " + best.node() + " has a history that is unrelated to this node's");
         };
     }
 
-    private static Verdict diverged(long version) {
+    private static Verdict diverged(Lineage lineage, Position local, long version) {
+        long lostIn = lineage.records().stream()
+                .filter(record -> record.epoch() > local.epoch() && record.firstVersion() == version)
+                .findFirst()
+                .orElseThrow()
+                .epoch();
         return new Verdict.Ineligible(
-                "this node's changelog has diverged from the cluster's history at version " + version);
+                "this node's changelog has diverged from the cluster's history at version " + version,
+                false,
+                Optional.of(new Action.TruncateLog(version, lostIn)));
     }
 
     /**
@@ -209,10 +247,16 @@ public final class LogComparison {
         if (source.isPresent()) {
             return new Verdict.Fetch(source.get().node(), source.get().position());
         }
+        if (history.relationOf(local) instanceof Lineage.Relation.DivergesAt(long version)) {
+            return diverged(history, local, version);
+        }
         EpochRecord record = history.last().orElseThrow();
+        String where = promises.containsKey(record.leader())
+                ? " were on node " + record.leader() + ", which cannot provide them"
+                : " are on node " + record.leader() + ", which is unreachable";
         return new Verdict.Ineligible(
-                "the changelog entries of epoch " + record.epoch() + " are on node " + record.leader()
-                        + ", which is unreachable; this node has the earlier entries up to version " + local.version(),
+                "the changelog entries of epoch " + record.epoch() + where
+                        + "; this node has the earlier entries up to version " + local.version(),
                 history.relationOf(local) instanceof Lineage.Relation.Prefix);
     }
 

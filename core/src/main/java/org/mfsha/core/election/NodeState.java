@@ -43,6 +43,8 @@ final class NodeState {
      */
     int undecidedVotes;
 
+    ColdStart coldStart = ColdStart.NONE;
+
     Failback.Timers failback = Failback.Timers.DISABLED;
     Optional<CampaignState> campaign = Optional.empty();
 
@@ -73,6 +75,7 @@ final class NodeState {
         this.inSyncAtStart = other.inSyncAtStart;
         this.hasAllAcked = other.hasAllAcked;
         this.undecidedVotes = other.undecidedVotes;
+        this.coldStart = other.coldStart;
         this.failback = other.failback;
         this.campaign = other.campaign;
         this.leadership = other.leadership;

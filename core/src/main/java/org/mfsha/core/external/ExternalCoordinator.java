@@ -7,6 +7,7 @@ import java.util.stream.LongStream;
 import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.Timing;
+import org.mfsha.core.election.ColdStart;
 import org.mfsha.core.election.Coordinator.LeaderStage;
 import org.mfsha.core.election.Coordinator.View;
 import org.mfsha.core.election.ElectionStateMachine;
@@ -89,6 +90,7 @@ public final class ExternalCoordinator implements ElectionStateMachine {
                 ExternalMessage.of(message)
                         .filter(_ -> context.members.isPeer(from))
                         .ifPresent(external -> receive(context, from, external));
+            case Event.ColdStarted(long waitNanos) -> context.state.coldStart = new ColdStart(waitNanos);
             case Event.LocalStatusChanged(var status) -> context.leader.onLocalStatus(status);
             case Event.TailFetched(var status) -> {
                 context.leader.onLocalStatus(status);

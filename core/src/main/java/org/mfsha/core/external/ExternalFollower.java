@@ -2,6 +2,7 @@ package org.mfsha.core.external;
 
 import java.util.Optional;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.election.ColdStart;
 import org.mfsha.core.external.ExternalMessage.Announcement;
 import org.mfsha.core.external.ExternalState.Master;
 import org.mfsha.core.external.Stage.Leading;
@@ -66,6 +67,7 @@ final class ExternalFollower extends ExternalRole {
                 .filter(master -> master.followed() && master.announcement().epoch() == announcement.epoch())
                 .isPresent();
         boolean follows = known || !(state.stage instanceof Settling);
+        state.coldStart = ColdStart.NONE;
         state.master = Optional.of(new Master(announcement, now, follows));
         context.persist(
                 new VoterState(Math.max(state.voterState.promised(), announcement.epoch()), announcement.lineage()));

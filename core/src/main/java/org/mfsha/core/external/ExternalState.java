@@ -2,6 +2,7 @@ package org.mfsha.core.external;
 
 import java.util.Optional;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.election.ColdStart;
 import org.mfsha.core.external.ExternalMessage.Announcement;
 import org.mfsha.core.external.Stage.Leading;
 import org.mfsha.core.protocol.Action.VoterState;
@@ -38,6 +39,8 @@ final class ExternalState {
 
     /** The time at which this node last processed its timeouts. */
     long lastTickAt;
+
+    ColdStart coldStart = ColdStart.NONE;
 
     /** Whether the latest promotion adopts an unmanaged mfsmaster, whose metadata is then authoritative. */
     boolean adopts;
@@ -97,6 +100,7 @@ final class ExternalState {
         copy.poll = poll;
         copy.nextPollAt = nextPollAt;
         copy.lastTickAt = lastTickAt;
+        copy.coldStart = coldStart;
         copy.adopts = adopts;
         copy.hasVirtualIp = hasVirtualIp;
         copy.vetoReason = vetoReason;

@@ -74,7 +74,7 @@ final class FailoverManagerCommands extends ExternalRole {
         } else if (!state.localStatus.hot()) {
             context.reply(false, "this node is not a hot standby");
         } else if (state.master.isEmpty()
-                && new EligibilityCheck(context).verdict() instanceof Verdict.Ineligible(var reason, var _)) {
+                && new EligibilityCheck(context).verdict() instanceof Verdict.Ineligible(var reason, var _, var _)) {
             context.reply(false, reason);
         } else {
             context.reply(true, "hot standby, ready for promotion");

@@ -1,9 +1,11 @@
 package org.mfsha.core.external;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.election.ColdStart;
 import org.mfsha.core.election.Coordinator.LeaderStage;
 import org.mfsha.core.election.LogComparison.Verdict;
 import org.mfsha.core.external.Stage.Idle;
@@ -24,6 +26,7 @@ final class Promotion extends ExternalRole {
     void start() {
         long settledAt = now + context.settleNanos;
         state.vetoUntil = now;
+        state.coldStart = state.coldStart.beginningAt(now);
         // Set the stage first, so that the following request counts for this promotion.
         state.stage =
                 new Settling(Settling.NOT_READY, settledAt, settledAt + timing.catchUpNanos(), Optional.empty(), now);
@@ -78,6 +81,7 @@ final class Promotion extends ExternalRole {
                 .or(() -> missingNode()
                         .map(node -> node + " is not responding and may have metadata that no other node has:"
                                 + " all nodes must be reachable at the first start of the cluster"))
+                .or(() -> state.coldStart.blocker(silentCandidates(), now))
                 .or(() -> state.localStatus.hot() ? Optional.empty() : Optional.of("this node is not a hot standby"));
     }
 
@@ -102,6 +106,12 @@ final class Promotion extends ExternalRole {
                 .findFirst();
     }
 
+    private List<NodeId> silentCandidates() {
+        return context.members.candidates().stream()
+                .filter(node -> context.members.isPeer(node) && !responses().containsKey(node))
+                .toList();
+    }
+
     /** Returns whether no node has ever served, as far as this node knows. */
     private boolean isFirstStart() {
         return state.voterState.accepted().records().isEmpty()
@@ -117,7 +127,7 @@ final class Promotion extends ExternalRole {
         var eligibility = new EligibilityCheck(context);
         switch (eligibility.verdict()) {
             case Verdict.Ready _ -> serve(eligibility);
-            case Verdict.Ineligible(String reason, boolean _) -> refuse(reason);
+            case Verdict.Ineligible ineligible -> refuse(ineligible.reason());
             case Verdict.Fetch(NodeId from, Position upTo) -> {
                 state.stage = settling.fetchingFrom(from);
                 context.emit(new Action.FetchTail(from, upTo));
@@ -145,6 +155,7 @@ final class Promotion extends ExternalRole {
                 Long.MAX_VALUE,
                 now + timing.renewNanos());
         state.master = Optional.empty();
+        state.coldStart = ColdStart.NONE;
         context.leader.onLocalStatus(state.localStatus);
         context.emit(new Action.StartServing(lineage, leaseUntil, reason.isLossless()));
     }

@@ -47,6 +47,14 @@ public sealed interface Action {
     record FetchTail(NodeId from, Position upTo) implements Action {}
 
     /**
+     * Rebuilds the standby without the entries that have diverged from the cluster's history, and reports them as lost.
+     *
+     * @param fromVersion the first version to exclude
+     * @param epoch the epoch at whose start the entries were lost
+     */
+    record TruncateLog(long fromVersion, long epoch) implements Action {}
+
+    /**
      * Starts serving as the master: adds the virtual IP, opens the gate and announces the virtual IP. The result is
      * {@link Event.MasterListening} or {@link Event.MasterFailed}.
      *

@@ -25,6 +25,13 @@ public sealed interface Event {
      */
     record FailbackConfigured(long delayNanos) implements Event {}
 
+    /**
+     * The host has lost power or crashed, so this node's log may lack its last entries. Precedes all messages.
+     *
+     * @param waitNanos how long to wait for other candidates before a takeover without their entries
+     */
+    record ColdStarted(long waitNanos) implements Event {}
+
     /** This node's log position or readiness has changed. */
     record LocalStatusChanged(ReplicaStatus status) implements Event {}
 

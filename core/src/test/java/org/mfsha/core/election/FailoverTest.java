@@ -115,14 +115,64 @@ final class FailoverTest {
     }
 
     @Test
-    void rejectsFailoverOnDivergedNode() {
+    void divergedNodeDiscardsItsDivergedEntriesBeforeItTakesOver() {
         Lineage others = ONE.followedBy(record(2, A, 950));
         ThreeNodeCluster cluster =
                 new ThreeNodeCluster().with(B, 2, others, hot(1, 1000)).with(W, 2, others, ReplicaStatus.EMPTY);
         assertThat(cluster.run(ONE_MINUTE).start()).isEmpty();
+        assertThat(cluster.view(B).ineligible().flatMap(Ineligible::truncation))
+                .contains(new Action.TruncateLog(950, 2));
+        assertThat(acceptLoss(cluster).accepted()).isTrue();
+
+        assertThat(forceFailover(cluster).last().map(EpochRecord::firstVersion)).contains(950L);
+    }
+
+    @Test
+    void rejectsFailoverOnNodeWithMetadataOfAnotherCluster() {
+        ThreeNodeCluster cluster = new ThreeNodeCluster()
+                .with(A, 1, ONE, new ReplicaStatus(new Position(1, 1000), 43, false))
+                .with(B, 1, ONE, hot(1, 1000));
+        assertThat(cluster.run(ONE_MINUTE).start()).isEmpty();
         assertThat(acceptLoss(cluster))
                 .returns(false, Action.CommandResult::accepted)
                 .satisfies(result -> assertThat(result.text()).startsWith("a failover cannot be forced"));
+    }
+
+    @Test
+    void forcedFailoverGivesUpEntriesThatRunningNodeCannotSend() {
+        ThreeNodeCluster cluster = withUndeliverableEntries();
+        assertThat(loss(cluster)).startsWith("node a reports entries up to version 1700 but cannot send them");
+
+        assertThat(forceFailover(cluster).last().map(EpochRecord::firstVersion)).contains(1000L);
+    }
+
+    @Test
+    void takesOverWithoutOperatorOnceRunningNodeSendsItsEntries() {
+        ThreeNodeCluster cluster = withUndeliverableEntries().allowFetchFrom(A);
+
+        assertThat(cluster.run(ONE_MINUTE).start().orElseThrow().lineage().last())
+                .get()
+                .returns(Reason.LEASE_LOST, EpochRecord::reason)
+                .returns(1_700L, EpochRecord::firstVersion);
+    }
+
+    private static ThreeNodeCluster withUndeliverableEntries() {
+        ThreeNodeCluster cluster = new ThreeNodeCluster()
+                .with(A, 2, TWO, ScriptedNode.cold(2, 1_700))
+                .with(B, 2, TWO, hot(1, 1000))
+                .with(W, 2, TWO, ReplicaStatus.EMPTY);
+        assertThat(cluster.run(ONE_MINUTE).start()).isEmpty();
+        return cluster;
+    }
+
+    @Test
+    void doesNotAskToBringBackNodeThatIsRunning() {
+        ThreeNodeCluster cluster = farBehind();
+        assertThat(loss(cluster)).endsWith("bring back a");
+
+        cluster.with(A, 1, ONE, ScriptedNode.cold(1, 1000)).run(ONE_MINUTE);
+
+        assertThat(loss(cluster)).endsWith("no node has the missing entries any longer");
     }
 
     @Test

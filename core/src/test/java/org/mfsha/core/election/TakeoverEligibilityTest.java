@@ -65,10 +65,7 @@ final class TakeoverEligibilityTest {
         assertThat(cluster.run(ONE_MINUTE).start()).isEmpty();
         assertThat(cluster.view(B).ineligible())
                 .hasValueSatisfying(ineligible -> assertThat(ineligible.reason())
-                        .contains(
-                                "had reached version 9000000",
-                                "this node is at version 1000",
-                                "bring back an in-sync node (a)"));
+                        .contains("had reached version 9000000", "this node is at version 1000", "bring back a"));
     }
 
     @Test
@@ -79,7 +76,7 @@ final class TakeoverEligibilityTest {
         assertThat(cluster.run(ONE_MINUTE).start()).isEmpty();
         assertThat(cluster.view(B).ineligible())
                 .hasValueSatisfying(ineligible -> assertThat(ineligible.reason())
-                        .contains("after version 1000", "exist only on a;", "bring it back"));
+                        .contains("after version 1000", "existed only on a;", "bring back a"));
     }
 
     /** The restarted leader will report its log position as soon as it has read its disk. */

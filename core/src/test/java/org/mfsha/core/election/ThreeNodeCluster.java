@@ -69,6 +69,12 @@ final class ThreeNodeCluster {
         return this;
     }
 
+    /** Notifies a node that its host had lost power, and that it should wait for 30 s. */
+    ThreeNodeCluster coldStarted(NodeId node) {
+        nodes.get(node).handle(new Event.ColdStarted(30_000 * MILLI), now);
+        return this;
+    }
+
     /** Queues a message for all nodes except the sender, whose own state does not change. */
     ThreeNodeCluster broadcast(NodeId from, Message message) {
         nodes.keySet().stream()
@@ -118,6 +124,10 @@ final class ThreeNodeCluster {
             case Action.StartServing(Lineage lineage, long _, boolean complete) ->
                 start = Optional.of(new Start(node, lineage, complete, now / MILLI));
             case Action.FetchTail(NodeId from, Position upTo) -> fetch(node, from, upTo);
+            case Action.TruncateLog(long fromVersion, long _) -> {
+                long epoch = statuses.get(node).apply(now / MILLI).position().epoch();
+                statuses.put(node, _ -> ScriptedNode.hot(epoch, fromVersion));
+            }
             default -> {}
         }
     }

@@ -209,6 +209,22 @@ final class ExternalCoordinatorTest extends ExternalClusterFixture {
     }
 
     @Test
+    void refusesPromotionAfterColdStartUntilTheWaitForSilentCandidatesHasExpired() {
+        Lineage served = new Lineage(List.of(new EpochRecord(1, A, 100, EpochRecord.Reason.FIRST_START)));
+        restart(B, served, 1, 150);
+        handle(B, new Event.ColdStarted(30_000 * MILLI));
+        isolated.add(B);
+
+        promote(B);
+        run(29_000);
+        assertThat(first(B, Action.StartServing.class)).isEmpty();
+
+        promote(B);
+        run(2_000);
+        assertThat(first(B, Action.StartServing.class)).isPresent();
+    }
+
+    @Test
     void refusesPromotionWhenFetchFromReachablePeerKeepsFailing() {
         promoteLaggingNode();
         int fetches = 0;

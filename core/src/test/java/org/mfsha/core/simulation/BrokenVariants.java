@@ -236,6 +236,23 @@ final class BrokenVariants {
         };
     }
 
+    /** A power cut can leave a gap between the takeover entries and the leader log. */
+    static ProtocolMutation leavesTakeoverEntriesUnsynced() {
+        return new ProtocolMutation() {
+            @Override
+            public SimSettings settings(SimSettings generated) {
+                return generated
+                        .withFaults(EnumSet.of(Fault.POWER_CUT, Fault.HOST_CRASH, Fault.LOST_TAIL), 5000)
+                        .withOneStandby(40_000);
+            }
+
+            @Override
+            public boolean leavesTakeoverEntriesUnsynced() {
+                return true;
+            }
+        };
+    }
+
     /** Voters omit the membership of their accepted epoch, so a campaigning node uses the membership it already has. */
     static ProtocolMutation votersOmitMembership() {
         return new ProtocolMutation() {

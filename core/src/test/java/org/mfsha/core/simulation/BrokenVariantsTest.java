@@ -60,6 +60,13 @@ final class BrokenVariantsTest {
                 .isPresent();
     }
 
+    /** The symptom of this defect is a cluster that stays without a leader. */
+    @Test
+    void detectsTakeoverEntriesThatAreNotFsynced() {
+        assertThat(firstViolation(BrokenVariants::leavesTakeoverEntriesUnsynced, "L1.*"))
+                .isPresent();
+    }
+
     @Test
     void detectsWipedNodeThatRejoinsUnderOldName() {
         assertThat(firstViolation(BrokenVariants::wipedNodeKeepsName, TWO_MASTERS))

@@ -84,6 +84,11 @@ interface ProtocolMutation {
         return false;
     }
 
+    /** Returns whether a new leader starts its leader log without an fsync of the takeover entries. */
+    default boolean leavesTakeoverEntriesUnsynced() {
+        return false;
+    }
+
     /** Returns whether a standby appends an entry that does not directly follow its last one. */
     default boolean ignoresLogGaps() {
         return false;

@@ -252,12 +252,16 @@ final class SimLeaderController {
         });
     }
 
-    /** Persists the epoch and then appends the takeover entries. */
+    /** Persists the epoch and then the takeover entries. */
     private void enterEpoch(SimReplica data, Lineage lineage) {
         starting = Optional.of(lineage);
         data.setLineage(lineage);
         IntStream.range(0, random.between(0, MAX_TAKEOVER_ENTRIES))
                 .forEach(_ -> data.log().append(world.newEntryId()));
+        if (!world.mutation().leavesTakeoverEntriesUnsynced()) {
+            data.fsync();
+        }
+        data.startLeaderLog(world.time().now());
     }
 
     private void serve(Lineage lineage) {

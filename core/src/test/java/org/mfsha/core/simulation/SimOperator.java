@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.election.LogComparison.Verdict.Ineligible;
 import org.mfsha.core.election.PauseView;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.Event.FailoverRequested;
@@ -92,7 +93,10 @@ final class SimOperator {
      */
     boolean forceFailover() {
         Optional<SimNode> ineligible = world.nodes().stream()
-                .filter(node -> node.view().flatMap(view -> view.ineligible()).isPresent())
+                .filter(node -> node.view()
+                        .flatMap(view -> view.ineligible())
+                        .filter(Ineligible::canBeForced)
+                        .isPresent())
                 .findFirst();
         ineligible.ifPresent(node -> submit(
                 node,

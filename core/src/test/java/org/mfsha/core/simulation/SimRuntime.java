@@ -22,6 +22,9 @@ import org.mfsha.core.simulation.SimSettings.Fault;
 final class SimRuntime {
     private static final long SYNC_INTERVAL = 1_000 * SeededRandom.MILLI;
 
+    /** Shorter than in the agent, so that it also expires during a run. */
+    private static final long COLD_START_WAIT = 2_000 * SeededRandom.MILLI;
+
     private final Simulation world;
     private final SimNode node;
     private final VirtualTime time;
@@ -31,6 +34,7 @@ final class SimRuntime {
     private final SimLeaderController leaderController;
     private int fetchGeneration;
     private boolean following;
+    private boolean cold;
 
     SimRuntime(Simulation world, SimNode node) {
         this.world = world;
@@ -119,6 +123,9 @@ final class SimRuntime {
 
     void onAgentStarted() {
         following = false;
+        if (cold) {
+            node.deliver(new Event.ColdStarted(COLD_START_WAIT));
+        }
         replication.onAgentStarted();
         reportStatus();
     }
@@ -130,14 +137,10 @@ final class SimRuntime {
 
     /** Handles a power cut, which may lose entries that were not synced. */
     void onPowerCut() {
-        if (world.isEnabled(Fault.LOST_TAIL)) {
-            replica().ifPresent(data -> {
-                int surviving = random.between(data.synced(), data.log().size());
-                if (surviving < data.log().size()) {
-                    world.stats().count(Fault.LOST_TAIL);
-                    data.log().truncate(surviving);
-                }
-            });
+        cold = true;
+        if (world.isEnabled(Fault.LOST_TAIL)
+                && replica().filter(data -> data.losePageCache(random)).isPresent()) {
+            world.stats().count(Fault.LOST_TAIL);
         }
     }
 
@@ -146,6 +149,7 @@ final class SimRuntime {
     /** Performs periodic work. Called every 10 to 40 ms. */
     void tick() {
         replica().ifPresent(data -> data.syncEvery(SYNC_INTERVAL, time.now()));
+        cold &= !service.isListening() && !following;
         if (service.isRunning()) {
             reportStatus();
             leaderController.checkStandbys();
@@ -199,6 +203,7 @@ final class SimRuntime {
             }
             case Action.LoseLeader _ -> setFollowing(false); // The standby keeps replicating from its previous leader.
             case Action.FetchTail(NodeId from, Position upTo) -> fetch(from, upTo);
+            case Action.TruncateLog(long fromVersion, long _) -> replication.truncate(fromVersion);
             default -> leaderController.execute(action);
         }
     }

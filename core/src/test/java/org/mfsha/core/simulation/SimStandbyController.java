@@ -147,6 +147,16 @@ final class SimStandbyController implements ReplicaInputs {
         corrupt = true;
     }
 
+    /** Discards the diverged entries of a hot standby, which must then be rebuilt. */
+    void truncate(long fromVersion) {
+        if (hot) {
+            stopStandby();
+            replica.orElseThrow().log().truncate((int) fromVersion - 1);
+            world.faultHistory().recordFault(node.id());
+            runtime.reportStatus();
+        }
+    }
+
     /** Blocks entries from the leader for the given duration. */
     void stall(long nanos) {
         stalledUntil = time.now() + nanos;
@@ -261,7 +271,7 @@ final class SimStandbyController implements ReplicaInputs {
             world.stats().count(ClusterEvent.QUARANTINE);
             log.truncate((int) beyond.fromVersion() - 1);
         });
-        replica.get().fsync();
+        replica.get().merge();
         activate(replica.get());
     }
 

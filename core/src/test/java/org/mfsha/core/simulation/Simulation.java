@@ -177,10 +177,19 @@ final class Simulation {
                     + " ms after all faults were healed");
         } else {
             stats.count(ClusterEvent.OPERATOR_ACTION_REQUIRED);
-            if (operator.forceFailover()) {
-                runUntilConverged(bound);
-            }
+            requireWayOut(bound);
         }
+    }
+
+    /** Checks that a forced failover produces a leader if any candidate has a standby. A diverged node needs two. */
+    private void requireWayOut(long bound) {
+        for (int attempt = 0; attempt < 2 && leader().isEmpty() && operator.forceFailover(); attempt++) {
+            runUntilConverged(bound);
+        }
+        require(
+                leader().isPresent()
+                        || nodes().stream().noneMatch(node -> node.runtime().isHot()),
+                "L1: a candidate has a standby, but a forced failover has not produced a leader");
     }
 
     /**

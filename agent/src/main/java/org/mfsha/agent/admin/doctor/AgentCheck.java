@@ -1,11 +1,14 @@
 package org.mfsha.agent.admin.doctor;
 
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Status;
+import org.mfsha.agent.cluster.status.TakeoverRecord;
 
 /**
  * Checks that the local agent responds, and reports a missing leader and the problems listed in the agent's status.
@@ -15,6 +18,8 @@ import org.mfsha.agent.cluster.status.Status;
  * @param hasRunBefore whether an agent on this node has ever taken part in an election
  */
 public record AgentCheck(Optional<Status> status, String error, boolean hasRunBefore) implements Check {
+    private static final Duration COLD_START_REPORT_PERIOD = Duration.ofDays(7);
+
     @Override
     public String subject() {
         return status.flatMap(Status::leader).map(leader -> "leader " + leader).orElse("agent");
@@ -44,6 +49,15 @@ public record AgentCheck(Optional<Status> status, String error, boolean hasRunBe
                     reason,
                     ""));
         });
+        status.lastTakeover()
+                .filter(takeover -> takeover.reason().equals(TakeoverRecord.COLD_START))
+                .filter(takeover ->
+                        takeover.startedAt().plus(COLD_START_REPORT_PERIOD).isAfter(Instant.now()))
+                .ifPresent(takeover -> findings.add(Finding.note(
+                        "the cluster started after a power failure or crash, at " + takeover.startedAt(),
+                        "the last changes may be lost, and so may 30 s of file contents if chunkservers without"
+                                + " HDD_FSYNC_BEFORE_CLOSE = 1 lost power too",
+                        "see \"After a power failure\" in /usr/share/doc/mfsha/docs/how-to/troubleshooting.md")));
         for (Problem problem : status.problems()) {
             Severity severity = problem.id() == ProblemId.NO_HOT_STANDBY ? Severity.CRITICAL : Severity.WARNING;
             findings.add(new Finding(severity, problem.message(), "", "", Optional.of(problem.id())));

@@ -20,6 +20,8 @@ import org.mfsha.moosefs.wire.ChunkserverList;
  * @param virtualIp the virtual IP, if it is configured on this node
  * @param hasStableSourceAddress whether it connects to mfsmaster from a fixed source address, even while this host is the leader
  * @param dataPort its {@code CSSERV_LISTEN_PORT}, if set
+ * @param skipsFsync whether it is a chunkserver without {@code HDD_FSYNC_BEFORE_CLOSE}, which is off by default
+ *     (hddspacemgr.c, 3.0.117 to 4.59.2)
  */
 public record ChunkserverConfigCheck(
         Path cfg,
@@ -28,9 +30,11 @@ public record ChunkserverConfigCheck(
         Optional<Inet4Address> resolved,
         Optional<Inet4Address> virtualIp,
         boolean hasStableSourceAddress,
-        Optional<String> dataPort)
+        Optional<String> dataPort,
+        boolean skipsFsync)
         implements Check {
     private static final String DELAY_KEY = "MASTER_RECONNECTION_DELAY";
+    private static final String FSYNC_KEY = "HDD_FSYNC_BEFORE_CLOSE";
     private static final String DEFAULT_DELAY_SECONDS = "5";
 
     /**
@@ -55,7 +59,9 @@ public record ChunkserverConfigCheck(
                 resolver.resolve(host),
                 virtualIp.map(VirtualIpConfig::address),
                 hasStableSourceAddress,
-                file.value("CSSERV_LISTEN_PORT"));
+                file.value("CSSERV_LISTEN_PORT"),
+                cfg.getFileName().toString().startsWith("mfschunkserver")
+                        && file.value(FSYNC_KEY).orElse("0").equals("0"));
     }
 
     @Override
@@ -94,6 +100,13 @@ public record ChunkserverConfigCheck(
                         "if this host is lost, the other nodes do not reset their connections to that port, and writes can wait for 80 s",
                         "use the default port " + ChunkserverList.DEFAULT_PORT
                                 + " for a chunkserver on a node, then restart it")));
+        if (skipsFsync) {
+            findings.add(Finding.note(
+                    cfg + " does not enable " + FSYNC_KEY,
+                    "if all chunkservers lose power together, data from the last 30 s is lost, even after an fsync",
+                    "unless they have a UPS, set " + FSYNC_KEY + " = 1 on every chunkserver, then run `" + reload
+                            + "`"));
+        }
         if (!hasStableSourceAddress) {
             findings.add(Finding.critical(
                     cfg + " does not set BIND_HOST",

@@ -16,7 +16,14 @@ final class TakeoverMetrics {
      * for a reason as an increase.
      */
     private static final List<String> REASONS = List.of(
-            "first-start", "adoption", "lease-lost", "master-lost", "switchover", "forced", TakeoverRecord.ROLLBACK);
+            "first-start",
+            "adoption",
+            "lease-lost",
+            "master-lost",
+            "switchover",
+            "forced",
+            TakeoverRecord.ROLLBACK,
+            TakeoverRecord.COLD_START);
 
     private static final double MICROS_PER_SECOND = 1_000_000;
 

@@ -18,7 +18,7 @@ public record FailoverPreview(String node, String reason, Optional<Instant> last
     public String format(Instant now) {
         return node + " cannot become the leader without data loss: " + reason + ".\n"
                 + describeLoss(lastChange, now)
-                + ", unless a reachable node has them.\nIf the previous leader comes back, run `mfsha history --lost EPOCH` on it to list the lost changes.\n"
+                + ", unless a reachable node can send them.\nIf the previous leader comes back, run `mfsha history --lost EPOCH` on it to list the lost changes.\n"
                 + describeMounts(mounts);
     }
 

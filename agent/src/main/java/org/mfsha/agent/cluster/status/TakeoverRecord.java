@@ -3,6 +3,7 @@ package org.mfsha.agent.cluster.status;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.core.history.EpochRecord.Reason;
 
 /**
  * One change of leader, as stored in the takeover history.
@@ -37,6 +38,9 @@ public record TakeoverRecord(
     /** The reason of a takeover that undid changes at the operator's request. */
     public static final String ROLLBACK = "rollback";
 
+    /** The reason of a takeover by a node whose host had lost power or crashed, while there was no leader. */
+    public static final String COLD_START = "cold-start";
+
     public TakeoverRecord {
         phases = List.copyOf(phases);
         lost = List.copyOf(lost);
@@ -56,6 +60,19 @@ public record TakeoverRecord(
     /** Returns the effect on appends, which {@link #hasAllAcked} does not cover; empty until the recovery has ended. */
     public Optional<AppendOutcome> appends() {
         return recovery.flatMap(RecoveryRecord::appends);
+    }
+
+    /**
+     * Returns whether acknowledged changes may be missing although none is listed: they may have been only in the page
+     * cache, or on a host that has not returned.
+     */
+    public boolean mayHaveUnknownLoss() {
+        boolean leaderReplaced =
+                previousLeader.filter(name -> !name.equals(leader)).isPresent();
+        return !hasAllAcked
+                && (reason.equals(COLD_START)
+                        || reason.equals(RecordJson.label(Reason.FORCED))
+                        || (reason.equals(RecordJson.label(Reason.LEASE_LOST)) && leaderReplaced));
     }
 
     /** Returns a copy with the lost changes and their count replaced. */

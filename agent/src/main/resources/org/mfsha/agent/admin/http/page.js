@@ -102,6 +102,7 @@ const TAKEOVER_REASONS = {
   "adoption": () => "adopted an unmanaged mfsmaster",
   "lease-lost": previous => previous + " became unreachable",
   "master-lost": previous => "mfsmaster on " + previous + " exited or hung",
+  "cold-start": () => "start after a power failure or crash; the last changes may be lost",
   "switchover": () => "requested switchover",
   "rollback": () => "rollback to an earlier version",
   "forced": () => "forced failover with lost changes"

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.mfsha.agent.admin.doctor.CheckFixtures.VIRTUAL_IP;
 import static org.mfsha.agent.admin.doctor.CheckFixtures.onlyFinding;
 
+import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -13,8 +15,12 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.agent.config.Subnet;
 import org.mfsha.linux.net.TcpConnections.Connection;
+import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
@@ -175,9 +181,27 @@ final class MooseFsChecksTest {
                     Optional.of(Inet4Address.ofLiteral("10.77.0.11")),
                     Optional.of(VIRTUAL_IP),
                     true,
-                    Optional.of("9422"));
+                    Optional.of("9422"),
+                    false);
             assertThat(onlyFinding(check).severity()).isEqualTo(Severity.CRITICAL);
             assertThat(onlyFinding(check).toMessage()).contains("MASTER_HOST = 10.77.0.11", "mfschunkserver reload");
+        }
+
+        @ParameterizedTest
+        @CsvSource({
+            "mfschunkserver.cfg, '', 1",
+            "mfschunkserver.cfg, HDD_FSYNC_BEFORE_CLOSE = 1, 0",
+            "mfsmetalogger.cfg, '', 0"
+        })
+        void notesChunkserverThatDoesNotFsync(String name, String setting, int notes, @TempDir Path directory)
+                throws IOException {
+            Path cfg = Files.writeString(directory.resolve(name), "MASTER_RECONNECTION_DELAY = 1\n" + setting + "\n");
+
+            assertThat(ChunkserverConfigCheck.of(
+                                    cfg, MasterConfigFile.read(cfg), _ -> Optional.empty(), Optional.empty())
+                            .findings())
+                    .hasSize(notes)
+                    .allMatch(finding -> finding.remedy().contains("HDD_FSYNC_BEFORE_CLOSE = 1"));
         }
 
         @Test
@@ -189,7 +213,8 @@ final class MooseFsChecksTest {
                     Optional.of(VIRTUAL_IP),
                     Optional.of(VIRTUAL_IP),
                     true,
-                    Optional.of("9422"));
+                    Optional.of("9422"),
+                    false);
             assertThat(onlyFinding(check).toMessage()).contains("5 seconds", "MASTER_RECONNECTION_DELAY = 1");
         }
     }

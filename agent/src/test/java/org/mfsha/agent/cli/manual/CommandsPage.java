@@ -69,7 +69,7 @@ public final class CommandsPage {
                         "/var/lib/mfsha",
                         "`DATA_PATH`, which contains all state that mfsha writes; it is valid only for this node and only in its current state, so do not copy it to another node or restore it from a backup or snapshot")
                 .item(
-                        "DATA_PATH/voter-state, in-sync, election-settings, session",
+                        "DATA_PATH/voter-state, in-sync, election-settings, session, last-boot",
                         "persistent election state, including the promises that this node has made to other nodes")
                 .item("DATA_PATH/import-permit", "exists from `mfsha init` until the cluster has had a leader")
                 .item("DATA_PATH/left-TIME", "the former content of `DATA_PATH`, archived by `mfsha leave`")

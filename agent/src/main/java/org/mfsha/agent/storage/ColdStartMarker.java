@@ -1,0 +1,70 @@
+package org.mfsha.agent.storage;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Detects a cold start: the host has lost power or crashed while the agent's changelog was not fsynced, so its last
+ * entries may be missing. The condition survives restarts of the agent, and ends when the node serves or has caught up
+ * with a leader. A file that cannot be written is logged, because it must not keep a node from serving. Thread-safe.
+ */
+public final class ColdStartMarker {
+    private static final Logger LOG = System.getLogger(ColdStartMarker.class.getName());
+    private static final String COLD = "cold";
+    private static final String SYNCED = "synced";
+
+    private final Path file;
+    private final String bootId;
+    private volatile boolean cold;
+
+    /** Reads the file, which contains one of the two keywords or the boot during which an agent was running. */
+    ColdStartMarker(Path file, String bootId) {
+        this.file = file;
+        this.bootId = bootId;
+        try {
+            cold = DurableFile.read(file)
+                    .filter(lines -> !lines.equals(List.of(SYNCED)) && !lines.equals(List.of(bootId)))
+                    .isPresent();
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "assuming a cold start: {0}", e.getMessage());
+            cold = true;
+        }
+        write(cold ? COLD : bootId);
+    }
+
+    /** Determines how the previous agent has ended, and records that one is running. */
+    public static ColdStartMarker open(Path dataPath) throws IOException {
+        return new ColdStartMarker(dataPath.resolve("last-boot"), BootId.read());
+    }
+
+    /** Returns whether the node's log may lack entries that it had before the host went down. Does not block. */
+    public boolean isCold() {
+        return cold;
+    }
+
+    /** Records that the node serves, or has caught up with a leader. */
+    public synchronized void onRecovered() {
+        if (cold) {
+            cold = false;
+            write(bootId);
+        }
+    }
+
+    /** Records that the agent has fsynced all entries and will write no more. */
+    public synchronized void onStopped() {
+        if (!cold) {
+            write(SYNCED);
+        }
+    }
+
+    private void write(String line) {
+        try {
+            DurableFile.rewrite(file, List.of(line));
+        } catch (IOException e) {
+            LOG.log(Level.ERROR, "could not write {0}: {1}", file, e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,45 @@
+package org.mfsha.core.election;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.Collectors;
+import org.mfsha.core.NodeId;
+
+/**
+ * The limited time for which a node waits for other candidates after its host has lost power or crashed. Every host that
+ * went down has lost a different number of unsynced entries, so the first one to boot need not have the longest log.
+ * Immutable.
+ *
+ * @param waitNanos the duration of the wait; 0 if the node does not wait
+ * @param since the time at which the node could first have taken over, and empty until then
+ */
+public record ColdStart(long waitNanos, OptionalLong since) {
+    /** The state of a node that has not lost entries, or that has had contact with a leader since. */
+    public static final ColdStart NONE = new ColdStart(0);
+
+    /** Creates a wait that has not begun. */
+    public ColdStart(long waitNanos) {
+        this(waitNanos, OptionalLong.empty());
+    }
+
+    /** Begins the wait, unless it has already begun. */
+    public ColdStart beginningAt(long now) {
+        return waitNanos == 0 || since.isPresent() ? this : new ColdStart(waitNanos, OptionalLong.of(now));
+    }
+
+    /**
+     * Returns why the node must not take over yet, or empty if it may.
+     *
+     * @param silent the candidates that may have more entries and have not reported their log position
+     */
+    public Optional<String> blocker(List<NodeId> silent, long now) {
+        if (silent.isEmpty() || now - since.orElse(now) >= waitNanos) {
+            return Optional.empty();
+        }
+        return Optional.of("this host has lost power or crashed, so the node waits for up to "
+                + waitNanos / 1_000_000_000L + " s for "
+                + silent.stream().map(NodeId::name).collect(Collectors.joining(", "))
+                + ", which may have more changelog entries");
+    }
+}
