@@ -43,7 +43,7 @@ final class StandaloneMaster {
             try (Stream<Path> files = Files.list(host.var("mfs"))) {
                 return Files.isDirectory(host.var("mfs/.mfsmaster.lock"))
                         && files.noneMatch(
-                                file -> file.getFileName().toString().matches("(metadata|changelog|stats).*"));
+                                file -> file.getFileName().toString().matches("(metadata|changelog|stats)[.].*"));
             }
         });
         for (String command : List.of("start", "restart", "stop", "reload", "test")) {

@@ -123,6 +123,7 @@ class StandbyLabTest extends SharedClusterTests {
         Path replica = newest(replicas);
         assertThat(Files.readAllBytes(replica.resolve("metadata.mfs.back"))).isNotEqualTo(foreignMetadata());
         assertThat(replica.resolve("changelog.0.mfs")).content().doesNotContain("foreign-file");
+        StandaloneMaster.awaitDirectoryOutOfUse(cluster.lab().host(standby));
 
         cluster.lab().powerOff(leader);
         assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
