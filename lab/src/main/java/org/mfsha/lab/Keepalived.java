@@ -38,7 +38,8 @@ public final class Keepalived {
                 .replace("/usr/share/mfsha/keepalived", shipped.toString())
                 .replace("priority 100", "priority " + (150 - 50 * rank));
         Path configuration = Files.writeString(host.etc("keepalived.conf"), text);
-        Path pids = Files.createDirectories(host.var("keepalived"));
+        // Not on the host's disk: after a power cut, an empty pid file would keep keepalived from starting.
+        Path pids = Files.createDirectories(host.directory().resolve("keepalived"));
         List<String> command = new ArrayList<>(List.of("env", "MFSHA=" + mfsha, "MFSHA_CONFIG=" + etc));
         command.addAll(command(configuration, pids));
         return command;
