@@ -100,10 +100,12 @@ public final class SurplusCopies {
         }
         setDelay(Duration.ZERO);
         Await.until(
-                "the end of the deletions and of the recovery",
+                "the end of the deletions, and chunk jobs",
                 TIMEOUT.multipliedBy(3),
                 () -> running() == 0
-                        && lab.leader().filter(leader -> !leader.recovering()).isPresent());
+                        && lab.leader()
+                                .filter(leader -> leader.recovery().chunkJobsEnabled())
+                                .isPresent());
         List<String> damaged = damaged();
         damaged.retainAll(damaged()); // A copy can be deleted between reading the list and reading the disks.
         Commands.run("rm", "-r", directory.toString());

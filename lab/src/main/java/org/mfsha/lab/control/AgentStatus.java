@@ -32,6 +32,7 @@ public record AgentStatus(
     /** The fields of the agent's {@code RecoveryStatus} that the lab uses; all 0 or false if it reports none. */
     public record Recovery(
             boolean active,
+            boolean chunkJobsEnabled,
             long proxiedClients,
             long delayedRequests,
             long delayedRequestsTotal,
@@ -104,6 +105,7 @@ public record AgentStatus(
                 problemIds.contains("not-synchronous") && !problemIds.contains("synchronous-failed"),
                 new Recovery(
                         recovery.flag("active"),
+                        !recovery.text("phase").orElse("registration").equalsIgnoreCase("registration"),
                         recovery.number("proxiedClients"),
                         recovery.number("delayedRequests"),
                         recovery.number("delayedRequestsTotal"),

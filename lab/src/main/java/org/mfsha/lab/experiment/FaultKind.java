@@ -333,7 +333,7 @@ enum FaultKind {
         return new Fault(
                         "surplus copies are deleted in " + delay.toMillis() + " ms each",
                         topology -> new SurplusCopies(topology.lab()).startDeleting(delay),
-                        topology -> new SurplusCopies(topology.lab()).examineSoon())
+                        _ -> {}) // The check at the end of the round makes the disks fast again.
                 .and(Fault.powerLoss(role));
     }
 
