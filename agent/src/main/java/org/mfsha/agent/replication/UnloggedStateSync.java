@@ -15,6 +15,7 @@ import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.master.SaveRequest;
 import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.TransparentProxy;
 import org.mfsha.moosefs.wire.ClientList;
 import org.mfsha.moosefs.wire.MasterProbe;
@@ -36,6 +37,7 @@ final class UnloggedStateSync {
     private final Cluster cluster;
     private final SaveRequest saveRequest;
     private final UnmanagedMaster unmanagedMaster;
+    private final ReloadLimit reloads = new ReloadLimit();
 
     UnloggedStateSync(SharedState shared, Cluster cluster, SaveRequest saveRequest, UnmanagedMaster unmanagedMaster) {
         this.shared = shared;
@@ -84,7 +86,7 @@ final class UnloggedStateSync {
 
     private void awaitCheckpoint(Standby standby) throws InterruptedException {
         OptionalLong version = standby.checkpointForRealSizes();
-        if (version.isEmpty() || standby.isSuperseded() || !maySave(standby)) {
+        if (version.isEmpty() || standby.isSuperseded() || !reloads.allows(BootClock.nanos()) || !maySave(standby)) {
             return;
         }
         try {
@@ -98,6 +100,7 @@ final class UnloggedStateSync {
                             .isPresent()) {
                 LOG.log(Level.INFO, "the standby will be reloaded, because the real sizes of files have changed");
                 standby.markSuperseded();
+                reloads.reloaded(BootClock.nanos());
             }
         } catch (IOException e) {
             // An unreachable master is reported as a problem, and the next round tries again.
