@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -25,7 +26,8 @@ import org.mfsha.moosefs.recovery.Deletion;
  *
  * <p>The leader holds a command until a quorum has recorded it, and the next leader collects the records of a quorum,
  * so it learns of every command that has reached a chunkserver. An inherited deletion stays in all records until a
- * leader has verified it. A superfluous entry is harmless, so the removal of entries is not confirmed.
+ * leader has verified it. The leader also inherits its own deletions when their connection closes. A superfluous entry
+ * is harmless, so the removal of entries is not confirmed.
  */
 public final class DeletionRecord {
     /** The time after which a request to another node is repeated. */
@@ -56,13 +58,20 @@ public final class DeletionRecord {
     private final NavigableMap<Deletion, Long> entries = new TreeMap<>();
 
     private final Set<Deletion> inherited = new HashSet<>();
+
+    /** The entries that are not inherited, oldest first. */
+    private final SequencedSet<Deletion> evictable = new LinkedHashSet<>();
+
     private final List<Deletion> unsent = new ArrayList<>();
     private final Set<Deletion> unsentFinished = new LinkedHashSet<>();
     private final Deque<Update> unconfirmed = new ArrayDeque<>();
     private final Deque<Held> held = new ArrayDeque<>();
 
-    /** Whether each node keeps a record; no value for a node that has not reported this, or has stopped confirming. */
+    /** Whether each node keeps a record; no value for a node that has not reported this. */
     private final Map<String, Boolean> keepers = new HashMap<>();
+
+    /** The nodes that are not awaited until they reply again. Their reports do not show that they receive anything. */
+    private final Set<String> silent = new HashSet<>();
 
     private final Map<String, Query> queries = new HashMap<>();
     private final Set<String> collectedFrom = new HashSet<>();
@@ -141,7 +150,31 @@ public final class DeletionRecord {
         servingSince = now;
         finishedSentAt = now;
         refreshAt = now;
-        inherited.addAll(entries.keySet());
+        entries.keySet().forEach(this::inherit);
+    }
+
+    private void inherit(Deletion deletion) {
+        evictable.remove(deletion);
+        inherited.add(deletion);
+    }
+
+    /** Returns whether this node awaits the reply to a command of its own mfsmaster. */
+    public synchronized boolean awaitsReplies() {
+        return serving && !evictable.isEmpty();
+    }
+
+    /**
+     * Inherits the deletions whose connection has closed, because the chunkserver will never report their results.
+     *
+     * @param open the established connections, as in {@link Deletion#connection}
+     * @param listedAt a time before they were listed
+     */
+    public synchronized void connectionsListed(Set<Long> open, long listedAt) {
+        entries.forEach((deletion, addedAt) -> {
+            if (serving && listedAt - addedAt > 0 && !open.contains(deletion.connection())) {
+                inherit(deletion);
+            }
+        });
     }
 
     private void stopServing(long now) {
@@ -149,7 +182,8 @@ public final class DeletionRecord {
         dropUntil = now + AFTERMATH;
         held.forEach(waiting -> waiting.segment().drop());
         refreshedUpTo = Optional.empty();
-        Stream.of(held, unconfirmed, unsent, unsentFinished, inherited, collectedFrom)
+        evictable.addAll(inherited);
+        Stream.of(held, unconfirmed, unsent, unsentFinished, inherited, collectedFrom, silent)
                 .forEach(Collection::clear);
         queries.clear();
     }
@@ -159,7 +193,10 @@ public final class DeletionRecord {
      * unmanaged mfsmaster does not wait, because only this node can adopt it. Call {@link #advance} soon afterwards.
      */
     public synchronized void offer(long connection, List<Deletion> found, Segment segment, long now) {
-        found.forEach(deletion -> add(deletion, now));
+        for (Deletion deletion : found) {
+            evictable.remove(deletion); // A repeated command counts as new.
+            add(deletion, now);
+        }
         if (!serving) {
             if (!found.isEmpty() && now - dropUntil < 0) {
                 segment.drop();
@@ -177,19 +214,30 @@ public final class DeletionRecord {
     }
 
     private void add(Deletion deletion, long now) {
+        if (entries.size() >= MAX_ENTRIES && !entries.containsKey(deletion) && !evictable.isEmpty()) {
+            finished(List.of(evictable.getFirst())); // Most likely, its reply was missed.
+        }
         if (entries.size() < MAX_ENTRIES || entries.containsKey(deletion)) {
             entries.put(deletion, now);
+            if (!inherited.contains(deletion)) {
+                evictable.add(deletion);
+            }
         }
     }
 
     /** Forgets deletions that a chunkserver has reported as finished, or that have been verified. */
     public synchronized void finished(Collection<Deletion> deletions) {
         for (Deletion deletion : deletions) {
-            inherited.remove(deletion);
-            if (entries.remove(deletion) != null && serving) {
+            if (remove(deletion) && serving) {
                 unsentFinished.add(deletion);
             }
         }
+    }
+
+    private boolean remove(Deletion deletion) {
+        inherited.remove(deletion);
+        evictable.remove(deletion);
+        return entries.remove(deletion) != null;
     }
 
     /** Records a node's periodic report of whether it keeps a record. Release 0.1.0 does not. */
@@ -199,9 +247,15 @@ public final class DeletionRecord {
 
     /** Handles a message from another node. */
     public synchronized void accept(String node, Deletions message, long now) {
+        if (message.kind() == Kind.CONFIRMATION || message.kind() == Kind.PAGE) {
+            silent.remove(node);
+        }
         switch (message.kind()) {
             case UPDATE -> {
-                message.finished().forEach(entries::remove);
+                // A late message from an earlier leader must not end a verification.
+                message.finished().stream()
+                        .filter(deletion -> !inherited.contains(deletion))
+                        .forEach(this::remove);
                 learn(message.running(), now);
                 if (message.serial() > 0) {
                     environment.send(node, Deletions.of(Kind.CONFIRMATION, message.serial(), List.of()));
@@ -230,7 +284,7 @@ public final class DeletionRecord {
             boolean known = entries.containsKey(deletion);
             add(deletion, now);
             if (serving && !known && entries.containsKey(deletion)) {
-                inherited.add(deletion);
+                inherit(deletion);
             }
         }
     }
@@ -309,7 +363,7 @@ public final class DeletionRecord {
             }
             if (now - update.waitingSince >= holdTimeout) {
                 // With external election or during a pause, the leader serves without a quorum.
-                missing.forEach(keepers::remove);
+                silent.addAll(missing);
             } else if (now - update.sentAt >= RETRY.toNanos()) {
                 update.sentAt = now;
                 var repeated = Deletions.of(Kind.UPDATE, update.message.serial(), update.message.running());
@@ -325,7 +379,9 @@ public final class DeletionRecord {
         }
         long needed = Math.min(
                 environment.othersInQuorum(),
-                recipients().stream().filter(environment::isVoter).count());
+                recipients().stream()
+                        .filter(node -> environment.isVoter(node) && !silent.contains(node))
+                        .count());
         while (!unconfirmed.isEmpty() && unconfirmed.getFirst().confirmedBy.size() >= needed) {
             unconfirmed.removeFirst();
         }
@@ -358,6 +414,9 @@ public final class DeletionRecord {
             if (!page.isEmpty()) {
                 recipients().forEach(node -> environment.send(node, Deletions.of(Kind.UPDATE, 0, page)));
             }
+            if (refreshedUpTo.isEmpty()) { // Only asks for a sign of life: no query has this serial.
+                silent.forEach(node -> environment.send(node, Deletions.of(Kind.QUERY, ++lastQuery, List.of())));
+            }
             refreshedUpTo = page.size() < Deletions.MAX_ENTRIES ? Optional.empty() : Optional.of(page.getLast());
             refreshAt = now + (refreshedUpTo.isEmpty() ? REFRESH_INTERVAL : RETRY.toNanos());
         }
@@ -383,7 +442,7 @@ public final class DeletionRecord {
         return replies == voters.size() || (replies >= needed && now - servingSince >= COLLECTION_GRACE);
     }
 
-    /** Returns the deletions of earlier leaders that have not been verified yet. */
+    /** Returns the deletions of earlier leaders and closed connections that have not been verified yet. */
     public synchronized Set<Deletion> inherited() {
         return Set.copyOf(inherited);
     }

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.codec.PeerMessage.Deletions;
@@ -228,6 +229,59 @@ class DeletionRecordTest {
         run(1_100);
         witness.reachable = false;
         assertThat(takeOver(m1, m2)).hasSize(2);
+    }
+
+    @Test
+    void nodeThatTimedOutIsAwaitedAgainAfterItsReplyButNotAfterItsReport() {
+        external = true;
+        m1.reachable = false;
+        delete(m1);
+        run(LEASE.toMillis() + 300);
+        m1.record.reported("m2", true);
+        offer(m1, "after report", CONNECTION, List.of(new Deletion(CONNECTION, 8)));
+        run(10);
+        assertThat(verdicts).containsExactly("deletion", "after report");
+
+        m1.reachable = true;
+        run(1_100);
+        m1.reachable = false;
+        offer(m1, "after reply", CONNECTION, List.of(new Deletion(CONNECTION, 9)));
+        run(100);
+        assertThat(verdicts).doesNotContain("after reply");
+    }
+
+    @Test
+    void leaderInheritsItsOwnDeletionsWhenTheirConnectionCloses() {
+        assertThat(m1.record.awaitsReplies()).isFalse();
+        delete(m1);
+        offer(m1, "open", CONNECTION + 1, List.of(new Deletion(CONNECTION + 1, 8)));
+        run(10);
+        long listedAt = now;
+        run(10);
+        offer(m1, "opened after the listing", CONNECTION + 2, List.of(new Deletion(CONNECTION + 2, 9)));
+        assertThat(m1.record.awaitsReplies()).isTrue();
+        m1.record.connectionsListed(Set.of(CONNECTION + 1), listedAt);
+        m2.record.connectionsListed(Set.of(), now);
+
+        assertThat(m1.record.inherited()).containsExactly(DELETION);
+        assertThat(m2.record.inherited()).isEmpty();
+    }
+
+    @Test
+    void fullRecordEvictsItsOldestEntryThatIsNotInherited() {
+        delete(m1);
+        m1.serve();
+        run(10);
+        List<Deletion> many = LongStream.range(0, DeletionRecord.MAX_ENTRIES)
+                .mapToObj(chunk -> new Deletion(CONNECTION + 1, -chunk))
+                .toList();
+        offer(m1, "many", CONNECTION + 1, many);
+        m1.serve();
+
+        Set<Deletion> kept = m1.record.inherited();
+        assertThat(Stream.of(DELETION, many.getFirst(), many.get(1), many.getLast())
+                        .map(kept::contains))
+                .containsExactly(true, false, true, true);
     }
 
     @Test

@@ -1,5 +1,7 @@
 package org.mfsha.moosefs.recovery;
 
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
 import java.util.Comparator;
 
 /**
@@ -11,6 +13,12 @@ import java.util.Comparator;
 public record Deletion(long connection, long chunk) implements Comparable<Deletion> {
     private static final Comparator<Deletion> ORDER =
             Comparator.comparingLong(Deletion::connection).thenComparingLong(Deletion::chunk);
+
+    /** Returns the {@link #connection} of a chunkserver's IPv4 endpoint. */
+    public static long connectionOf(InetSocketAddress endpoint) {
+        int address = ByteBuffer.wrap(endpoint.getAddress().getAddress()).getInt();
+        return Integer.toUnsignedLong(address) << Short.SIZE | endpoint.getPort();
+    }
 
     /** Returns the dotted IPv4 address from which the chunkserver connected. */
     public String address() {

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -18,8 +19,8 @@ import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
 import org.mfsha.moosefs.wire.ChunkserverProbe.Presence;
 
 /**
- * Decides when the deletions of earlier masters can no longer mislead a new master. Times are nanoseconds of a
- * monotonic clock. Not thread-safe.
+ * Decides when the deletions of earlier masters or connections can no longer mislead a master. Times are nanoseconds of
+ * a monotonic clock. Not thread-safe.
  *
  * <p>A chunkserver registers a copy that it is still deleting, and discards the result of a command from an earlier
  * connection (masterconn.c, masterconn_jobfinished). The new master would count that copy, and delete a real one as
@@ -44,11 +45,13 @@ public final class DeletionCheck {
     private final long startedAt;
     private final long timeout;
     private final Map<Copy, Replies> replies = new HashMap<>();
+    private final Map<Deletion, Long> knownSince = new HashMap<>();
     private final Map<String, List<Chunkserver>> serversBySource = new HashMap<>();
     private List<Chunkserver> servers = List.of();
     private Set<String> sources = Set.of();
     private OptionalLong registeredAt = OptionalLong.empty();
     private boolean listIsComplete;
+    private boolean everyConnectionIsListed;
 
     private record Copy(String endpoint, long chunk) {}
 
@@ -76,13 +79,15 @@ public final class DeletionCheck {
     /**
      * Records the master's list of chunkservers.
      *
-     * @param connectedFrom the dotted source addresses of the connections to the master's port for chunkservers
+     * @param connectedFrom the dotted source address of each connection to the master's port for chunkservers
      * @param requestedAt when both were requested
      */
-    public void observe(ChunkserverList list, Set<String> connectedFrom, long requestedAt) {
+    public void observe(ChunkserverList list, Collection<String> connectedFrom, long requestedAt) {
         servers = list.servers();
         sources = Set.copyOf(connectedFrom);
         serversBySource.clear();
+        everyConnectionIsListed =
+                servers.stream().filter(Chunkserver::connected).count() >= connectedFrom.size();
         listIsComplete = registeredAt.isPresent() && requestedAt - registeredAt.getAsLong() >= 0;
     }
 
@@ -94,11 +99,42 @@ public final class DeletionCheck {
         return serversBySource.computeIfAbsent(
                 deletion.address(),
                 source -> servers.stream().noneMatch(server -> server.address().equals(source))
-                        ? servers
+                        ? receiversWithOtherAddress(source)
                         : servers.stream()
                                 .filter(server -> server.address().equals(source)
                                         || (server.connected() && !sources.contains(server.address())))
                                 .toList());
+    }
+
+    /** Once the source has registered again, a host without a connected chunkserver cannot be the receiver. */
+    private List<Chunkserver> receiversWithOtherAddress(String source) {
+        if (!sources.contains(source) || !everyConnectionIsListed) {
+            return servers;
+        }
+        Set<String> present = servers.stream()
+                .filter(Chunkserver::connected)
+                .map(Chunkserver::address)
+                .collect(Collectors.toSet());
+        return servers.stream()
+                .filter(server -> present.contains(server.address()))
+                .toList();
+    }
+
+    /** Starts the timeouts of new deletions, and discards the replies that preceded them or are no longer needed. */
+    private void track(Collection<Deletion> inherited, long now) {
+        knownSince.keySet().retainAll(Set.copyOf(inherited));
+        Set<Long> chunks =
+                knownSince.keySet().stream().map(Deletion::chunk).collect(Collectors.toCollection(HashSet::new));
+        for (Deletion deletion : inherited) {
+            if (knownSince.putIfAbsent(deletion, now) == null) {
+                chunks.remove(deletion.chunk());
+            }
+        }
+        replies.keySet().removeIf(copy -> !chunks.contains(copy.chunk()));
+    }
+
+    private long age(Deletion deletion, long now) {
+        return now - knownSince.getOrDefault(deletion, now);
     }
 
     private List<Chunkserver> unverified(Deletion deletion) {
@@ -115,6 +151,7 @@ public final class DeletionCheck {
      * because it could still receive the command.
      */
     public Map<Chunkserver, Set<Long>> due(Collection<Deletion> inherited, long now) {
+        track(inherited, now);
         Map<Chunkserver, Set<Long>> due = new LinkedHashMap<>();
         for (Deletion deletion : inherited) {
             for (Chunkserver server : unverified(deletion)) {
@@ -138,9 +175,10 @@ public final class DeletionCheck {
 
     /** Returns the deletions whose outcome the master knows, so that they can be forgotten. */
     public List<Deletion> verified(Collection<Deletion> inherited, long now) {
+        track(inherited, now);
         List<Deletion> verified = new ArrayList<>();
-        boolean awaitsAbsent = now - startedAt < ABSENCE_TIMEOUT;
         for (Deletion deletion : inherited) {
+            boolean awaitsAbsent = age(deletion, now) < ABSENCE_TIMEOUT;
             if (listIsComplete
                     && unverified(deletion).stream().noneMatch(server -> awaitsAbsent || server.connected())) {
                 verified.add(deletion);
@@ -164,17 +202,18 @@ public final class DeletionCheck {
                         : "the other nodes to report the deletions of the previous leader");
     }
 
-    /** Names the connected chunkservers that have not been verified although chunk jobs no longer wait for them. */
+    /** Names the connected chunkservers that have not been verified within the timeout. */
     public Optional<String> problem(Collection<Deletion> inherited, long now) {
         Set<String> endpoints = inherited.stream()
+                .filter(deletion -> age(deletion, now) >= timeout)
                 .flatMap(deletion -> unverified(deletion).stream())
                 .filter(Chunkserver::connected)
                 .map(Chunkserver::endpoint)
                 .collect(Collectors.toCollection(TreeSet::new));
-        return now - startedAt < timeout || endpoints.isEmpty()
+        return endpoints.isEmpty()
                 ? Optional.empty()
-                : Optional.of("chunkservers " + String.join(", ", endpoints) + " have not confirmed the deletions of"
-                        + " the previous leader, so mfsmaster may count copies that do not exist: check their disks,"
+                : Optional.of("chunkservers " + String.join(", ", endpoints) + " have not confirmed interrupted"
+                        + " deletions, so mfsmaster may count copies that do not exist: check their disks,"
                         + " and that this host can connect to them");
     }
 }

@@ -5,6 +5,8 @@ import static org.mfsha.moosefs.wire.ChunkserverProbe.Presence.ABSENT;
 import static org.mfsha.moosefs.wire.ChunkserverProbe.Presence.PRESENT;
 import static org.mfsha.moosefs.wire.ChunkserverProbe.Presence.UNKNOWN;
 
+import java.net.Inet4Address;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -77,6 +79,44 @@ class DeletionCheckTest {
     }
 
     @Test
+    void absentHostIsAwaitedOnlyUntilSourceWithOtherAddressHasRegistered() {
+        var list = new ChunkserverList(List.of(server(9, 9422, true), server(8, 9422, false)));
+        check.registrationFinished(now);
+        check.observe(list, List.of("10.0.0.9"), now);
+        assertThat(check.due(ON_FIRST, now)).hasSize(1);
+        for (int i = 0; i < DeletionCheck.EQUAL_REPLIES; i++) {
+            check.replied(list.servers().getFirst(), CHUNK, ABSENT, now);
+        }
+        assertThat(check.verified(ON_FIRST, now)).isEmpty();
+        check.observe(list, List.of("10.0.0.9", "10.0.0.1"), now);
+        assertThat(check.verified(ON_FIRST, now)).isEmpty();
+        registered(server(9, 9422, true), server(9, 9522, false), SECOND);
+        for (int i = 0; i < DeletionCheck.EQUAL_REPLIES; i++) {
+            check.replied(SECOND, CHUNK, ABSENT, now);
+        }
+        assertThat(check.verified(ON_FIRST, now)).isEmpty();
+
+        check.observe(list, List.of("10.0.0.1"), now);
+        assertThat(check.verified(ON_FIRST, now)).isEqualTo(ON_FIRST);
+    }
+
+    @Test
+    void deletionLongAfterTheTakeoverHasItsOwnRepliesAndTimeouts() {
+        registered(FIRST, SECOND);
+        reply(PRESENT, PRESENT, PRESENT, PRESENT);
+        now += 1_000 * MINUTE;
+        long connection = Deletion.connectionOf(new InetSocketAddress(Inet4Address.ofLiteral("10.0.0.1"), 0x8001));
+        assertThat(connection).isEqualTo(0x0a00_0001_8001L);
+        List<Deletion> later = List.of(new Deletion(connection, CHUNK));
+
+        registered(server(1, 9422, false), SECOND);
+        assertThat(check.verified(later, now)).isEmpty();
+        registered(FIRST, SECOND);
+        assertThat(check.due(later, now)).containsOnlyKeys(FIRST);
+        assertThat(check.problem(later, now)).isEmpty();
+    }
+
+    @Test
     void absentChunkserverDelaysChunkJobsForLimitedTimeAndIsAskedWhenItReturns() {
         registered(server(1, 9422, false), SECOND);
         assertThat(check.due(ON_FIRST, now)).isEmpty();
@@ -93,6 +133,7 @@ class DeletionCheckTest {
     @Test
     void connectedChunkserverThatDoesNotReplyIsReportedAndNeverForgotten() {
         registered(FIRST, SECOND);
+        assertThat(check.due(ON_FIRST, now)).containsOnlyKeys(FIRST);
 
         assertThat(check.problem(ON_FIRST, MINUTE - 1)).isEmpty();
         assertThat(check.problem(ON_FIRST, MINUTE).orElseThrow()).contains("chunkservers 10.0.0.1:9422 have");

@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.mfsha.agent.cluster.DeletionRecord;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Failures;
@@ -35,6 +36,9 @@ final class DeletionVerifier {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
     private static final long INTERVAL_MILLIS = 250;
 
+    /** Listing the connections is expensive, and a chunkserver tries to reconnect only every 5 s by default. */
+    private static final int ROUNDS_PER_LISTING = 4;
+
     private final VirtualIp virtualIp;
     private final DeletionRecord record;
     private final DeletionCheck check;
@@ -56,7 +60,10 @@ final class DeletionVerifier {
     /** Runs until the node stops serving, because a chunkserver, or a node with further deletions, may return late. */
     void run() {
         try {
-            while (!closed.await(INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
+            for (long round = 0; !closed.await(INTERVAL_MILLIS, TimeUnit.MILLISECONDS); round++) {
+                if (round % ROUNDS_PER_LISTING == 0 && record.awaitsReplies()) {
+                    findClosedConnections();
+                }
                 if (!record.inherited().isEmpty()) {
                     poll();
                 }
@@ -66,16 +73,29 @@ final class DeletionVerifier {
         }
     }
 
+    private void findClosedConnections() {
+        long listedAt = BootClock.nanos();
+        try {
+            record.connectionsListed(peers().map(Deletion::connectionOf).collect(Collectors.toSet()), listedAt);
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not list the connections of the chunkservers: {0}", e.getMessage());
+        }
+    }
+
+    private Stream<InetSocketAddress> peers() throws IOException {
+        return TcpConnections.established(
+                        List.of((Inet4Address) virtualIp.clientEndpoint().getAddress()),
+                        Set.of(virtualIp.ports().chunkservers()))
+                .stream()
+                .map(TcpConnections.Connection::remote);
+    }
+
     private void poll() {
         long requestedAt = BootClock.nanos();
         try (MasterProbe master = virtualIp.probeMaster(REQUEST_TIMEOUT)) {
             ChunkserverList list = master.chunkservers();
-            Set<String> sources = TcpConnections.established(
-                            List.of((Inet4Address) virtualIp.clientEndpoint().getAddress()),
-                            Set.of(virtualIp.ports().chunkservers()))
-                    .stream()
-                    .map(connection -> connection.remote().getAddress().getHostAddress())
-                    .collect(Collectors.toSet());
+            List<String> sources =
+                    peers().map(peer -> peer.getAddress().getHostAddress()).toList();
             advance(list, sources, requestedAt);
         } catch (IOException e) {
             // The health check and the registration monitor report an mfsmaster that does not reply properly.
@@ -83,7 +103,7 @@ final class DeletionVerifier {
         }
     }
 
-    private synchronized void advance(ChunkserverList list, Set<String> sources, long requestedAt) {
+    private synchronized void advance(ChunkserverList list, List<String> sources, long requestedAt) {
         if (closed.getCount() == 0) {
             return; // The record may already belong to a later leadership.
         }
@@ -92,7 +112,7 @@ final class DeletionVerifier {
         List<Deletion> verified = check.verified(inherited, BootClock.nanos());
         if (!verified.isEmpty()) {
             record.finished(verified);
-            LOG.log(Level.INFO, "verified {0} deletions of the previous leader", verified.size());
+            LOG.log(Level.INFO, "verified {0} interrupted deletions", verified.size());
         }
         check.due(inherited, BootClock.nanos()).forEach((server, chunks) -> {
             if (busy.add(server.endpoint())) {
@@ -114,7 +134,7 @@ final class DeletionVerifier {
             synchronized (this) {
                 LOG.log(
                         failed.add(server.endpoint()) ? Level.WARNING : Level.DEBUG,
-                        "could not ask chunkserver {0} about the deletions of the previous leader, retrying: {1}",
+                        "could not ask chunkserver {0} about interrupted deletions, retrying: {1}",
                         server.endpoint(),
                         Failures.message(e));
             }
