@@ -254,19 +254,20 @@ final class CatchUpStage extends Role {
         if (isRemoved(campaign)) {
             return new LogComparison.Verdict.Ineligible("this node was removed from the cluster");
         }
-        List<NodeId> failing = failures.entrySet().stream()
-                .filter(entry -> entry.getValue() >= MAX_FETCH_ATTEMPTS)
-                .map(Map.Entry::getKey)
-                .toList();
         List<NodeId> lostHolders = Stream.concat(
                         Stream.of(context.members.self()),
-                        failing.stream().filter(node -> isLostHolder(campaign, node)))
+                        failures.entrySet().stream()
+                                .filter(entry -> entry.getValue() >= MAX_FETCH_ATTEMPTS)
+                                .map(Map.Entry::getKey)
+                                .filter(node -> isLostHolder(campaign, node)))
                 .toList();
         if (state.backoff.isLossAccepted(now)) {
             LogComparison.Verdict verdict = compareLogs(campaign)
                     .verdict(
                             lostHolders,
-                            failing.stream().filter(this::hasUsedUpGrace).toList());
+                            failures.keySet().stream()
+                                    .filter(this::hasUsedUpGrace)
+                                    .toList());
             return verdict instanceof LogComparison.Verdict.Ineligible ineligible && ineligible.onlyDataLoss()
                     ? new LogComparison.Verdict.Ready()
                     : verdict;

@@ -9,6 +9,8 @@ import static org.mfsha.core.election.ScriptedNode.lineage;
 import static org.mfsha.core.election.ScriptedNode.record;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.LogComparison.Verdict.Ineligible;
 import org.mfsha.core.history.EpochRecord;
@@ -138,9 +140,10 @@ final class FailoverTest {
                 .satisfies(result -> assertThat(result.text()).startsWith("a failover cannot be forced"));
     }
 
-    @Test
-    void forcedFailoverGivesUpEntriesThatRunningNodeCannotSend() {
-        ThreeNodeCluster cluster = withUndeliverableEntries();
+    @ParameterizedTest
+    @ValueSource(longs = {0, 3_000})
+    void forcedFailoverGivesUpEntriesThatRunningNodeCannotSend(long fetchTimeoutMillis) {
+        ThreeNodeCluster cluster = withUndeliverableEntries(fetchTimeoutMillis);
         assertThat(loss(cluster)).startsWith("node a reports entries up to version 1700 but cannot send them");
 
         assertThat(forceFailover(cluster).last().map(EpochRecord::firstVersion)).contains(1000L);
@@ -148,7 +151,7 @@ final class FailoverTest {
 
     @Test
     void takesOverWithoutOperatorOnceRunningNodeSendsItsEntries() {
-        ThreeNodeCluster cluster = withUndeliverableEntries().allowFetchFrom(A);
+        ThreeNodeCluster cluster = withUndeliverableEntries(0).allowFetchFrom(A);
 
         assertThat(cluster.run(ONE_MINUTE).start().orElseThrow().lineage().last())
                 .get()
@@ -156,8 +159,9 @@ final class FailoverTest {
                 .returns(1_700L, EpochRecord::firstVersion);
     }
 
-    private static ThreeNodeCluster withUndeliverableEntries() {
+    private static ThreeNodeCluster withUndeliverableEntries(long fetchTimeoutMillis) {
         ThreeNodeCluster cluster = new ThreeNodeCluster()
+                .withFetchTimeout(fetchTimeoutMillis)
                 .with(A, 2, TWO, ScriptedNode.cold(2, 1_700))
                 .with(B, 2, TWO, hot(1, 1000))
                 .with(W, 2, TWO, ReplicaStatus.EMPTY);

@@ -36,6 +36,8 @@ final class ThreeNodeCluster {
     private Optional<Start> start = Optional.empty();
     private long now;
     private int fetches;
+    private long fetchTimeout;
+    private final Map<Long, QueuedEvent> timeouts = new HashMap<>();
 
     /** Records that a node has started serving. */
     record Start(NodeId node, Lineage lineage, boolean complete, long atMillis) {}
@@ -89,6 +91,12 @@ final class ThreeNodeCluster {
         return this;
     }
 
+    /** Makes fetches fail only after the given time, which must be a multiple of 5 ms. */
+    ThreeNodeCluster withFetchTimeout(long millis) {
+        fetchTimeout = millis * MILLI;
+        return this;
+    }
+
     /** Runs until a node starts serving or the given time has elapsed. */
     ThreeNodeCluster run(long millis) {
         long end = now + millis * MILLI;
@@ -99,6 +107,7 @@ final class ThreeNodeCluster {
                         : new Event.Tick();
                 pendingEvents.add(new QueuedEvent(node, event));
             }
+            Optional.ofNullable(timeouts.remove(now)).ifPresent(pendingEvents::add);
             deliver();
         }
         return this;
@@ -140,7 +149,12 @@ final class ThreeNodeCluster {
             statuses.put(node, _ -> complete);
             pendingEvents.add(new QueuedEvent(node, new Event.TailFetched(complete)));
         } else {
-            pendingEvents.add(new QueuedEvent(node, new Event.TailFailed(from, "the entries are not available")));
+            var failure = new QueuedEvent(node, new Event.TailFailed(from, "the entries are not available"));
+            if (fetchTimeout == 0) {
+                pendingEvents.add(failure);
+            } else {
+                timeouts.put(now + fetchTimeout, failure);
+            }
         }
     }
 
