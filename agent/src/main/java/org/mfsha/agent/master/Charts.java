@@ -10,6 +10,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.util.Optional;
@@ -100,7 +101,9 @@ public final class Charts {
             if (owner.isPresent()) {
                 owner.get().apply(temporary);
             }
-            DurableFile.install(temporary, target);
+            out.force(true);
+            Files.move(temporary, target, StandardCopyOption.REPLACE_EXISTING); // It may be on another file system.
+            DurableFile.fsyncParent(target);
         } finally {
             Files.deleteIfExists(temporary);
         }
