@@ -11,16 +11,12 @@ import java.util.OptionalLong;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.ActiveMaster;
 import org.mfsha.agent.storage.QuarantineMarker;
-import org.mfsha.agent.storage.SyncedCheckpoint;
+import org.mfsha.agent.storage.ReplicaContents;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.replica.LocalData;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.ChangelogSearch;
-import org.mfsha.moosefs.files.MetadataException;
-import org.mfsha.moosefs.files.MetadataFile;
-import org.mfsha.moosefs.files.ReplicaDirAssembler;
-import org.mfsha.moosefs.files.ReplicaDirAssembler.Extent;
 import org.mfsha.moosefs.files.ReplicaDirSource;
 
 /**
@@ -46,7 +42,7 @@ record DiskData(
         long metadataId,
         long nextVersion,
         List<ChangelogFile> readableLogs,
-        Optional<ReplicaDirSource> scanned) {
+        Optional<ReplicaContents> scanned) {
     private static final Logger LOG = System.getLogger(DiskData.class.getName());
 
     DiskData {
@@ -63,13 +59,13 @@ record DiskData(
     static DiskData scan(Path directory, List<Path> leaderLogFiles, Lineage lineage) throws IOException {
         Optional<QuarantineMarker> marker = QuarantineMarker.read(directory);
         if (marker.isEmpty()) {
-            return scanAll(directory, leaderLogFiles, lineage);
+            return scanAll(directory, leaderLogFiles, lineage, true);
         }
         if (marker.get().fromVersion() == 0) {
             throw new IOException("none of the replica's data is part of the committed history: "
                     + marker.get().reason());
         }
-        DiskData untruncated = scanAll(directory, leaderLogFiles, lineage);
+        DiskData untruncated = scanAll(directory, leaderLogFiles, lineage, true);
         untruncated.close();
         return untruncated.truncatedAt(marker.get().fromVersion(), lineage);
     }
@@ -79,49 +75,25 @@ record DiskData(
         return new LocalData.Files(lineage, cutoffVersion, metadataId);
     }
 
-    private static ReplicaDirSource list(Path directory, List<Path> leaderLogFiles) throws IOException {
-        ReplicaDirSource source = ReplicaDirSource.scan(directory);
-        for (Path leaderLogFile : leaderLogFiles) {
-            source = source.plus(leaderLogFile);
-        }
-        return source;
-    }
-
-    private static DiskData scanAll(Path directory, List<Path> leaderLogFiles, Lineage lineage) throws IOException {
-        ReplicaDirSource newest = list(directory, leaderLogFiles);
-        // A newer checkpoint may have holes. It is used only if the changelogs do not lead up to it.
-        ReplicaDirSource source =
-                syncedCheckpoint(directory).map(newest::startingAt).orElse(newest);
-        Extent extent = ReplicaDirAssembler.extentOf(source);
-        if (extent.nextVersion() < newest.checkpoint().version()) {
-            source = newest;
-            extent = ReplicaDirAssembler.extentOf(source);
-        }
-        if (extent.damage().isPresent()) {
-            LOG.log(
-                    Level.WARNING,
-                    "the changelog of replica {0} is damaged, so only the entries before version {1} are used: {2}",
-                    directory,
-                    Long.toString(extent.nextVersion()),
-                    extent.damage().get());
-        }
+    private static DiskData scanAll(Path directory, List<Path> leaderLogFiles, Lineage lineage, boolean trustUnsynced)
+            throws IOException {
+        ReplicaContents contents = ReplicaContents.scan(directory, leaderLogFiles, trustUnsynced);
+        contents.damage()
+                .ifPresent(damage -> LOG.log(
+                        Level.WARNING,
+                        "the changelog of replica {0} is damaged, so only the entries before version {1} are used: {2}",
+                        directory,
+                        Long.toString(contents.nextVersion()),
+                        damage));
         return new DiskData(
                 directory,
                 leaderLogFiles,
                 lineage,
                 OptionalLong.empty(),
-                source.checkpoint().metadataId(),
-                extent.nextVersion(),
-                openLogs(source, leaderLogFiles),
-                Optional.of(source));
-    }
-
-    private static Optional<MetadataFile> syncedCheckpoint(Path directory) throws IOException {
-        try {
-            return SyncedCheckpoint.open(directory);
-        } catch (MetadataException _) {
-            return Optional.empty(); // The build logs it among the ignored files.
-        }
+                contents.source().checkpoint().metadataId(),
+                contents.nextVersion(),
+                openLogs(contents.source(), leaderLogFiles),
+                Optional.of(contents));
     }
 
     /** Opens the leader log, and those of mfsmaster's many changelogs that continue the checkpoint. */
@@ -175,9 +147,16 @@ record DiskData(
                 scanned);
     }
 
-    /** Scans the files again, because a replica could not be built from them. */
+    /**
+     * Scans the files again, because a replica could not be built from them. Builds thereby alternate between a checkpoint
+     * that may have holes and the fsynced one, if the changelogs do not connect the two.
+     */
     DiskData rescan() throws IOException {
-        DiskData found = scanAll(directory, leaderLogFiles, lineage);
+        DiskData found = scanAll(
+                directory,
+                leaderLogFiles,
+                lineage,
+                scanned.filter(ReplicaContents::needsUnsyncedCheckpoint).isEmpty());
         if (cutoffVersion.isEmpty()) {
             return found;
         }
@@ -187,7 +166,7 @@ record DiskData(
 
     /** Returns the files from which to build a replica. */
     ReplicaDirSource source() throws IOException {
-        return scanned.isPresent() ? scanned.get() : list(directory, leaderLogFiles);
+        return scanned.isPresent() ? scanned.get().source() : ReplicaContents.list(directory, leaderLogFiles);
     }
 
     /** Returns the first version to exclude from a replica, given the first one that is not committed, if any. */

@@ -142,6 +142,14 @@ final class DiskDataTest {
     }
 
     @Test
+    void fallsBackToTheFsyncedCheckpointAfterFailedBuild() throws IOException {
+        saveCheckpointLikeMfsmaster(50);
+
+        assertThat(DiskData.scan(replica, List.of(), LINEAGE).rescan().nextVersion())
+                .isEqualTo(13);
+    }
+
+    @Test
     void rescanFindsLaterDamageAndKeepsTheCutoff() throws IOException {
         DiskData found = DiskData.scan(replica, List.of(), LINEAGE).truncatedAt(12, LINEAGE);
         Files.writeString(replica.resolve("changelog.0.mfs"), "10: 5|ACCESS(1)\n" + HOLE);

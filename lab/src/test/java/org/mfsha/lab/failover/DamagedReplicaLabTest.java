@@ -71,7 +71,6 @@ class DamagedReplicaLabTest extends SharedClusterTests {
         ByteBuffer content = ByteBuffer.wrap(Files.readAllBytes(checkpoint));
         // Keeps the header and the end marker, and advances the version as a later save does.
         content.putLong(8, nextVersion(leader) + 100).put(24, new byte[content.limit() - 40]);
-        Files.delete(checkpoint); // Other links to the file stay intact.
         Files.write(checkpoint, content.array());
 
         powerOn(WITNESS, standby, leader);

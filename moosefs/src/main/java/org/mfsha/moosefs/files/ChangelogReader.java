@@ -23,7 +23,7 @@ public final class ChangelogReader implements AutoCloseable {
     private static final int MAX_LINE_BYTES = ChangelogEntry.MAX_TEXT_CHARS + 40;
 
     /** More than mfsmaster writes before the kernel's write-back. Reading a huge sparse file would take hours. */
-    private static final long MAX_HOLE_BYTES = 256L << 20;
+    private static final long MAX_SKIPPED_BYTES = 256L << 20;
 
     private final Path file;
     private final InputStream input;
@@ -34,6 +34,7 @@ public final class ChangelogReader implements AutoCloseable {
     private int limit;
     private long nextOffset;
     private long lastVersion;
+    private long skippedBytes;
     private boolean hasPartialLine;
     private boolean followsDamage;
     private Optional<MetadataException> malformedLine = Optional.empty();
@@ -50,7 +51,7 @@ public final class ChangelogReader implements AutoCloseable {
     }
 
     /**
-     * Opens a file at or shortly before an entry, without reading the earlier part of the file.
+     * Opens a file at or shortly before an entry, without reading the earlier part of the file. Tolerates gaps.
      *
      * @param version the version of that entry
      */
@@ -58,7 +59,7 @@ public final class ChangelogReader implements AutoCloseable {
         long start = ChangelogSearch.offsetBefore(Fifos.requireNotFifo(file), version);
         InputStream input = Files.newInputStream(file);
         input.skipNBytes(start);
-        var reader = new ChangelogReader(file, input, true);
+        var reader = new ChangelogReader(file, input, false);
         reader.nextOffset = start;
         return reader;
     }
@@ -97,6 +98,7 @@ public final class ChangelogReader implements AutoCloseable {
                     throw e;
                 }
                 followsDamage = true;
+                skippedBytes += length;
                 if (text.indexOf(0) >= 0) {
                     hasPartialLine = true;
                 } else if (malformedLine.isEmpty()) {
@@ -131,7 +133,7 @@ public final class ChangelogReader implements AutoCloseable {
                 return length + 1;
             }
             position = 0;
-            limit = length > MAX_HOLE_BYTES ? 0 : Math.max(0, input.read(buffer));
+            limit = skippedBytes + length > MAX_SKIPPED_BYTES ? 0 : Math.max(0, input.read(buffer));
             if (limit == 0) {
                 hasPartialLine |= length > 0;
                 return 0;

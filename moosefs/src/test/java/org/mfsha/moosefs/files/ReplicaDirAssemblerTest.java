@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.BeforeEach;
@@ -154,6 +156,19 @@ class ReplicaDirAssemblerTest {
         writeFile("changelog.0.mfs", "5: a\n6|b\n");
         assertThatThrownBy(() -> ReplicaDirAssembler.assemble(ReplicaDirSource.scan(source), target, ALL))
                 .hasMessageContaining("malformed line at offset 5");
+    }
+
+    @Test
+    void doesNotReadHugeSparseFileToItsEnd() throws Exception {
+        writeCheckpoint("metadata.mfs", 5, 77);
+        try (var file = new RandomAccessFile(source.resolve("changelog.0.mfs").toFile(), "rw")) {
+            for (String line : List.of("5: a", "", "", "\n6: b")) {
+                file.writeBytes(line + "\n");
+                file.seek(file.length() + (100 << 20));
+            }
+        }
+        assertThat(ReplicaDirAssembler.extentOf(ReplicaDirSource.scan(source)).nextVersion())
+                .isEqualTo(6);
     }
 
     private void writeCheckpoint(String name, long version, long id) throws IOException {

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.mfsha.agent.storage.LeaderLogFiles;
 import org.mfsha.agent.storage.QuarantineMarker;
+import org.mfsha.agent.storage.ReplicaContents;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.storage.progress.FileReadTracker;
 import org.mfsha.core.history.EpochRecord;
@@ -37,6 +38,18 @@ public record Catalogue(Path root, List<Segment> segments, List<Branch> branches
      * agent is running.
      */
     public static Catalogue ofNode(Path dataPath) throws IOException {
+        return ofNode(dataPath, false);
+    }
+
+    /**
+     * Like {@link #ofNode}, but reads the changelogs of the replicas in use, and lists only their longest consistent
+     * history. Damage that shortens it is listed as a problem.
+     */
+    public static Catalogue ofPossiblyDamagedNode(Path dataPath) throws IOException {
+        return ofNode(dataPath, true);
+    }
+
+    private static Catalogue ofNode(Path dataPath, boolean readsEntries) throws IOException {
         Catalogue archive = new Archive(dataPath.resolve("archive")).read();
         List<Segment> segments = new ArrayList<>(archive.segments());
         List<Branch> branches = new ArrayList<>(archive.branches());
@@ -53,7 +66,9 @@ public record Catalogue(Path root, List<Segment> segments, List<Branch> branches
                         .orElse(Long.MAX_VALUE);
                 if (end > 0) {
                     List<Path> leaderLogs = LeaderLogFiles.of(dataPath, ReplicaDirStore.readLineage(replicaDir));
-                    Timeline found = ReplicaDirScanner.scan(replicaDir, leaderLogs, end);
+                    Timeline found = readsEntries && !replicaDir.startsWith(archive.root())
+                            ? readIntact(replicaDir, leaderLogs, end, problems)
+                            : ReplicaDirScanner.scan(replicaDir, leaderLogs, end);
                     segments.addAll(found.segments());
                     branches.add(found.branch());
                 }
@@ -62,6 +77,22 @@ public record Catalogue(Path root, List<Segment> segments, List<Branch> branches
             }
         }
         return new Catalogue(archive.root(), segments, branches, problems);
+    }
+
+    private static Timeline readIntact(Path replicaDir, List<Path> leaderLogs, long end, List<String> problems)
+            throws IOException {
+        Lineage lineage = ReplicaDirStore.readLineage(replicaDir);
+        ReplicaContents contents = ReplicaContents.scan(replicaDir, leaderLogs, true);
+        if (lineage.records().isEmpty() || contents.source().checkpoint().version() > end) {
+            return ReplicaDirScanner.scan(replicaDir, leaderLogs, end); // Fails, or uses an older checkpoint.
+        }
+        contents.damage().ifPresent(problems::add);
+        return ReplicaDirScanner.toTimeline(
+                replicaDir.getFileName().toString(),
+                lineage,
+                contents.source().checkpoint(),
+                ReplicaDirScanner.intactRanges(contents.source()),
+                Math.min(end, contents.nextVersion()));
     }
 
     /**

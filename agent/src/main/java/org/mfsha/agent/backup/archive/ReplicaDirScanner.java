@@ -16,6 +16,7 @@ import org.mfsha.moosefs.files.ChangelogReader;
 import org.mfsha.moosefs.files.ChangelogSearch;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.files.ReplicaDirSource;
 
 /**
  * Builds a {@link Timeline} from the unarchived files of a replica: its newest checkpoint and its changelogs, which may
@@ -76,6 +77,26 @@ public final class ReplicaDirScanner {
             }
         }
         return found;
+    }
+
+    /** Returns the ranges of consecutive intact entries in the changelogs that continue the checkpoint. */
+    static List<ChangelogRange> intactRanges(ReplicaDirSource source) throws IOException {
+        List<ChangelogRange> ranges = new ArrayList<>();
+        for (Path file : source.changelogs()) {
+            if (!ChangelogSearch.endsBefore(file, source.checkpoint().version())) {
+                try (ChangelogReader reader = ChangelogReader.openWithGaps(file)) {
+                    for (var entry = reader.next(); entry.isPresent(); ) {
+                        long first = entry.get().version();
+                        long next = first;
+                        for (; entry.isPresent() && entry.get().version() == next; entry = reader.next()) {
+                            next++;
+                        }
+                        ranges.add(new ChangelogRange(file, first, next));
+                    }
+                }
+            }
+        }
+        return ranges;
     }
 
     private static Optional<Long> firstVersion(Path changelog) throws IOException {

@@ -108,7 +108,7 @@ public final class NodeLeave {
 
     /** Returns the log position of the newest metadata on this node, as {@code epoch:version}. */
     public String position() throws IOException {
-        Timeline timeline = Catalogue.ofNode(data).timelineEndingAt(Optional.empty());
+        Timeline timeline = Catalogue.ofPossiblyDamagedNode(data).timelineEndingAt(Optional.empty());
         return timeline.branch().epoch() + ":" + timeline.end();
     }
 
@@ -215,7 +215,7 @@ public final class NodeLeave {
      * @throws IOException if any of them is unreadable, unless {@code force} is set
      */
     public Catalogue readableCatalogue(boolean force) throws IOException {
-        Catalogue catalogue = Catalogue.ofNode(data);
+        Catalogue catalogue = Catalogue.ofPossiblyDamagedNode(data);
         if (!force && !catalogue.problems().isEmpty()) {
             throw new IOException("the newest metadata may be unreadable: " + catalogue.problems()
                     + "; move these files away if they are old, or add --force to use the position " + position());

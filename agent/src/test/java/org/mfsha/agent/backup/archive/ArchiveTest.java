@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -179,6 +180,33 @@ class ArchiveTest {
         archive.removeEmpty();
 
         assertThat(archive.root()).isEmptyDirectory();
+    }
+
+    @Test
+    void damagedNodeIsListedUpToTheFirstEntryThatNoFileHas() throws IOException {
+        Path node = directory.resolve("node");
+        Path replicaDir = ArchiveFixtures.writeReplica(node.resolve("replicas/000001"), LINEAGE, 10, 30);
+        Path leaderLog = Files.createDirectory(node.resolve("leader-log")).resolve("epoch-000001.mfs");
+        ArchiveFixtures.writeChangelog(leaderLog, LINEAGE, 15, 40);
+        zero(replicaDir.resolve("changelog.0.mfs"), 20);
+        zero(leaderLog, 15);
+        zero(leaderLog, 35);
+
+        Catalogue catalogue = Catalogue.ofPossiblyDamagedNode(node);
+
+        Timeline timeline = catalogue.timelineEndingAt(Optional.empty());
+        assertThat(timeline.end()).isEqualTo(35);
+        assertThat(catalogue.problems()).hasSize(1);
+        List<Long> versions = new ArrayList<>();
+        for (Timeline.Slice slice : timeline.slices(10, 35)) {
+            slice.segment().read(slice.from(), slice.until(), entry -> versions.add(entry.version()));
+        }
+        assertThat(versions).hasSize(25);
+    }
+
+    private static void zero(Path changelog, long version) throws IOException {
+        Files.writeString(
+                changelog, Files.readString(changelog).replace(ArchiveFixtures.line(LINEAGE, version), "\0\0\n"));
     }
 
     /** Creates a replica with a checkpoint at version 10 and the entries from 10 up to {@code next}, exclusive. */
