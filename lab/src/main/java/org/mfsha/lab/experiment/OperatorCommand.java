@@ -39,7 +39,7 @@ enum OperatorCommand {
     Fault start(int id) {
         String export = "10.9." + id / 256 + "." + id % 256 + " / ro";
         return new Fault(
-                "`mfsha " + name().toLowerCase(Locale.ROOT).replace('_', ' ') + "` starts on LEADER",
+                "the command " + name().toLowerCase(Locale.ROOT).replace('_', '-') + " starts on LEADER",
                 topology -> start(topology, export),
                 topology -> finish(topology, export));
     }
@@ -121,14 +121,15 @@ enum OperatorCommand {
         return everywhere;
     }
 
-    /** The agents may still be starting. */
+    /** The agents may still be starting, and an interrupted pause may never have begun. */
     private static void repeatUntilAccepted(List<String> command)
             throws IOException, InterruptedException, TimeoutException {
         List<Commands.Result> results = new ArrayList<>();
         try {
             Await.until("`" + String.join(" ", command) + "` to succeed", TIMEOUT, () -> {
                 results.add(Commands.tryRun(command));
-                return results.getLast().exit() == 0;
+                return results.getLast().exit() == 0
+                        || results.getLast().output().contains("the cluster is not paused");
             });
         } catch (TimeoutException timeout) {
             throw new TimeoutException(
