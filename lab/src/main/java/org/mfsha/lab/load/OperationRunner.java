@@ -27,6 +27,9 @@ final class OperationRunner {
     /** EBADF: the application had the file open, but the file does not exist on the new master. */
     private static final String UNKNOWN_FILE = "Bad file descriptor";
 
+    /** ENOENT from a read of such a file. Only calls with a path throw {@link NoSuchFileException}. */
+    private static final String NO_SUCH_FILE = "No such file or directory";
+
     private final Path mount;
     private final Ledger ledger;
     private final LongSupplier clock;
@@ -128,6 +131,7 @@ final class OperationRunner {
     /** Returns whether the exception indicates that a path or its parent directory no longer exists. */
     private static boolean isNotFound(IOException error) {
         return error instanceof NoSuchFileException
+                || NO_SUCH_FILE.equals(error.getMessage())
                 || UNKNOWN_FILE.equals(error.getMessage())
                 || (error instanceof FileSystemException problem && STALE.equals(problem.getReason()));
     }

@@ -51,6 +51,19 @@ class OperationRunnerTest {
     }
 
     @Test
+    void reportsFailedReadOfOpenFileThatWasLostAsLossAndNotAsError() throws IOException {
+        create("a");
+        Files.delete(mount.resolve("a"));
+
+        runner.run(FileOperation.on(Kind.READ, "a"), () -> {
+            throw new IOException("No such file or directory");
+        });
+
+        assertThat(errors()).isEmpty();
+        assertThat(ledger.takeAnomalies()).hasSize(1);
+    }
+
+    @Test
     void reportsNoErrorForRenameTargetOfLostFile() throws IOException {
         create("a");
         Files.delete(mount.resolve("a"));
