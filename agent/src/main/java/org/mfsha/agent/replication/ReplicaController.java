@@ -255,8 +255,9 @@ public final class ReplicaController
             DiskData data = DiskData.scan(replicaDir, store.leaderLogs(lineage), lineage);
             shared.state = new ReplicaState.OnDisk(rollback.withoutInterruptedTakeover(data));
         } catch (IOException e) {
-            shared.notReadyReason = "could not use the newest replica on disk: " + e.getMessage();
-            LOG.log(Level.ERROR, shared.notReadyReason, e);
+            String reason = "could not use the newest replica on disk: " + e.getMessage();
+            shared.scanFailure = Optional.of(reason);
+            LOG.log(Level.ERROR, reason, e);
         }
     }
 
@@ -315,7 +316,12 @@ public final class ReplicaController
                         .map(entry -> entry.describe() + ", see `mfsha skip-entry --help`; ")
                         .orElse("")
                 + shared.notReadyReason
-                + builder.progress().map(progress -> " (" + progress + ")").orElse("");
+                + builder.progress().map(progress -> " (" + progress + ")").orElse("")
+                + shared.scanFailure
+                        .filter(_ -> shared.state instanceof ReplicaState.NoData && shared.followedLeader.isEmpty())
+                        .map(reason -> "; " + reason + "; if no other candidate has the metadata, see \"Serve without"
+                                + " mfsha\" in /usr/share/doc/mfsha/docs/how-to/troubleshooting.md")
+                        .orElse("");
     }
 
     /** Returns how many entries before a version the standby's mfsmaster has yet to replay; 0 without a standby. */

@@ -17,6 +17,9 @@ final class SharedState {
     /** The reason why this node has no hot standby. Meaningful only while it has none. */
     volatile String notReadyReason = "starting";
 
+    /** Why the replica that the agent found at startup cannot be used, if that is the case. */
+    volatile Optional<String> scanFailure = Optional.empty();
+
     /**
      * The leader that the core last instructed this node to follow. Kept when that leader becomes unreachable, and
      * cleared when this node takes over.

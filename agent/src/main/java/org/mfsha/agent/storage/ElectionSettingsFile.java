@@ -28,8 +28,15 @@ public final class ElectionSettingsFile {
      * @throws IOException if the file is corrupt
      */
     public Optional<ElectionSettings> load() throws IOException {
-        Optional<List<String>> lines = DurableFile.read(file);
-        return lines.isEmpty() ? Optional.empty() : Optional.of(parse(lines.get()));
+        try {
+            Optional<List<String>> lines = DurableFile.read(file);
+            return lines.isEmpty() ? Optional.empty() : Optional.of(parse(lines.get()));
+        } catch (IOException e) {
+            throw new IOException(
+                    e.getMessage() + "; delete it if CANDIDATES, WITNESSES and LEASE_MILLIS are unchanged since the"
+                            + " last start",
+                    e);
+        }
     }
 
     private ElectionSettings parse(List<String> lines) throws IOException {

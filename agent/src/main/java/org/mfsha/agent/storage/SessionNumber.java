@@ -19,11 +19,22 @@ public final class SessionNumber {
     /** Allocates the next session number and fsyncs it before returning. */
     public static long next(Path dataPath) throws IOException {
         Path file = dataPath.resolve(FILE);
-        List<String> lines = DurableFile.read(file).orElse(List.of("0"));
+        long next;
         try {
-            long next = Long.parseLong(lines.getFirst()) + 1;
-            DurableFile.rewrite(file, List.of(Long.toString(next)));
-            return next;
+            next = read(file) + 1;
+        } catch (IOException e) {
+            throw new IOException(
+                    e.getMessage() + "; see \"A node with a lost disk\" in"
+                            + " /usr/share/doc/mfsha/docs/how-to/troubleshooting.md",
+                    e);
+        }
+        DurableFile.rewrite(file, List.of(Long.toString(next)));
+        return next;
+    }
+
+    private static long read(Path file) throws IOException {
+        try {
+            return Long.parseLong(DurableFile.read(file).orElse(List.of("0")).getFirst());
         } catch (NumberFormatException e) {
             throw new IOException(file + ": file does not contain a valid session number", e);
         }
