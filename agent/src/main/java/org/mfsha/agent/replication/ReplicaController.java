@@ -230,6 +230,7 @@ public final class ReplicaController
         thread.run("scan the replicas on disk", () -> {
             try {
                 store.newestReplicaDir().ifPresent(this::loadFromDisk);
+                cluster.events().selfChanged(); // The core must know the position before it replies to another node.
             } finally {
                 scanned.countDown();
             }

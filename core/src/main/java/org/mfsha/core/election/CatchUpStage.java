@@ -19,6 +19,7 @@ import org.mfsha.core.protocol.InSyncSet;
 import org.mfsha.core.protocol.Message.LastGrant;
 import org.mfsha.core.protocol.Message.Promise;
 import org.mfsha.core.protocol.Message.Propose;
+import org.mfsha.core.protocol.ReplicaStatus;
 import org.mfsha.core.protocol.Resignation;
 
 /**
@@ -281,10 +282,13 @@ final class CatchUpStage extends Role {
                         .orElse(verdict);
     }
 
+    /** A report without data does not count, because a newly started agent may not have read its disk yet. */
     private List<NodeId> silentInSyncNodes(CampaignState campaign) {
         return otherCandidates(campaign).stream()
                 .filter(campaign.inSync()::mayContain)
-                .filter(node -> !campaign.peerStatuses().containsKey(node))
+                .filter(node -> !campaign.peerStatuses()
+                        .getOrDefault(node, ReplicaStatus.EMPTY)
+                        .hasData())
                 .toList();
     }
 

@@ -33,6 +33,16 @@ final class ColdStartTest {
     }
 
     @Test
+    void keepsWaitingForCandidateThatRepliesBeforeItHasReadItsDisk() {
+        ThreeNodeCluster cluster = bootedWithWitness(A, B)
+                .with(A, 1, ONE, millis -> millis < 5_000 ? ReplicaStatus.EMPTY : cold(1, 1073))
+                .allowFetchFrom(A);
+
+        assertThat(cluster.run(10_000).start().orElseThrow().lineage().last().map(EpochRecord::firstVersion))
+                .contains(1073L);
+    }
+
+    @Test
     void takesOverAloneWhenTheWaitHasExpired() {
         assertThat(bootedWithWitness(A, B).run(60_000).start().orElseThrow().atMillis())
                 .isBetween(30_000L, 33_000L);
