@@ -78,7 +78,10 @@ final class CatchUpStage extends Role {
         }
         return Optional.of(
                 switch (verdict(campaign, catchUp.failures())) {
-                    case LogComparison.Verdict.Ineligible _ -> replyDeadline(catchUp);
+                    case LogComparison.Verdict.Ineligible _ ->
+                        state.coldStart.endsAt() > now
+                                ? Math.min(state.coldStart.endsAt(), replyDeadline(catchUp))
+                                : replyDeadline(catchUp);
                     case LogComparison.Verdict.Fetch _ -> catchUp.nextFetchAt();
                     case LogComparison.Verdict.Ready _ -> readyAt(campaign, catchUp);
                 });

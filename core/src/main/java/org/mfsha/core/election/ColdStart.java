@@ -28,6 +28,11 @@ public record ColdStart(long waitNanos, OptionalLong since) {
         return waitNanos == 0 || since.isPresent() ? this : new ColdStart(waitNanos, OptionalLong.of(now));
     }
 
+    /** Returns the time at which the wait ends, or {@link Long#MIN_VALUE} if it has not begun. */
+    public long endsAt() {
+        return since.isPresent() ? since.getAsLong() + waitNanos : Long.MIN_VALUE;
+    }
+
     /**
      * Returns why the node must not take over yet, or empty if it may.
      *

@@ -144,7 +144,7 @@ public final class ExternalCoordinator implements ElectionStateMachine {
         switch (state.stage) {
             case Idle _ -> {}
             case Settling settling ->
-                LongStream.of(settling.settledAt(), settling.deadline(), settling.fetchAt())
+                LongStream.of(settling.settledAt(), settling.deadline(), settling.fetchAt(), state.coldStart.endsAt())
                         .filter(time -> time > state.lastTickAt)
                         .forEach(times::add);
             case Leading leading -> {
