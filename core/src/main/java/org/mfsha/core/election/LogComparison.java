@@ -175,7 +175,7 @@ public final class LogComparison {
                 .map(NodeId::name)
                 .toList();
         return absent.isEmpty()
-                ? "; no node has the missing entries any longer"
+                ? "; no node has usable files with the missing entries"
                 : "; bring back " + String.join(" or ", absent);
     }
 

@@ -176,7 +176,7 @@ final class FailoverTest {
 
         cluster.with(A, 1, ONE, ScriptedNode.cold(1, 1000)).run(ONE_MINUTE);
 
-        assertThat(loss(cluster)).endsWith("no node has the missing entries any longer");
+        assertThat(loss(cluster)).endsWith("no node has usable files with the missing entries");
     }
 
     @Test

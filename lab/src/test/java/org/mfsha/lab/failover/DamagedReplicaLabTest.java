@@ -59,7 +59,7 @@ class DamagedReplicaLabTest extends SharedClusterTests {
 
         powerOn(WITNESS, standby, leader);
 
-        forceFailover(standby, "no node has the missing entries any longer");
+        forceFailover(standby, "no node has usable files with the missing entries");
         cluster.awaitHot(leader);
         assertThat(namesOnMaster()).contains(kept.getFileName().toString()).doesNotContain("after-the-hole");
     }
