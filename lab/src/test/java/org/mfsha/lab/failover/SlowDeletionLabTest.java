@@ -18,6 +18,7 @@ import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.SurplusCopies;
 import org.mfsha.lab.control.AgentStatus;
+import org.mfsha.lab.system.Commands;
 
 /**
  * Tests takeovers while chunkservers are deleting surplus copies from slow disks. The system property
@@ -65,6 +66,23 @@ class SlowDeletionLabTest {
                 assertCopiesSurvive(cluster, leader -> lab.powerOff(leader.node()));
                 assertCopiesSurvive(cluster, _ -> lab.switchover(Optional.empty()));
             }
+        }
+    }
+
+    @Test
+    void copiesSurviveIfFirewallKeepsCandidatesFromChunkservers() throws Exception {
+        try (Cluster cluster = Cluster.start(Cluster.spec().withHosts(2, 1, 2, 1), SlowDeletionLabTest::prepare)) {
+            for (String candidate : cluster.candidates()) {
+                Commands.Result result = cluster.on(
+                        candidate,
+                        "nft",
+                        "add table ip closed; add chain ip closed out { type filter hook output priority 0; };"
+                                + " add rule ip closed out tcp dport 9422 drop");
+                assertThat(result.exit()).as(result.output()).isZero();
+            }
+            assertThat(cluster.mfsha("m2", "doctor").output()).contains("cannot connect to some chunkservers");
+
+            assertCopiesSurvive(cluster, _ -> cluster.lab().switchover(Optional.empty()));
         }
     }
 

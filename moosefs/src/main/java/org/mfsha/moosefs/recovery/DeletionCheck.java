@@ -26,7 +26,7 @@ import org.mfsha.moosefs.wire.ChunkserverProbe.Presence;
  * connection (masterconn.c, masterconn_jobfinished). The new master would count that copy, and delete a real one as
  * surplus. But a chunkserver that is asked for a chunk which it lacks reports this to its master, which then forgets
  * the copy (hddspacemgr.c, hdd_chunk_get; 3.0.117 and 4.59.2). Each such chunk is therefore requested until the replies
- * agree.
+ * agree. A chunkserver that cannot be asked is made to register again instead.
  */
 public final class DeletionCheck {
     /**
@@ -40,13 +40,19 @@ public final class DeletionCheck {
     /** After this time, an absent chunkserver is assumed to have finished its deletions. */
     static final long ABSENCE_TIMEOUT = Duration.ofMinutes(10).toNanos();
 
+    /** Lets a chunkserver return before the next one is disconnected. MASTER_RECONNECTION_DELAY is 5 s by default. */
+    static final long RECONNECTION_INTERVAL = Duration.ofSeconds(10).toNanos();
+
     private static final Duration MIN_TIMEOUT = Duration.ofMinutes(1);
 
-    private final long startedAt;
     private final long timeout;
     private final Map<Copy, Replies> replies = new HashMap<>();
     private final Map<Deletion, Long> knownSince = new HashMap<>();
     private final Map<String, List<Chunkserver>> serversBySource = new HashMap<>();
+    private final Set<String> answered = new HashSet<>();
+    private final Set<String> reconnected = new HashSet<>();
+    private long reconnectAt;
+    private boolean jobsStarted;
     private List<Chunkserver> servers = List.of();
     private Set<String> sources = Set.of();
     private OptionalLong registeredAt = OptionalLong.empty();
@@ -63,8 +69,8 @@ public final class DeletionCheck {
      * @param timeout how long chunk jobs wait for the check; raised to one minute
      */
     public DeletionCheck(Duration timeout, long now) {
-        this.startedAt = now;
         this.timeout = Math.max(timeout.toNanos(), MIN_TIMEOUT.toNanos());
+        this.reconnectAt = now + this.timeout;
     }
 
     /**
@@ -166,6 +172,7 @@ public final class DeletionCheck {
 
     /** Records a chunkserver's reply to a request that was {@link #due}. */
     public void replied(Chunkserver server, long chunk, Presence presence, long now) {
+        answered.add(server.endpoint());
         replies.merge(
                 new Copy(server.endpoint(), chunk),
                 new Replies(presence, presence == Presence.UNKNOWN ? 0 : 1, now),
@@ -193,13 +200,46 @@ public final class DeletionCheck {
      * @param collected whether the other nodes have contributed their records
      */
     public Optional<String> blocker(boolean collected, Collection<Deletion> inherited, long now) {
-        if (now - startedAt >= timeout || (collected && inherited.isEmpty())) {
+        // The second timeout applies if the caller cannot list the chunkservers, and therefore resets none.
+        boolean timedOut =
+                now - reconnectAt >= 0 && unreachableSource(inherited).isEmpty();
+        boolean verified = collected && inherited.isEmpty() && reconnected.isEmpty();
+        if (timedOut || now - reconnectAt >= timeout || verified) {
+            jobsStarted = true;
             return Optional.empty();
+        }
+        if (!reconnected.isEmpty()) {
+            return Optional.of("chunkservers that could not be asked about deletions to register again");
         }
         return Optional.of(
                 collected
                         ? "chunkservers to finish " + inherited.size() + " deletions of the previous leader"
                         : "the other nodes to report the deletions of the previous leader");
+    }
+
+    /**
+     * Returns a source address whose connections to the master the caller must reset now. Its chunkserver is connected
+     * but has not answered any request within the timeout, usually because of a firewall. Its deletions have finished
+     * by now, so its next registration lists no false copy. Each address is returned at most once, and only before
+     * chunk jobs start, because a reset would interrupt their deletions too.
+     */
+    public Optional<String> nextToReconnect(Collection<Deletion> inherited, long now) {
+        Optional<String> source =
+                unreachableSource(inherited).filter(_ -> listIsComplete && !jobsStarted && now - reconnectAt >= 0);
+        if (source.isPresent()) {
+            reconnected.add(source.get());
+            reconnectAt = now + RECONNECTION_INTERVAL;
+        }
+        return source;
+    }
+
+    private Optional<String> unreachableSource(Collection<Deletion> inherited) {
+        return inherited.stream()
+                .filter(deletion -> sources.contains(deletion.address()) && !reconnected.contains(deletion.address()))
+                .filter(deletion -> unverified(deletion).stream()
+                        .anyMatch(server -> server.connected() && !answered.contains(server.endpoint())))
+                .map(Deletion::address)
+                .findFirst();
     }
 
     /** Names the connected chunkservers that have not been verified within the timeout. */

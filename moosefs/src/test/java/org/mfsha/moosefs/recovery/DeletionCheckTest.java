@@ -145,4 +145,32 @@ class DeletionCheckTest {
         assertThat(check.blocker(false, List.of(), now)).isPresent();
         assertThat(check.blocker(true, List.of(), now)).isEmpty();
     }
+
+    @Test
+    void chunkserversThatCannotBeAskedReconnectInTurnBeforeChunkJobsStart() {
+        List<Deletion> onBoth = List.of(ON_FIRST.getFirst(), new Deletion(0x0a00_0002_8000L, CHUNK));
+        long second = MINUTE + DeletionCheck.RECONNECTION_INTERVAL;
+        registered(FIRST, SECOND);
+        assertThat(check.nextToReconnect(onBoth, MINUTE - 1)).isEmpty();
+
+        assertThat(check.blocker(true, onBoth, MINUTE)).isPresent();
+        assertThat(check.nextToReconnect(onBoth, MINUTE)).contains("10.0.0.1");
+        assertThat(check.nextToReconnect(onBoth, second - 1)).isEmpty();
+        assertThat(check.blocker(true, onBoth, second)).isPresent();
+        assertThat(check.nextToReconnect(onBoth, second)).contains("10.0.0.2");
+
+        assertThat(check.blocker(true, onBoth, second + DeletionCheck.RECONNECTION_INTERVAL))
+                .isEmpty();
+    }
+
+    @Test
+    void chunkserverIsNotDisconnectedIfItAnswersOrChunkJobsHaveStarted() {
+        registered(FIRST, SECOND);
+        reply(UNKNOWN);
+        assertThat(check.nextToReconnect(ON_FIRST, MINUTE)).isEmpty();
+        assertThat(check.blocker(true, ON_FIRST, MINUTE)).isEmpty();
+
+        assertThat(check.nextToReconnect(List.of(new Deletion(0x0a00_0002_8000L, CHUNK)), 2 * MINUTE))
+                .isEmpty();
+    }
 }

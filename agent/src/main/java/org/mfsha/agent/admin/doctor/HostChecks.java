@@ -190,7 +190,10 @@ public final class HostChecks {
                 new InetSocketAddress(virtualIp, config.master().ports().clients()), PROBE_TIMEOUT)) {
             var serving = new ServingCheck(
                     master.info(), master.chunkservers(), master.chunkProgress().endangeredChunks(), master.clients());
-            return List.of(serving, new MovingPeersCheck(serving, config.virtualIpAddresses()));
+            var moving = new MovingPeersCheck(serving, config.virtualIpAddresses());
+            return config.cluster().self().kind().hasReplica()
+                    ? List.of(serving, moving, ChunkserverAccessCheck.probe(serving))
+                    : List.of(serving, moving);
         } catch (ProtocolException e) {
             return List.of(new CheckFailed("the status of the serving mfsmaster", Failures.message(e)));
         } catch (IOException _) {

@@ -83,11 +83,13 @@ final class DeletionVerifier {
     }
 
     private Stream<InetSocketAddress> peers() throws IOException {
+        return connections().stream().map(TcpConnections.Connection::remote);
+    }
+
+    private List<TcpConnections.Connection> connections() throws IOException {
         return TcpConnections.established(
-                        List.of((Inet4Address) virtualIp.clientEndpoint().getAddress()),
-                        Set.of(virtualIp.ports().chunkservers()))
-                .stream()
-                .map(TcpConnections.Connection::remote);
+                List.of((Inet4Address) virtualIp.clientEndpoint().getAddress()),
+                Set.of(virtualIp.ports().chunkservers()));
     }
 
     private void poll() {
@@ -114,11 +116,32 @@ final class DeletionVerifier {
             record.finished(verified);
             LOG.log(Level.INFO, "verified {0} interrupted deletions", verified.size());
         }
+        check.nextToReconnect(inherited, BootClock.nanos()).ifPresent(source -> reconnect(source, inherited));
         check.due(inherited, BootClock.nanos()).forEach((server, chunks) -> {
             if (busy.add(server.endpoint())) {
                 Workers.startVirtual("verify-deletions", () -> ask(server, chunks));
             }
         });
+    }
+
+    private void reconnect(String source, Set<Deletion> inherited) {
+        LOG.log(
+                Level.WARNING,
+                "resetting the connection of the chunkserver at {0}, so that it registers again: it could not be asked"
+                        + " about interrupted deletions; allow this host to connect to its port for clients",
+                source);
+        try {
+            for (TcpConnections.Connection connection : connections()) {
+                if (connection.remote().getAddress().getHostAddress().equals(source)) {
+                    TcpConnections.reset(connection);
+                }
+            }
+            record.finished(inherited.stream()
+                    .filter(deletion -> deletion.address().equals(source))
+                    .toList());
+        } catch (IOException e) {
+            LOG.log(Level.ERROR, "could not reset the connection of {0}: {1}", source, e.getMessage());
+        }
     }
 
     private void ask(Chunkserver server, Set<Long> chunks) {

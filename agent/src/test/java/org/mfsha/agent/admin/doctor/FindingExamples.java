@@ -100,6 +100,7 @@ public final class FindingExamples {
                         List.of(),
                         false),
                 serving(List.of(), List.of(new Client(1, "10.77.0.41", OLD)), false),
+                new ChunkserverAccessCheck(serving(List.of(), List.of(), false), List.of("10.77.0.31:9422")),
                 new MovingPeersCheck(
                         serving(
                                 List.of(new Chunkserver("10.0.0.100", 9422, NEW, true, false)),

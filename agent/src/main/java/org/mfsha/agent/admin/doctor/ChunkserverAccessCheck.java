@@ -1,0 +1,54 @@
+package org.mfsha.agent.admin.doctor;
+
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.mfsha.agent.workers.Workers;
+import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
+import org.mfsha.moosefs.wire.ChunkserverProbe;
+
+/**
+ * Checks that this host can connect to the chunkservers, as a new leader does to verify interrupted deletions.
+ *
+ * @param unreachable the addresses and ports of the connected chunkservers that did not accept a connection
+ */
+record ChunkserverAccessCheck(ServingCheck serving, List<String> unreachable) implements Check {
+    /** Connects to all chunkservers in parallel, which takes at most one connection timeout. */
+    static ChunkserverAccessCheck probe(ServingCheck serving) {
+        List<CompletableFuture<List<String>>> results = serving.chunkservers().servers().stream()
+                .filter(Chunkserver::connected)
+                .map(server -> CompletableFuture.supplyAsync(
+                        () -> accepts(server) ? List.<String>of() : List.of(server.endpoint()),
+                        task -> Workers.startVirtual("probe-chunkserver", task)))
+                .toList();
+        return new ChunkserverAccessCheck(
+                serving,
+                results.stream().flatMap(result -> result.join().stream()).toList());
+    }
+
+    private static boolean accepts(Chunkserver server) {
+        try (var _ = ChunkserverProbe.connect(
+                new InetSocketAddress(Inet4Address.ofLiteral(server.address()), server.port()))) {
+            return true;
+        } catch (IOException _) {
+            return false; // The finding reports it.
+        }
+    }
+
+    @Override
+    public String subject() {
+        return serving.subject();
+    }
+
+    @Override
+    public List<Finding> findings() {
+        return unreachable.isEmpty()
+                ? List.of()
+                : List.of(Finding.warning(
+                        "this host cannot connect to some chunkservers: " + String.join(", ", unreachable),
+                        "after a takeover, it cannot verify their deletions, and has to disconnect them briefly",
+                        "allow all candidates to connect to these ports"));
+    }
+}
