@@ -8,8 +8,10 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.HostFaults;
 import org.mfsha.lab.HostKind;
@@ -59,6 +61,7 @@ class SlowDeletionLabTest {
 
     @Test
     @Tag("moosefs")
+    @Timeout(value = 20, unit = TimeUnit.MINUTES) // Allows ten repetitions. Every wait has its own timeout.
     void hostLossesAndSwitchoversLeaveEveryFileWithItsGoal() throws Exception {
         try (Cluster cluster = Cluster.start(Cluster.spec().withHosts(2, 1, 3, 1), SlowDeletionLabTest::prepare)) {
             Lab lab = cluster.lab();

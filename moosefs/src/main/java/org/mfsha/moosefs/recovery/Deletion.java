@@ -1,6 +1,5 @@
 package org.mfsha.moosefs.recovery;
 
-import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.Comparator;
 
@@ -14,10 +13,9 @@ public record Deletion(long connection, long chunk) implements Comparable<Deleti
     private static final Comparator<Deletion> ORDER =
             Comparator.comparingLong(Deletion::connection).thenComparingLong(Deletion::chunk);
 
-    /** Returns the {@link #connection} of a chunkserver's IPv4 endpoint. */
-    public static long connectionOf(InetSocketAddress endpoint) {
-        int address = ByteBuffer.wrap(endpoint.getAddress().getAddress()).getInt();
-        return Integer.toUnsignedLong(address) << Short.SIZE | endpoint.getPort();
+    /** Returns the {@link #connection} from an IPv4 address, given in network byte order, and a port. */
+    public static long connectionOf(byte[] address, int port) {
+        return Integer.toUnsignedLong(ByteBuffer.wrap(address).getInt()) << Short.SIZE | port;
     }
 
     /** Returns the dotted IPv4 address from which the chunkserver connected. */

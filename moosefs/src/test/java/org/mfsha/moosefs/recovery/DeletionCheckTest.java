@@ -5,8 +5,6 @@ import static org.mfsha.moosefs.wire.ChunkserverProbe.Presence.ABSENT;
 import static org.mfsha.moosefs.wire.ChunkserverProbe.Presence.PRESENT;
 import static org.mfsha.moosefs.wire.ChunkserverProbe.Presence.UNKNOWN;
 
-import java.net.Inet4Address;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -105,7 +103,7 @@ class DeletionCheckTest {
         registered(FIRST, SECOND);
         reply(PRESENT, PRESENT, PRESENT, PRESENT);
         now += 1_000 * MINUTE;
-        long connection = Deletion.connectionOf(new InetSocketAddress(Inet4Address.ofLiteral("10.0.0.1"), 0x8001));
+        long connection = Deletion.connectionOf(new byte[] {10, 0, 0, 1}, 0x8001);
         assertThat(connection).isEqualTo(0x0a00_0001_8001L);
         List<Deletion> later = List.of(new Deletion(connection, CHUNK));
 

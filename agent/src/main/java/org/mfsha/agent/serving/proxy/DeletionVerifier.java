@@ -76,7 +76,10 @@ final class DeletionVerifier {
     private void findClosedConnections() {
         long listedAt = BootClock.nanos();
         try {
-            record.connectionsListed(peers().map(Deletion::connectionOf).collect(Collectors.toSet()), listedAt);
+            record.connectionsListed(
+                    peers().map(peer -> Deletion.connectionOf(peer.getAddress().getAddress(), peer.getPort()))
+                            .collect(Collectors.toSet()),
+                    listedAt);
         } catch (IOException e) {
             LOG.log(Level.WARNING, "could not list the connections of the chunkservers: {0}", e.getMessage());
         }
