@@ -102,8 +102,8 @@ public final class HostDisk {
     }
 
     /**
-     * Stops all writes to the device, without flushing data or the journal. The host's processes must be stopped but not
-     * killed yet, because both file systems write some files when they are closed.
+     * Stops all writes to the device, without flushing data or the journal. The host's processes must be stopped but
+     * not killed yet, because both file systems write some files when they are closed.
      */
     void cutPower() throws IOException {
         try (Arena arena = Arena.ofConfined();

@@ -68,8 +68,8 @@ final class Power {
     }
 
     /**
-     * Wraps a command so that it reads the boot ID of its host instead of the machine's (random(4)). It keeps its process
-     * ID, and runs in a mount namespace of its own.
+     * Wraps a command so that it reads the boot ID of its host instead of the machine's (random(4)). It keeps its
+     * process ID, and runs in a mount namespace of its own.
      */
     static List<String> withBootId(Host host, String... command) {
         List<String> wrapped = new ArrayList<>(List.of("unshare", "--mount", "--propagation", "slave"));

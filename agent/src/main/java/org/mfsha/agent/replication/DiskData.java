@@ -51,8 +51,8 @@ record DiskData(
     }
 
     /**
-     * Scans a replica directory, without modifying it. The result ends before the first entry that is missing or damaged
-     * in all files, or that its {@link QuarantineMarker} marks as not part of the committed history.
+     * Scans a replica directory, without modifying it. The result ends before the first entry that is missing or
+     * damaged in all files, or that its {@link QuarantineMarker} marks as not part of the committed history.
      *
      * @throws IOException if the directory has no complete checkpoint, or if all of its data is marked as invalid
      */
@@ -148,8 +148,8 @@ record DiskData(
     }
 
     /**
-     * Scans the files again, because a replica could not be built from them. Builds thereby alternate between a checkpoint
-     * that may have holes and the fsynced one, if the changelogs do not connect the two.
+     * Scans the files again, because a replica could not be built from them. Builds thereby alternate between a
+     * checkpoint that may have holes and the fsynced one, if the changelogs do not connect the two.
      */
     DiskData rescan() throws IOException {
         DiskData found = scanAll(

@@ -10,7 +10,8 @@ import java.util.PriorityQueue;
 
 /**
  * Merges several changelog files into one gap-free sequence of entries. Entries that occur in several files must be
- * identical, and a gap in one file may be filled from another. Damaged lines count as gaps. Holds one entry per file in memory.
+ * identical, and a gap in one file may be filled from another. Damaged lines count as gaps. Holds one entry per file in
+ * memory.
  */
 final class ChangelogMerger implements AutoCloseable {
     private final PriorityQueue<Cursor> cursors = new PriorityQueue<>(
