@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.mfsha.agent.admin.doctor.Check;
@@ -46,26 +47,33 @@ final class ProblemCollector {
     private final Supplier<Check> emergencySaves;
 
     /**
-     * Caches a result for one minute. The problems are requested every second, and the checked directories can be very
-     * large.
+     * Caches a result for one minute, or until the configuration or its file changes. The problems are requested every
+     * second, and the checked directories can be very large.
      */
-    private static final class CachingSupplier<T> implements Supplier<T> {
-        private final Supplier<T> source;
+    private final class CachingSupplier<T> implements Supplier<T> {
+        private record Input(Config config, long fileModifiedMillis) {}
+
+        private final Function<Config, T> source;
+        private Optional<Input> input = Optional.empty();
         private Optional<T> cached = Optional.empty();
         private long atNanos;
 
-        CachingSupplier(Supplier<T> source) {
+        CachingSupplier(Function<Config, T> source) {
             this.source = source;
         }
 
         @Override
         public synchronized T get() {
             long now = System.nanoTime();
-            if (cached.isEmpty() || now - atNanos >= RECENT_NANOS) {
-                cached = Optional.of(source.get());
+            Config config = currentConfig.get();
+            var current = Optional.of(
+                    new Input(config, config.source().file().toFile().lastModified()));
+            if (!input.equals(current) || now - atNanos >= RECENT_NANOS) {
+                cached = Optional.of(source.apply(config));
+                input = current;
                 atNanos = now;
             }
-            return cached.get();
+            return cached.orElseThrow();
         }
     }
 
@@ -73,9 +81,9 @@ final class ProblemCollector {
     ProblemCollector(Supplier<Config> currentConfig, Supplier<TransportHealth> transport, Path root) {
         this.currentConfig = currentConfig;
         this.transport = transport;
-        this.warnings = new CachingSupplier<>(() -> new ConfigReader().recheck(currentConfig.get()));
+        this.warnings = new CachingSupplier<>(config -> new ConfigReader().recheck(config));
         this.emergencySaves = new CachingSupplier<>(
-                () -> EmergencySavesCheck.of(root, currentConfig.get().master().cfg()));
+                config -> EmergencySavesCheck.of(root, config.master().cfg()));
     }
 
     /**

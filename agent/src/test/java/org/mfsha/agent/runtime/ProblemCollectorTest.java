@@ -15,6 +15,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -303,6 +304,19 @@ final class ProblemCollectorTest {
         assertThat(ProblemCollector.noLeaderReason(
                         external, List.of(standby("a"), unreachable("b"), unreachable("c")), Optional.empty()))
                 .startsWith("the external failover manager has not promoted any reachable node");
+    }
+
+    /** Replacing a node leaves two voters for a moment. */
+    @Test
+    void warningEndsAsSoonAsConfigurationChanges() throws UnknownHostException {
+        var config = new AtomicReference<>(config(List.of(WARNING)));
+        var warned = new ProblemCollector(config::get, transport::health, directory);
+        List<NodeStatus> nodes = List.of(leader("a"), standby("b"));
+        assertThat(warned.list(nodes, List.of(), Optional.empty())).hasSize(1);
+
+        config.set(config(List.of()));
+
+        assertThat(warned.list(nodes, List.of(), Optional.empty())).isEmpty();
     }
 
     private static NodeStatus leader(String name) {
