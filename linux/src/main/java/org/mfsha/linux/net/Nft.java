@@ -24,7 +24,7 @@ final class Nft {
     private static final short NFT_MSG_NEWRULE = 10 << 8 | 6;
     private static final short BATCH_BEGIN = 16;
     private static final short BATCH_END = 17;
-    private static final short CREATE_ACK = 0x405;
+    private static final short APPEND_ACK = 0xc05;
 
     private Nft() {}
 
@@ -75,12 +75,12 @@ final class Nft {
     }
 
     /**
-     * Adds a rule that sends packets to a queue. Uses
+     * Appends a rule that sends packets to a queue. Uses
      * netlink instead of the nft program, because some kernels lack the nftables queue expression (CONFIG_NFT_QUEUE)
      * and only have the iptables NFQUEUE target.
      *
      * @param table a table of family {@code inet}
-     * @param chain an empty chain in that table
+     * @param chain a chain in that table
      * @param bypass whether packets pass, instead of being dropped, while no process is bound to the queue
      */
     static void queue(String table, String chain, int queue, boolean bypass) throws IOException {
@@ -114,7 +114,7 @@ final class Nft {
     private static int addRule(String table, String chain, String expression, byte[]... data) throws IOException {
         byte[] rule = Netlink.message(
                 NFT_MSG_NEWRULE,
-                CREATE_ACK,
+                APPEND_ACK,
                 Netlink.netfilterHeader(NFPROTO_INET, 0),
                 Netlink.attribute(1, table), // NFTA_RULE_TABLE, _CHAIN and _EXPRESSIONS
                 Netlink.attribute(2, chain),

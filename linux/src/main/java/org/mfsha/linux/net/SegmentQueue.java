@@ -3,21 +3,35 @@ package org.mfsha.linux.net;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.net.Inet4Address;
+import java.net.InetSocketAddress;
+import java.net.StandardProtocolFamily;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.channels.DatagramChannel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.mfsha.linux.BootClock;
 
 /**
  * Holds the TCP segments of a port until they are released, in any order (linux/netfilter/nfnetlink_queue.h).
- * Segments pass if the queue is full or this process has exited. Released segments are still subject to the other rules of
- * {@link Firewall}. Requires CAP_NET_ADMIN. Only {@link #decide} is thread-safe.
+ * Segments pass if the queue is full, this process has exited, or {@link #receive} has not been called for
+ * {@link #READER_TIMEOUT}. Released segments are still subject to the other rules of {@link Firewall}. Requires
+ * CAP_NET_ADMIN. Only {@link #decide} is thread-safe.
  */
 public final class SegmentQueue implements AutoCloseable {
+    /**
+     * An outgoing segment that is already in the queue stays there, and TCP does not retransmit it (tcp_output.c,
+     * skb_still_in_host_queue). Its chunkserver reconnects after 10 s.
+     */
+    static final Duration READER_TIMEOUT = Duration.ofSeconds(2);
+
+    private static final long HEARTBEAT_INTERVAL = READER_TIMEOUT.toNanos() / 8;
+
     /** Covers the longest IP and TCP headers, and 80 bytes of payload. */
     static final int HEAD_BYTES = 200;
 
@@ -47,6 +61,14 @@ public final class SegmentQueue implements AutoCloseable {
     private final MemorySegment buffer;
     private final List<Integer> released = new ArrayList<>();
     private final MemorySegment singleVerdict;
+
+    /**
+     * Sends datagrams to itself, which renew a set element that the queue's rule requires. Renewing it with nft would
+     * change the ruleset's generation, which makes other programs repeat their transactions.
+     */
+    private final DatagramChannel heartbeat;
+
+    private long heartbeatAt;
     private boolean closed;
 
     /**
@@ -87,7 +109,9 @@ public final class SegmentQueue implements AutoCloseable {
         }
     }
 
-    private SegmentQueue(String table, String name, List<Chain> chains, int copiedBytes) throws IOException {
+    private SegmentQueue(String table, String name, List<Chain> chains, int copiedBytes, DatagramChannel heartbeat)
+            throws IOException {
+        this.heartbeat = heartbeat;
         this.table = table;
         this.name = name;
         this.chains = chains;
@@ -109,18 +133,41 @@ public final class SegmentQueue implements AutoCloseable {
      * @param copiedBytes how much of each packet is reported
      */
     static SegmentQueue open(String table, String name, List<Chain> chains, int copiedBytes) throws IOException {
-        var opened = new SegmentQueue(table, name, chains, copiedBytes);
+        DatagramChannel heartbeat = DatagramChannel.open(StandardProtocolFamily.INET);
+        SegmentQueue opened;
+        try {
+            heartbeat
+                    .bind(new InetSocketAddress(Inet4Address.ofLiteral("127.0.0.1"), 0))
+                    .configureBlocking(false);
+            heartbeat.connect(heartbeat.getLocalAddress());
+            opened = new SegmentQueue(table, name, chains, copiedBytes, heartbeat);
+        } catch (IOException e) {
+            try (heartbeat) {
+                throw e;
+            }
+        }
         try {
             var script = new StringBuilder("add chain inet " + table + " " + name + "_queue\n");
             chains.forEach(chain -> script.append("add chain inet %s %s { type filter hook %s; policy accept; }\n"
                     .formatted(table, chain.name(), chain.hook())));
             script.append(opened.flushScript());
+            script.append("""
+                    add set inet %1$s %2$s_reader { type nf_proto; flags dynamic, timeout; timeout %3$ss; size 16; }
+                    add rule inet %1$s %4$s udp dport %5$s ip daddr 127.0.0.1 update @%2$s_reader { meta nfproto }
+                    add rule inet %1$s %2$s_queue meta nfproto != @%2$s_reader accept
+                    """.formatted(
+                            table,
+                            name,
+                            READER_TIMEOUT.toSeconds(),
+                            chains.getFirst().name(),
+                            heartbeat.socket().getLocalPort()));
             for (Chain chain : chains) {
                 chain.rules()
                         .forEach(rule ->
                                 script.append("add rule inet " + table + " " + chain.name() + " " + rule + "\n"));
             }
             Nft.apply(script.toString());
+            opened.beat();
             Nft.queue(table, name + "_queue", opened.queue.number(), true);
             return opened;
         } catch (IOException e) {
@@ -137,9 +184,18 @@ public final class SegmentQueue implements AutoCloseable {
                 .collect(Collectors.joining());
     }
 
+    private void beat() throws IOException {
+        heartbeatAt = BootClock.nanos();
+        heartbeat.write(ByteBuffer.allocate(1));
+        heartbeat.read(ByteBuffer.allocate(1));
+    }
+
     /** Returns the next segment; empty if there is none yet, which may be reported before the timeout. */
     public Optional<Segment> receive(Duration timeout) throws IOException {
         sendVerdicts();
+        if (BootClock.nanos() - heartbeatAt >= HEARTBEAT_INTERVAL) {
+            beat();
+        }
         int length = queue.socket().awaitReadable(timeout)
                 ? queue.socket().read(buffer).orElse(0)
                 : 0;
@@ -203,7 +259,8 @@ public final class SegmentQueue implements AutoCloseable {
         synchronized (this) {
             closed = true;
         }
-        try (queue) {
+        try (queue;
+                heartbeat) {
             sendVerdicts();
             if (isInstalled()) {
                 Nft.apply(flushScript());

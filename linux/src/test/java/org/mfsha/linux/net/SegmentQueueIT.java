@@ -22,6 +22,7 @@ class SegmentQueueIT extends ConnectionFixture {
     }
 
     private SegmentQueue.Segment send(int value) throws IOException {
+        assertThat(queue.receive(Duration.ZERO)).isEmpty(); // Shows that the reader is alive.
         client.getOutputStream().write(value);
         return queue.receive(Duration.ofMillis(TIMEOUT_MILLIS)).orElseThrow();
     }
@@ -70,6 +71,7 @@ class SegmentQueueIT extends ConnectionFixture {
                 .putInt(980, 120)
                 .putInt(984, 12)
                 .array();
+        assertThat(queue.receive(Duration.ZERO)).isEmpty();
         accepted.getOutputStream().write(both);
         SegmentQueue.Segment command =
                 queue.receive(Duration.ofMillis(TIMEOUT_MILLIS)).orElseThrow();
@@ -86,6 +88,23 @@ class SegmentQueueIT extends ConnectionFixture {
             reply = queue.receive(Duration.ofMillis(TIMEOUT_MILLIS)).orElseThrow();
         } while (reply.outgoing());
         assertThat(reply.peer()).isEqualTo(command.peer());
+    }
+
+    @Test
+    void commandsPassWhileTheReaderIsFrozenAndAreHeldAgainAfterwards() throws Exception {
+        closeQueue();
+        queue = onServer(firewall::queueDeletions);
+        Thread.sleep(SegmentQueue.READER_TIMEOUT.plusMillis(100)); // The freeze.
+        accepted.getOutputStream().write(7);
+        assertThat(clientReads()).isEqualTo("7");
+
+        assertThat(queue.receive(Duration.ZERO)).isEmpty();
+        accepted.getOutputStream().write(8);
+        assertThat(queue.receive(Duration.ofMillis(TIMEOUT_MILLIS))
+                        .orElseThrow()
+                        .head()
+                        .get(0))
+                .isEqualTo((byte) 8);
     }
 
     @Test
