@@ -14,6 +14,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.failover.Cluster;
@@ -154,6 +155,17 @@ class LockedChunkLabTest extends TwoMountsTests {
         try (FileChannel file = FileChannel.open(first.resolve("registered"), StandardOpenOption.WRITE)) {
             dropCommandsToChunkservers();
             assertCompletesPromptlyAfterLostReply("WRITE", WRITE_CHUNK_REPLY, "registered", () -> write(file));
+        }
+    }
+
+    /** The standby then has a chunk of which no copy exists. */
+    @Test
+    @Tag("moosefs")
+    void writeCompletesPromptlyWhenChunkCreationIsLostWithLeader() throws Exception {
+        try (FileChannel file =
+                FileChannel.open(first.resolve("new"), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+            dropCommandsToChunkservers();
+            assertCompletesPromptlyAfterLostReply("WRITE", WRITE_CHUNK_REPLY, "new", () -> write(file));
         }
     }
 

@@ -4,6 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -15,22 +17,31 @@ import org.mfsha.moosefs.takeover.InheritedState;
 import org.mfsha.moosefs.wire.Packet;
 
 /**
- * Makes a chunk usable again whose version increase was interrupted by the takeover. Not thread-safe.
+ * Makes a chunk usable again whose creation or version increase was interrupted by the takeover. Not thread-safe.
  *
- * <p>A truncation, and the first write after a registration, log a new version and send it to the chunkservers. If only
- * one of the two survives the leader, all copies have the wrong version, and requests fail with CHUNKLOST. mfsmaster
- * corrects this only when its chunk loop reaches the chunk, minutes later (chunks.c, chunk_do_jobs, 3.0.117 to 4.59.2).
+ * <p>mfsmaster logs these operations and sends them to the chunkservers. If only one of the two survives the leader,
+ * the chunk has no valid copy, and requests fail with CHUNKLOST. Minutes later, mfsmaster corrects a version (chunks.c,
+ * chunk_do_jobs), and erases a missing chunk if it lies beyond the end of its file (chunk_fileloop_task, 3.0.117 to
+ * 4.59.2).
  *
  * <p>A request for such a chunk is retried until then. If it is safe, the proxy shortens the wait with a REPAIR. That
- * request applies to the whole file and accepts any version, so it is sent only if all chunkservers are connected,
- * this chunk has at least two copies, and every other chunk of the file has two valid copies. It is never sent to
- * MooseFS 3, which would erase a chunk whose copies disappear after the check (chunks.c, chunk_repair).
+ * request applies to the whole file, so every other chunk of the file must have just been seen with two valid copies.
+ *
+ * <ul>
+ *   <li>REPAIR accepts any version, so a version is repaired only if all chunkservers are connected and the chunk has
+ *       two copies. MooseFS 3 is left to its chunk loop, because it would erase the chunk if they disappeared.
+ *   <li>A chunk is erased only if it was created empty and no write to it has ended. While a chunkserver is absent, the
+ *       requesting session must also be the only one that could have written it. The write then creates it again.
+ * </ul>
  *
  * <p>The queries use the connection and the message id of the refused request.
  */
-final class VersionRepair {
+final class ChunkRepair {
     /** One pass of the chunk loop with the default CHUNKS_LOOP_MIN_TIME of 300 s, and a margin. */
     static final long TIMEOUT = Duration.ofMinutes(6).toNanos();
+
+    /** Queries that took longer are repeated: a master that was suspended may have lost all chunkservers since. */
+    static final long QUERY_LIFETIME = Duration.ofMillis(500).toNanos();
 
     /** mfsmaster returns this status only while all chunkservers are registered (chunks.c, csdb_have_all_servers). */
     private static final int CHUNK_LOST = 8;
@@ -46,27 +57,57 @@ final class VersionRepair {
     /** CHECK_WRONGVERSION and CHECK_WV_AND_MFR (MFSCommunication.h). */
     private static final Set<Integer> WRONG_VERSION = Set.of(2, 3);
 
-    /** The query that is in flight. The chunk is checked after its file, so it is the file's one missing chunk. */
+    /** The query that is in flight. The chunks are checked after their file, so they are its missing chunks. */
     private enum Step {
         NONE,
         MASTER_VERSION,
         FILE,
         CHUNK,
+        OTHER_EMPTY_CHUNK,
         REPAIR,
-        /** The version is not the cause, so the next reply to the request is final. */
+        /** The takeover is not the cause, so the next reply to the request is final. */
         RULED_OUT
     }
 
-    private record State(Step step, boolean safe) {}
+    /** The findings of one series of queries. */
+    private static final class Diagnosis {
+        final Deque<Slot> unchecked = new ArrayDeque<>();
+        Step step = Step.NONE;
+        long startedAt;
+        boolean allChunkservers;
+        long majorVersion;
 
+        /** The file's chunks without a valid copy that are not accounted for; negative if the file is endangered. */
+        long unexplained;
+    }
+
+    private final InheritedState inherited;
+    private final InheritedLocks inheritedLocks;
+    private final boolean changelogComplete;
     private final Set<Slot> recentlyWritten;
-    private final Map<Request, State> refused = new HashMap<>();
+    private final Map<Slot, Long> emptyChunks = new HashMap<>();
+    private final Map<Request, Diagnosis> refused = new HashMap<>();
     private Optional<Long> firstQueryAt = Optional.empty();
 
-    VersionRepair(InheritedState inherited) {
+    ChunkRepair(InheritedState inherited, InheritedLocks inheritedLocks, boolean changelogComplete) {
+        this.inherited = inherited;
+        this.inheritedLocks = inheritedLocks;
+        this.changelogComplete = changelogComplete;
         recentlyWritten = inherited.recentWrites().stream()
                 .map(write -> new Slot(write.inode(), write.index()))
                 .collect(Collectors.toSet());
+        inherited.writes().stream()
+                .filter(InheritedState.OpenWrite::empty)
+                .forEach(write -> emptyChunks.put(new Slot(write.inode(), write.index()), write.chunkId()));
+    }
+
+    /** Records the arrival of a request. One that continues or ends a write shows that its chunk was created. */
+    void requested(Request request) {
+        if (request.type == Messages.WRITE_CHUNK_END) {
+            emptyChunks.values().remove(Messages.endedChunk(request.packet));
+        } else if (request.continuesWrite()) {
+            emptyChunks.remove(request.slot.orElseThrow());
+        }
     }
 
     /** Handles a premature reply, and returns whether the queries have started. They start only after registration. */
@@ -74,48 +115,104 @@ final class VersionRepair {
         if (request.slot.filter(recentlyWritten::contains).isEmpty()) {
             return false;
         }
-        State state = refused.computeIfAbsent(request, _ -> new State(Step.NONE, false));
-        if (!request.finalAttempt || state.step() == Step.RULED_OUT || now - firstQueryAt.orElse(now) >= TIMEOUT) {
+        Diagnosis diagnosis = refused.computeIfAbsent(request, _ -> new Diagnosis());
+        if (!request.finalAttempt || diagnosis.step == Step.RULED_OUT || now - firstQueryAt.orElse(now) >= TIMEOUT) {
             return false;
         }
         firstQueryAt = firstQueryAt.or(() -> Optional.of(now));
-        send(request, new State(Step.MASTER_VERSION, Messages.status(reply) == CHUNK_LOST), GET_VERSION);
+        diagnosis.startedAt = now;
+        diagnosis.allChunkservers = Messages.status(reply) == CHUNK_LOST;
+        send(request, Step.MASTER_VERSION, query(request, GET_VERSION));
         return true;
     }
 
     /** Returns whether the next reply with the request's id must be passed to {@link #onReply}. */
     boolean isQuerying(Request request) {
-        State state = refused.get(request);
-        return state != null && state.step() != Step.NONE && state.step() != Step.RULED_OUT;
+        Diagnosis diagnosis = refused.get(request);
+        return diagnosis != null && diagnosis.step != Step.NONE && diagnosis.step != Step.RULED_OUT;
     }
 
     /** Handles the reply to a query. If no further query is in flight afterwards, the caller retries the request. */
-    void onReply(Request request, Packet reply) {
-        State state = requireNonNull(refused.put(request, new State(Step.NONE, false)));
+    void onReply(Request request, Packet reply, long now) {
+        Diagnosis diagnosis = requireNonNull(refused.get(request));
+        Step answered = diagnosis.step;
+        diagnosis.step = Step.NONE;
         Slot slot = request.slot.orElseThrow();
         int length = reply.payload().length;
-        switch (state.step()) {
+        switch (answered) {
             case MASTER_VERSION -> {
-                boolean version4 = length >= 8 && Messages.u32(reply, 4) >> 16 == 4;
-                send(request, new State(Step.FILE, state.safe() && version4), Messages.CHECK, slot.inode());
+                diagnosis.majorVersion = length >= 8 ? Messages.u32(reply, 4) >> 16 : 0;
+                send(request, Step.FILE, query(request, Messages.CHECK, slot.inode()));
             }
             case FILE -> {
                 // The reply counts the chunks with 0, 1, 2 and more valid copies.
-                boolean othersIntact = length >= 48 && Messages.u32(reply, 4) == 1 && Messages.u32(reply, 8) == 0;
-                var next = new State(Step.CHUNK, state.safe() && othersIntact);
-                send(request, next, Messages.CHECK, slot.inode(), slot.index());
+                diagnosis.unexplained = length >= 48 && Messages.u32(reply, 8) == 0 ? Messages.u32(reply, 4) : -1;
+                send(request, Step.CHUNK, query(request, Messages.CHECK, slot.inode(), slot.index()));
             }
-            case CHUNK -> {
-                int copies = copiesIfAllHaveWrongVersion(reply);
-                if (copies == 0) {
-                    refused.put(request, new State(Step.RULED_OUT, false));
-                } else if (copies >= 2 && state.safe()) {
-                    // As uid and gid 0. If the export denies this, or the chunk is still locked, nothing changes.
-                    send(request, new State(Step.REPAIR, true), Messages.REPAIR, slot.inode(), 0, 0);
-                }
+            case CHUNK -> onChunk(request, diagnosis, reply, now);
+            case OTHER_EMPTY_CHUNK -> {
+                diagnosis.unexplained -= wasNeverCreated(diagnosis.unchecked.remove(), reply) ? 1 : 0;
+                eraseIfSafe(request, diagnosis, now);
             }
             case NONE, REPAIR, RULED_OUT -> {}
         }
+    }
+
+    private void onChunk(Request request, Diagnosis diagnosis, Packet reply, long now) {
+        Slot slot = request.slot.orElseThrow();
+        int copies = copiesIfAllHaveWrongVersion(reply);
+        diagnosis.unexplained--;
+        if (wasNeverCreated(slot, reply)) {
+            diagnosis.unchecked.clear();
+            emptyChunks.keySet().stream()
+                    .filter(other -> other.inode() == slot.inode() && !other.equals(slot))
+                    .forEach(diagnosis.unchecked::add);
+            eraseIfSafe(request, diagnosis, now);
+        } else if (copies == 0) {
+            diagnosis.step = Step.RULED_OUT;
+        } else if (copies >= 2
+                && diagnosis.allChunkservers
+                && diagnosis.majorVersion == 4
+                && othersAreIntact(diagnosis, now)) {
+            repair(request, false);
+        }
+    }
+
+    private boolean wasNeverCreated(Slot slot, Packet reply) {
+        return reply.payload().length == COPIES_OFFSET
+                && Long.valueOf(ByteBuffer.wrap(reply.payload()).getLong(4)).equals(emptyChunks.get(slot));
+    }
+
+    private static boolean othersAreIntact(Diagnosis diagnosis, long now) {
+        return diagnosis.unexplained == 0 && now - diagnosis.startedAt < QUERY_LIFETIME;
+    }
+
+    private void eraseIfSafe(Request request, Diagnosis diagnosis, long now) {
+        long inode = request.slot.orElseThrow().inode();
+        Slot next = diagnosis.unchecked.peek();
+        if (next != null) {
+            send(request, Step.OTHER_EMPTY_CHUNK, query(request, Messages.CHECK, inode, next.index()));
+            return;
+        }
+        boolean unwritten = diagnosis.allChunkservers
+                || (changelogComplete
+                        && !inheritedLocks.affects(inode)
+                        && inherited.openers(inode).equals(Set.of(request.session())));
+        if (unwritten && othersAreIntact(diagnosis, now) && Set.of(3L, 4L).contains(diagnosis.majorVersion)) {
+            repair(request, diagnosis.majorVersion == 4); // MooseFS 3 has no flags, and always erases.
+        }
+    }
+
+    /** As uid and gid 0. If the export denies this, or the chunk is still locked, nothing changes. */
+    private void repair(Request request, boolean withEraseFlag) {
+        long inode = request.slot.orElseThrow().inode();
+        Packet repair = query(request, Messages.REPAIR, inode, 0, 0);
+        if (withEraseFlag) { // id:32 inode:32 uid:32 groups:32 gid:32 flags:8 (matoclserv.c, 4.59.2)
+            byte[] fields = query(request, Messages.REPAIR, inode, 0, 1, 0).payload();
+            var payload = ByteBuffer.allocate(fields.length + 1).put(fields).put((byte) 1);
+            repair = new Packet(Messages.REPAIR, payload.array());
+        }
+        send(request, Step.REPAIR, repair);
     }
 
     private static int copiesIfAllHaveWrongVersion(Packet reply) {
@@ -128,14 +225,18 @@ final class VersionRepair {
         return copies;
     }
 
-    private void send(Request request, State state, int type, long... fields) {
+    private static Packet query(Request request, int type, long... fields) {
         var payload = ByteBuffer.allocate(Integer.BYTES * (1 + fields.length)).putInt(request.id);
         for (long field : fields) {
             payload.putInt((int) field);
         }
-        refused.put(request, state);
+        return new Packet(type, payload.array());
+    }
+
+    private void send(Request request, Step step, Packet query) {
+        requireNonNull(refused.get(request)).step = step;
         request.inFlight = true;
-        request.client.endpoint.toMaster(new Packet(type, payload.array()));
+        request.client.endpoint.toMaster(query);
     }
 
     /** Forgets a request that has been answered or abandoned. */
@@ -145,6 +246,7 @@ final class VersionRepair {
 
     /** Records that the chunk has a valid copy. Requests that were refused earlier now wait only for its lock. */
     void granted(Slot slot) {
+        emptyChunks.remove(slot);
         refused.keySet().removeIf(request -> !request.inFlight && request.slot.equals(Optional.of(slot)));
     }
 

@@ -31,7 +31,7 @@ public final class RecoveryPolicy {
     private final InheritedLocks inheritedLocks;
     private final MissedInvalidations missedInvalidations;
     private final RequestScheduler scheduler;
-    private final VersionRepair versionRepair;
+    private final ChunkRepair chunkRepair;
     private final ChunkLocks locks = new ChunkLocks();
     private final BufferedWrites bufferedWrites = new BufferedWrites();
     private final Set<Client> clients = new LinkedHashSet<>();
@@ -53,10 +53,10 @@ public final class RecoveryPolicy {
         this.inherited = inherited;
         this.startedAt = now;
         this.fullSpeedUntil = now;
-        this.versionRepair = new VersionRepair(inherited);
         this.missedInvalidations = new MissedInvalidations(inherited);
         this.sessions = new Sessions(outage, now);
         this.inheritedLocks = new InheritedLocks(inherited, changelogComplete, now);
+        this.chunkRepair = new ChunkRepair(inherited, inheritedLocks, changelogComplete);
         this.scheduler = new RequestScheduler(inherited, sessions, inheritedLocks, locks, bufferedWrites, now);
     }
 
@@ -213,7 +213,7 @@ public final class RecoveryPolicy {
 
     /** Returns whether the master would now reply correctly to every request without the proxy. */
     public boolean isRecovered(long now) {
-        return scheduler.registration().settled() && versionRepair.isEmpty() && !awaitsClients(now);
+        return scheduler.registration().settled() && chunkRepair.isEmpty() && !awaitsClients(now);
     }
 
     /**
@@ -237,7 +237,7 @@ public final class RecoveryPolicy {
         Stream<String> absent = inherited.sessions().stream()
                 .filter(session -> sessions.isPending(session, now))
                 .map(session -> "session " + session + " to reconnect and resend its requests");
-        return Stream.of(absent, inheritedLocks.describe(), bufferedWrites.describe(), versionRepair.describe())
+        return Stream.of(absent, inheritedLocks.describe(), bufferedWrites.describe(), chunkRepair.describe())
                 .flatMap(events -> events);
     }
 
@@ -300,6 +300,7 @@ public final class RecoveryPolicy {
     }
 
     private void noteArrival(Request request, long now) {
+        chunkRepair.requested(request);
         boolean wasLocked = request.slot
                 .filter(slot -> inheritedLocks.requested(request, slot))
                 .isPresent();
@@ -348,8 +349,8 @@ public final class RecoveryPolicy {
         }
         if (request.verifiedInode.isPresent()) {
             finishCreate(request, reply);
-        } else if (versionRepair.isQuerying(request)) {
-            versionRepair.onReply(request, reply);
+        } else if (chunkRepair.isQuerying(request)) {
+            chunkRepair.onReply(request, reply, now);
             if (!request.inFlight) {
                 scheduler.retryLater(request, now);
             }
@@ -376,15 +377,15 @@ public final class RecoveryPolicy {
         inheritedLocks.answered(request, slot, granted != 0, now);
         boolean othersWait = scheduler.isContended(slot);
         boolean premature = Messages.isPremature(reply);
-        boolean querying = premature && versionRepair.starts(request, reply, now);
+        boolean querying = premature && chunkRepair.starts(request, reply, now);
         if (premature && !request.finalAttempt) {
             // MooseFS 4 has now asked the chunkservers to register this chunk first (MATOCS_REGISTER_FIRST).
             request.deniedSpace |= Messages.status(reply) == Messages.NOSPACE;
             scheduler.retryLater(request, now);
         } else if (!querying) {
-            versionRepair.remove(request);
+            chunkRepair.remove(request);
             if (granted != 0) {
-                versionRepair.granted(slot);
+                chunkRepair.granted(slot);
                 locks.granted(slot, request.session(), granted, now);
                 bufferedWrites.granted(request.session(), slot, now);
                 request.client.wrote(slot, granted);
@@ -457,7 +458,7 @@ public final class RecoveryPolicy {
     private void forget(Request request, long now) {
         request.client.remove(request);
         scheduler.remove(request);
-        versionRepair.remove(request);
+        chunkRepair.remove(request);
         request.slot.ifPresent(slot -> {
             locks.answered(request, slot);
             inheritedLocks.answered(request, slot, false, now);

@@ -102,6 +102,11 @@ final class ChunkIdTracker implements Tracker {
                 .forEach(number -> guessedNextId = Math.max(guessedNextId, number + 1));
     }
 
+    /** Returns whether the id is known not to have been assigned yet. */
+    boolean isUnassigned(long chunkId) {
+        return nextId.isPresent() && chunkId >= Math.max(nextId.getAsLong(), guessedNextId);
+    }
+
     /** Returns whether the next chunk id is known, which is required to reserve ids. */
     boolean isKnown() {
         return nextId.isPresent();

@@ -39,7 +39,7 @@ final class ChunkLockTracker implements Tracker {
      */
     private static final long FAR_FUTURE_SECONDS = 3_600;
 
-    private static final long CHUNK_BYTES = 1L << 26; // MFSCHUNKSIZE, MFSCommunication.h
+    static final long CHUNK_BYTES = 1L << 26; // MFSCHUNKSIZE, MFSCommunication.h
 
     /**
      * A client that has received nothing for 10 s drops its connection (mastercomm.c), so it cannot miss older

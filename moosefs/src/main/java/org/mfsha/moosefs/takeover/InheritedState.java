@@ -22,11 +22,18 @@ public final class InheritedState {
      * @param inode the file; 0 if it is not known for certain
      * @param index the chunk's position in the file, counted from 0
      * @param shared whether the chunk may belong to a snapshot as well, or no longer to this file
+     * @param empty whether this write created the chunk, without data
      * @param writerTimeout from the takeover until the writer has certainly stopped
      * @param lockTimeout from the takeover until the lock expires by itself
      */
     public record OpenWrite(
-            long chunkId, long inode, long index, boolean shared, Duration writerTimeout, Duration lockTimeout) {
+            long chunkId,
+            long inode,
+            long index,
+            boolean shared,
+            boolean empty,
+            Duration writerTimeout,
+            Duration lockTimeout) {
         /** Returns whether inode and index are known. */
         public boolean isLocated() {
             return inode != 0;

@@ -51,6 +51,7 @@ public final class TakeoverEntries implements AutoCloseable {
     private final SessionTracker sessions;
     private final ChunkLockTracker locks;
     private final ChunkIdTracker nextChunkId;
+    private final EmptyChunkTracker emptyChunks;
     private final MountTracker mounts;
     private final FreeInodeTracker freeInodes;
     private final RealSizeTracker realSizes;
@@ -67,7 +68,8 @@ public final class TakeoverEntries implements AutoCloseable {
         this.mounts = MountTracker.from(checkpoint, reader);
         this.freeInodes = FreeInodeTracker.from(checkpoint, locks.openInodes()::forEach, reader);
         this.realSizes = RealSizeTracker.from(checkpoint, reader);
-        this.trackers = List.of(sessions, locks, nextChunkId, mounts, freeInodes, realSizes, creations);
+        this.emptyChunks = new EmptyChunkTracker(nextChunkId::isUnassigned); // Must see an entry before nextChunkId.
+        this.trackers = List.of(sessions, locks, emptyChunks, nextChunkId, mounts, freeInodes, realSizes, creations);
         this.nextVersion = checkpoint.version();
     }
 
@@ -251,6 +253,7 @@ public final class TakeoverEntries implements AutoCloseable {
                 lock.cause() == ChunkLock.Cause.UNKNOWN ? 0 : lock.inode(),
                 lock.index(),
                 lock.cause() != ChunkLock.Cause.WRITE,
+                emptyChunks.isEmpty(lock.chunkId()),
                 Duration.ofSeconds(Math.max(0, InheritedState.MAX_WRITE_SECONDS - ageSeconds)),
                 Duration.ofSeconds(Math.min(ChunkLockTracker.LOCK_SECONDS, lock.lockedUntilSeconds() - nowSeconds)));
     }

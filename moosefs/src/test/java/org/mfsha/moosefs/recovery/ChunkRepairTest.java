@@ -22,7 +22,7 @@ import org.mfsha.moosefs.takeover.InheritedState.RecentWrite;
 import org.mfsha.moosefs.wire.Packet;
 
 /** Tests how {@link RecoveryPolicy} handles a chunk whose version increase was interrupted by the takeover. */
-final class VersionRepairTest {
+final class ChunkRepairTest {
     private static final Packet TRUNCATE = ClientPackets.truncate(1, FILE, 0, 5);
     private static final Packet CHUNK_LOST = status(464, 1, 8);
 

@@ -173,7 +173,8 @@ class TakeoverEntriesTest {
 
         assertThat(plan.entries()).extracting(ChangelogEntry::text).containsExactly("1000|UNLOCK(78)");
         assertThat(plan.inherited().writes())
-                .containsExactly(new OpenWrite(77, 5, 3, false, Duration.ofSeconds(71), Duration.ofSeconds(105)));
+                .containsExactly(
+                        new OpenWrite(77, 5, 3, false, false, Duration.ofSeconds(71), Duration.ofSeconds(105)));
     }
 
     @Test
@@ -236,7 +237,7 @@ class TakeoverEntriesTest {
         assertThat(planner.plan(planner.nextVersion(), NOW, LostTail.NONE, false)
                         .inherited()
                         .writes())
-                .containsExactly(new OpenWrite(77, 5, 3, true, Duration.ofSeconds(80), Duration.ofSeconds(115)));
+                .containsExactly(new OpenWrite(77, 5, 3, true, false, Duration.ofSeconds(80), Duration.ofSeconds(115)));
     }
 
     @Test
@@ -514,5 +515,30 @@ class TakeoverEntriesTest {
 
     private static TakeoverEntries.Plan planWithProxy(TakeoverEntries planner) {
         return planner.plan(planner.nextVersion(), NOW, LostTail.NONE, true);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '!', textBlock = """
+            true  ! 990|CREATE(1,f,1,420,0,0,0,0):5
+            true  ! 990|CREATE(1,f,1,420,0,0,0,0):5 990|LENGTH(5,999999999,1)
+            true  ! 800|ACCESS(1) 990|LENGTH(5,67108864,0)
+            false ! 800|ACCESS(1) 990|LENGTH(5,67108865,0)
+            false ! 990|ACCESS(1)
+            false ! 990|LENGTH(5,1,0)
+            false ! 800|ACCESS(1) 980|APPEND(5,6,0,0) 990|LENGTH(5,1,0)
+            false ! 990|CREATE(1,f,1,420,0,0,0,0):5 990|SNAPSHOT(5,1,g,0,0,0,0,0):0,0,0,0,1
+            false ! 990|CREATE(1,f,1,420,0,0,0,0):5 990|FUTURE(5)
+            false ! 990|CREATE(1,f,1,420,0,0,0,0):5 990|WRITE(5,1,1,1):77
+            false ! 990|CREATE(1,f,1,420,0,0,0,0):5 990|WRITE(5,1,1,1):77 990|UNLOCK(77)
+            """)
+    void chunkIsEmptyOnlyIfItsWriteCanNeitherHaveDuplicatedNorFoundIt(boolean empty, String before) throws Exception {
+        TakeoverEntries planner =
+                plannerAfter(Map.of(), (before + " 991|ACQUIRE(1,5) 991|WRITE(5,1,1,1):77").split(" "));
+
+        assertThat(planner.plan(planner.nextVersion(), NOW, LostTail.NONE, true)
+                        .inherited()
+                        .writes())
+                .extracting(OpenWrite::empty)
+                .containsExactly(empty);
     }
 }
