@@ -141,6 +141,11 @@ public final class DeletionRecord {
         this.sweptAt = now;
     }
 
+    /** Returns how long a command waits for a quorum, which is slightly longer than a lease. */
+    public Duration holdTimeout() {
+        return Duration.ofNanos(holdTimeout);
+    }
+
     /**
      * Inherits all entries, and starts to collect those of the other nodes. Call this before chunkservers can register.
      */

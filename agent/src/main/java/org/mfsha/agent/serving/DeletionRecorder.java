@@ -61,7 +61,7 @@ public final class DeletionRecorder implements AutoCloseable {
     public void run() {
         try {
             for (int failures = 0; closed.getCount() > 0; ) {
-                try (SegmentQueue queue = virtualIp.queueDeletions()) {
+                try (SegmentQueue queue = virtualIp.queueDeletions(record.holdTimeout())) {
                     failures = 0;
                     problem = Optional.empty();
                     read(queue);

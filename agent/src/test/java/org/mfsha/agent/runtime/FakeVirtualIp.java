@@ -139,7 +139,7 @@ final class FakeVirtualIp implements VirtualIp {
     public void revealClientCloses() {}
 
     @Override
-    public SegmentQueue queueDeletions() throws IOException {
+    public SegmentQueue queueDeletions(Duration lease) throws IOException {
         throw new IOException("no packet queues");
     }
 

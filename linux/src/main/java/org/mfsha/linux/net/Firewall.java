@@ -278,15 +278,17 @@ public final class Firewall implements AutoCloseable {
         USUAL_TCP_HEADER_WORDS.forEach(words -> rules.add(payloadLength(words, 0) + " accept"));
         rules.add("meta nfproto ipv4 tcp dport " + ports.chunkservers + " jump pacing_queue");
         var chain = new SegmentQueue.Chain("pacing", "input priority -1", rules);
-        return SegmentQueue.open(tableName(), "pacing", List.of(chain), SegmentQueue.HEAD_BYTES);
+        return SegmentQueue.open(tableName(), "pacing", List.of(chain), SegmentQueue.HEAD_BYTES, Duration.ZERO);
     }
 
     /**
      * Diverts into a new queue every segment from mfsmaster that may contain a deletion command, and nearly every reply
      * to one. The segments for which clients wait bypass it, unless they mix different commands. This method is
      * thread-safe.
+     *
+     * @param lease how long mfsmaster serves after this process has frozen; commands are held at least that long
      */
-    public SegmentQueue queueDeletions() throws IOException {
+    public SegmentQueue queueDeletions(Duration lease) throws IOException {
         String ipv6 = "meta nfproto != ipv4 accept";
         String otherProtocols = "meta l4proto != tcp accept";
         List<String> commands = new ArrayList<>(List.of(
@@ -316,7 +318,8 @@ public final class Firewall implements AutoCloseable {
                 List.of( // A command is recorded last, and a reply is seen even if a switchover then blocks it.
                         new SegmentQueue.Chain("deletion_commands", "output priority 2", commands),
                         new SegmentQueue.Chain("deletion_replies", "input priority -2", replies)),
-                SegmentQueue.ALL_BYTES);
+                SegmentQueue.ALL_BYTES,
+                lease);
     }
 
     private String tableName() {

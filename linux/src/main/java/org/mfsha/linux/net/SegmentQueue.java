@@ -19,13 +19,13 @@ import org.mfsha.linux.BootClock;
 
 /**
  * Holds the TCP segments of a port until they are released, in any order (linux/netfilter/nfnetlink_queue.h).
- * Segments pass if the queue is full, this process has exited, or {@link #receive} has not been called for
- * {@link #READER_TIMEOUT}. Released segments are still subject to the other rules of {@link Firewall}. Requires
+ * Segments pass if the queue is full, this process has exited, or {@link #receive} has not been called for the reader
+ * timeout. Released segments are still subject to the other rules of {@link Firewall}. Requires
  * CAP_NET_ADMIN. Only {@link #decide} is thread-safe.
  */
 public final class SegmentQueue implements AutoCloseable {
     /**
-     * An outgoing segment that is already in the queue stays there, and TCP does not retransmit it (tcp_output.c,
+     * The shortest reader timeout. An outgoing segment that is already in the queue stays there, and TCP does not retransmit it (tcp_output.c,
      * skb_still_in_host_queue). Its chunkserver reconnects after 10 s.
      */
     static final Duration READER_TIMEOUT = Duration.ofSeconds(2);
@@ -131,8 +131,10 @@ public final class SegmentQueue implements AutoCloseable {
      *
      * @param table an existing table of family {@code inet}
      * @param copiedBytes how much of each packet is reported
+     * @param holdAtLeast how long a frozen reader keeps holding new segments
      */
-    static SegmentQueue open(String table, String name, List<Chain> chains, int copiedBytes) throws IOException {
+    static SegmentQueue open(String table, String name, List<Chain> chains, int copiedBytes, Duration holdAtLeast)
+            throws IOException {
         DatagramChannel heartbeat = DatagramChannel.open(StandardProtocolFamily.INET);
         SegmentQueue opened;
         try {
@@ -158,7 +160,7 @@ public final class SegmentQueue implements AutoCloseable {
                     """.formatted(
                             table,
                             name,
-                            READER_TIMEOUT.toSeconds(),
+                            READER_TIMEOUT.plus(holdAtLeast).toSeconds(),
                             chains.getFirst().name(),
                             heartbeat.socket().getLocalPort()));
             for (Chain chain : chains) {

@@ -57,7 +57,7 @@ class SegmentQueueIT extends ConnectionFixture {
     @Test
     void queuesDeletionsAndTheirRepliesButNotFrequentCommands() throws Exception {
         closeQueue();
-        queue = onServer(firewall::queueDeletions);
+        queue = onServer(() -> firewall.queueDeletions(Duration.ZERO));
         accepted.setTcpNoDelay(true);
         byte[] creation = ByteBuffer.allocate(20).putInt(110).putInt(12).array();
         accepted.getOutputStream().write(creation);
@@ -93,7 +93,7 @@ class SegmentQueueIT extends ConnectionFixture {
     @Test
     void commandsPassWhileTheReaderIsFrozenAndAreHeldAgainAfterwards() throws Exception {
         closeQueue();
-        queue = onServer(firewall::queueDeletions);
+        queue = onServer(() -> firewall.queueDeletions(Duration.ZERO));
         Thread.sleep(SegmentQueue.READER_TIMEOUT.plusMillis(100)); // The freeze.
         accepted.getOutputStream().write(7);
         assertThat(clientReads()).isEqualTo("7");

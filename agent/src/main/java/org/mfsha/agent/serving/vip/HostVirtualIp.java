@@ -306,8 +306,8 @@ final class HostVirtualIp implements VirtualIp {
     }
 
     @Override
-    public SegmentQueue queueDeletions() throws IOException {
-        return firewall.queueDeletions();
+    public SegmentQueue queueDeletions(Duration lease) throws IOException {
+        return firewall.queueDeletions(lease);
     }
 
     @Override

@@ -131,7 +131,7 @@ public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
     SegmentQueue queueChunkserverSegments() throws IOException;
 
     /** See {@link Firewall#queueDeletions}. The caller must close the queue. */
-    SegmentQueue queueDeletions() throws IOException;
+    SegmentQueue queueDeletions(Duration lease) throws IOException;
 
     /** Ends the reservation of {@link #openProxy}. */
     void releaseClientPorts() throws IOException;
