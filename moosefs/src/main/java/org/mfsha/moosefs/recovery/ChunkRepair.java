@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -75,6 +76,10 @@ final class ChunkRepair {
         Step step = Step.NONE;
         long startedAt;
         boolean allChunkservers;
+
+        /** Whether the session has requested each chunk that is missing, which shows that it is not writing to it. */
+        boolean allRequested;
+
         long majorVersion;
 
         /** The file's chunks without a valid copy that are not accounted for; negative if the file is endangered. */
@@ -86,6 +91,7 @@ final class ChunkRepair {
     private final boolean changelogComplete;
     private final Set<Slot> recentlyWritten;
     private final Map<Slot, Long> emptyChunks = new HashMap<>();
+    private final Set<Slot> requestedAgain = new HashSet<>();
     private final Map<Request, Diagnosis> refused = new HashMap<>();
     private Optional<Long> firstQueryAt = Optional.empty();
 
@@ -107,6 +113,8 @@ final class ChunkRepair {
             emptyChunks.values().remove(Messages.endedChunk(request.packet));
         } else if (request.continuesWrite()) {
             emptyChunks.remove(request.slot.orElseThrow());
+        } else if (request.type == Messages.WRITE_CHUNK) {
+            request.slot.filter(emptyChunks::containsKey).ifPresent(requestedAgain::add);
         }
     }
 
@@ -151,10 +159,20 @@ final class ChunkRepair {
             }
             case CHUNK -> onChunk(request, diagnosis, reply, now);
             case OTHER_EMPTY_CHUNK -> {
-                diagnosis.unexplained -= wasNeverCreated(diagnosis.unchecked.remove(), reply) ? 1 : 0;
+                Slot other = diagnosis.unchecked.remove();
+                if (wasNeverCreated(other, reply)) {
+                    diagnosis.unexplained--;
+                    diagnosis.allRequested &= requestedAgain.contains(other);
+                }
                 eraseIfSafe(request, diagnosis, now);
             }
-            case NONE, REPAIR, RULED_OUT -> {}
+            case REPAIR -> {
+                // A version is also corrected by the chunk loop, but an empty chunk within the file is never erased.
+                if (Messages.status(reply) != Messages.OK && emptyChunks.containsKey(slot)) {
+                    diagnosis.step = Step.RULED_OUT;
+                }
+            }
+            case NONE, RULED_OUT -> {}
         }
     }
 
@@ -163,6 +181,7 @@ final class ChunkRepair {
         int copies = copiesIfAllHaveWrongVersion(reply);
         diagnosis.unexplained--;
         if (wasNeverCreated(slot, reply)) {
+            diagnosis.allRequested = requestedAgain.contains(slot);
             diagnosis.unchecked.clear();
             emptyChunks.keySet().stream()
                     .filter(other -> other.inode() == slot.inode() && !other.equals(slot))
@@ -196,6 +215,7 @@ final class ChunkRepair {
         }
         boolean unwritten = diagnosis.allChunkservers
                 || (changelogComplete
+                        && diagnosis.allRequested
                         && !inheritedLocks.affects(inode)
                         && inherited.openers(inode).equals(Set.of(request.session())));
         if (unwritten && othersAreIntact(diagnosis, now) && Set.of(3L, 4L).contains(diagnosis.majorVersion)) {

@@ -48,6 +48,7 @@ final class EmptyChunkTracker implements Tracker {
             }
             case "WRITE" -> written(entry.number(0), entry.number(1), entry.numericResult());
             case "UNLOCK" -> empty.remove(entry.number(0));
+            case "NEXTCHUNKID" -> empty.clear(); // A takeover has lost entries, which may have ended a write.
             case "SNAPSHOT", "APPEND", "SETFILECHUNK" -> forgetLengths();
             default -> {
                 // Neither shares a chunk nor ends a write.

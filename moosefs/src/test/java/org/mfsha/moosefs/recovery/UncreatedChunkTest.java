@@ -135,4 +135,25 @@ final class UncreatedChunkTest {
         refuseWrite(CHUNK_LOST, 4, 1, 0, CHUNK);
         assertErased(false);
     }
+
+    @Test
+    void absentChunkserverMayHaveAChunkWhoseWriteTheMountHasYetToEnd() {
+        inherit(2, true, true, Set.of(1L));
+        refuseWrite(CHUNKSERVER_ABSENT, 4, 2, 0, CHUNK);
+        mount.assertMasterReceived(packet(440, FILE, 1));
+        mount.masterSends(copies(CHUNK + 1, 0));
+        assertErased(false);
+    }
+
+    @Test
+    void deliversErrorIfExportForbidsTheRepair() {
+        inherit(1, true, true, Set.of(1L));
+        refuseWrite(CHUNK_LOST, 4, 1, 0, CHUNK);
+        assertErased(true);
+        mount.masterSends(status(466, 1, 4));
+
+        scenario.advance(160);
+        mount.assertMasterReceived(WRITE);
+        mount.assertDelivered(status(434, 1, CHUNK_LOST));
+    }
 }

@@ -517,6 +517,22 @@ class TakeoverEntriesTest {
         return planner.plan(planner.nextVersion(), NOW, LostTail.NONE, true);
     }
 
+    @Test
+    void chunkIsNotEmptyAfterTakeoverThatLostEntries() throws Exception {
+        TakeoverEntries planner = plannerAfter(
+                Map.of(),
+                "990|CREATE(1,f,1,420,0,0,0,0):5",
+                "991|ACQUIRE(1,5)",
+                "991|WRITE(5,1,1,1):77",
+                "992|NEXTCHUNKID(999)");
+
+        assertThat(planner.plan(planner.nextVersion(), NOW, LostTail.NONE, true)
+                        .inherited()
+                        .writes())
+                .extracting(OpenWrite::empty)
+                .containsExactly(false);
+    }
+
     @ParameterizedTest
     @CsvSource(delimiter = '!', textBlock = """
             true  ! 990|CREATE(1,f,1,420,0,0,0,0):5
