@@ -110,7 +110,7 @@ final class UncreatedChunkTest {
 
     @ParameterizedTest
     @CsvSource({"true,false,true", "false,false,false", "true,true,false"})
-    void absentChunkserverRequiresThatNobodyCanHaveWritten(boolean complete, boolean otherOpener, boolean erased) {
+    void absentChunkserverRequiresThatNoSessionCanHaveWritten(boolean complete, boolean otherOpener, boolean erased) {
         inherit(1, true, complete, otherOpener ? Set.of(1L, 2L) : Set.of(1L));
         refuseWrite(CHUNKSERVER_ABSENT, 4, 1, 0, CHUNK);
         assertErased(erased);
