@@ -401,7 +401,9 @@ final class CatchUpStage extends Role {
         catchingUpCampaign().ifPresent(campaign -> {
             var catchUp = (CatchUp) campaign.stage();
             if (catchUp.fetching().map(Fetch::from).equals(Optional.of(from))) {
-                offerFailover(catchUp.fetching().orElseThrow());
+                if (!campaign.isFirstElection()) { // Otherwise the other node starts the cluster when it has loaded.
+                    offerFailover(catchUp.fetching().orElseThrow());
+                }
                 long retryAt = now + timing.retryNanos();
                 state.campaign =
                         Optional.of(campaign.withStage(catchUp.failed(from, retryAt), campaign.deadline(), retryAt));

@@ -59,15 +59,20 @@ final class Voter extends Role {
             return promise(propose.epoch(), true);
         }
         Promise promise = promise(propose.epoch(), false);
-        yieldTo(propose.epoch());
+        yieldTo(from, propose.epoch());
         update(state.voter.promisingTo(from));
         return promise;
     }
 
-    /** Drops this node's campaign and backs off, so that another node's campaign for a higher epoch can finish. */
-    private void yieldTo(long epoch) {
+    /**
+     * Drops this node's campaign and backs off, so that another node's campaign for a higher epoch can finish. A node
+     * whose removal this one has accepted gives up when it reads the promise, and would only keep this one waiting.
+     */
+    private void yieldTo(NodeId from, long epoch) {
         state.campaign = state.campaign.filter(campaign -> campaign.epoch() > epoch);
-        state.backoff = state.backoff.backoffUntil(now + electionTimeout());
+        if (context.members.isMember(from)) {
+            state.backoff = state.backoff.backoffUntil(now + electionTimeout());
+        }
     }
 
     /** Promises the epoch and returns the reply. For a pre-vote, returns the same reply without changing any state. */
