@@ -113,3 +113,20 @@ tests:
       exp_annotations:
         summary: "m1 reports the problem hook-failed; mfsha status shows the remedy"
         command: "mfsha status"
+
+- name: a standby keeps falling behind, but never for five minutes
+  interval: 1m
+  input_series:
+  - series: 'mfsha_synchronous_fallbacks_total{job="mfsha", instance="m1"}'
+    values: '0x20 1x20 1+1x20'
+  - series: 'mfsha_unprotected_seconds_total{job="mfsha", instance="m1"}'
+    values: '0x20 2x20 2+2x20'
+  alert_rule_test:
+  - { eval_time: 30m, alertname: MfshaOftenUnprotected }
+  - eval_time: 55m
+    alertname: MfshaOftenUnprotected
+    exp_alerts:
+    - exp_labels: { severity: warning, job: mfsha }
+      exp_annotations:
+        summary: "Acknowledged changes often have no second copy; the leader's log names the cause of each fallback"
+        command: "mfsha status"

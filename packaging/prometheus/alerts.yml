@@ -115,6 +115,15 @@ groups:
       summary: "There is no synchronous standby; acknowledged changes can be lost if the leader's host fails, or clients are blocked (SYNCHRONOUS = strict)"
       command: "mfsha status"
 
+  - alert: MfshaOftenUnprotected
+    expr: sum by (job) (increase(mfsha_synchronous_fallbacks_total[15m])) > 3.5 or sum by (job) (increase(mfsha_unprotected_seconds_total[1h])) > 600
+    for: 1m
+    labels:
+      severity: warning
+    annotations:
+      summary: "Acknowledged changes often have no second copy; the leader's log names the cause of each fallback"
+      command: "mfsha status"
+
   - alert: MfshaNodeDegraded
     expr: mfsha_degraded == 1
     for: 5m

@@ -6,7 +6,7 @@ from statistics import median
 NUMBER = (int, float)
 # A shape is a type, a set of allowed values, [shape of each element], or {required key or str for all keys: shape}.
 RECORD = {
-    "cell": str, "kind": {"stall", "demo", "overhead", "sizes", "losses", "registration", "converged"},
+    "cell": str, "kind": {"stall", "demo", "overhead", "sizes", "losses", "registration", "converged", "protection"},
     "series": int, "trial": int, "planned": int,
     "commit": str, "product": str, "machine": {"processors": str}, "versions": dict, "parameters": dict,
     "outcome": {"ok", "timed-out", "failed"},
@@ -20,6 +20,7 @@ RESULTS = {
     "demo": {"transcript": str},
     "overhead": {"replicas": {str: [LOAD]}},
     "sizes": {"measured": {str: NUMBER}},
+    "protection": {"measured": {str: NUMBER}},
     "losses": {"records": [{"record": {"takeover", "recheck", "failure", "totals"}}]},
 }
 PARAMETERS = {"stall": {"tool": str, "fault": str, "files": int, "chunkservers": int, "mounts": int}, "sizes": {"files": int}}

@@ -49,6 +49,20 @@ def stalls(data):
     return "\n".join(f"On {environment}:\n\n{table(headers, rows)}" for environment, rows in groups.items())
 
 
+def protection(data):
+    trials = data.cell("protection-5m").values("measured")
+    names = {
+        "unprotected_ms": "no second copy after a switchover (`on`; the longer of two)",
+        "strict_switchover_stall_ms": "stall in a switchover (`strict`)",
+        "strict_restart_excess_ms": "stall beyond the downtime of the standby's agent (`strict`)",
+    }
+    times = {name: [trial[key] for trial in trials] for key, name in names.items()}
+    rows = [[name, seconds(median(ms)), f"{seconds(min(ms))} to {seconds(max(ms))}"] for name, ms in times.items()]
+    lost, losses = (sum(trial[key] for trial in trials) for key in ("lost_operations", "losses"))
+    return (table(["five million files, seconds", "median", "range"], rows)
+            + f"\n{losses} losses of the new leader, 3 s after a switchover, lost {lost} acknowledged operations.\n")
+
+
 def converged(data):
     return table(["cell", "median stall", "range", "problems"], [row[:3] + row[4:] for row in map(stall_row, data.of_kind("converged"))])
 
@@ -134,5 +148,5 @@ def demo_output(data):
 
 SECTIONS = {
     "stalls": stalls, "overhead": overhead, "resources": resources, "losses": losses, "cells": provenance,
-    "pacing": pacing, "converged": converged, "demo output": demo_output,
+    "pacing": pacing, "protection": protection, "converged": converged, "demo output": demo_output,
 }

@@ -139,6 +139,14 @@ public final class HostDisk {
         }
     }
 
+    /** Makes all writes to a host's disk block, or lets them continue. The host must have a disk. */
+    public static void setStalled(Host host, boolean stalled) throws IOException, InterruptedException {
+        Commands.run(
+                "fsfreeze",
+                stalled ? "--freeze" : "--unfreeze",
+                of(host).orElseThrow().root().toString());
+    }
+
     /** Ends an fsfreeze(8), which would keep processes from exiting and the loop device from being released. */
     static void thawIfDisk(Path mountPoint) throws IOException, InterruptedException {
         if (mountPoint.endsWith("disk")) {

@@ -9,6 +9,8 @@ import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.Status;
+import org.mfsha.agent.cluster.status.SynchronousStatus;
+import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 import picocli.CommandLine.Command;
@@ -44,7 +46,7 @@ final class StepDownCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws CommandException {
-        requireValidConfiguration();
+        Config config = requireValidConfiguration();
         PrintWriter out = spec.commandLine().getOut();
         long deadline = System.nanoTime() + PERMIT_WAIT_TIMEOUT.toNanos();
         awaitRestartPermit(out, deadline);
@@ -59,7 +61,14 @@ final class StepDownCommand implements Callable<Integer> {
         if (blocker.isPresent()) {
             throw new CommandException(ExitStatus.FAILED, blocker.get());
         }
-        out.println(status.node() + " can now be restarted safely");
+        boolean isOnlyStandby =
+                status.synchronous().map(SynchronousStatus::standbys).equals(Optional.of(List.of(status.node())));
+        out.println(status.node() + " can now be restarted"
+                + (isOnlyStandby
+                        ? ". Until its agent runs again, "
+                                + SynchronousStatus.withoutStandby(
+                                        config.master().synchronous())
+                        : " safely"));
         out.flush();
         return ExitStatus.OK;
     }
@@ -96,9 +105,9 @@ final class StepDownCommand implements Callable<Integer> {
         return agent.request(Api.RESTART_PERMIT, Api.EMPTY, PERMIT_REQUEST_TIMEOUT);
     }
 
-    private void requireValidConfiguration() throws CommandException {
+    private Config requireValidConfiguration() throws CommandException {
         try {
-            new ConfigReader().read(agent.configFile());
+            return new ConfigReader().read(agent.configFile());
         } catch (ConfigException e) {
             throw new CommandException(ExitStatus.CONFIGURATION, e);
         }

@@ -1,8 +1,11 @@
 package org.mfsha.agent.cluster;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
+import org.mfsha.agent.cluster.status.SynchronousStatus;
+import org.mfsha.core.NodeId;
 
 /**
  * The state and services that all components of an agent share. They are created first, so that no component depends on
@@ -16,6 +19,7 @@ import java.util.concurrent.CountDownLatch;
  * @param view the core's current view
  * @param history all known takeovers
  * @param deletions the deletions that may be running on chunkservers
+ * @param stepDown decides whether this node gives up the leadership
  * @param failed counted down after a fatal error; the process then exits
  */
 public record Cluster(
@@ -27,7 +31,32 @@ public record Cluster(
         CurrentView view,
         TakeoverHistory history,
         DeletionRecord deletions,
+        StepDown stepDown,
         CountDownLatch failed) {
+    /** Creates the {@link StepDown} from the other components. */
+    public Cluster(
+            Members members,
+            Network network,
+            PeerTable peers,
+            HealthTable health,
+            EventQueue events,
+            CurrentView view,
+            TakeoverHistory history,
+            DeletionRecord deletions,
+            CountDownLatch failed) {
+        this(
+                members,
+                network,
+                peers,
+                health,
+                events,
+                view,
+                history,
+                deletions,
+                new StepDown(members, network, peers, events, view),
+                failed);
+    }
+
     /** Returns a client that submits commands to this node's core and waits for their effect. */
     public CoreClient core() {
         return new CoreClient(events, view);
@@ -48,5 +77,20 @@ public record Cluster(
     /** Returns why this node's configuration prevents a takeover; empty if it does not. */
     public Optional<String> outdatedConfigReason() {
         return health.outdatedConfigReason(members.config().master().synchronous());
+    }
+
+    /**
+     * Returns a sentence for the operator if a node is the only synchronous standby.
+     *
+     * @param period starts the sentence, and states for how long the node will not store entries
+     */
+    public Optional<String> impactOfLosing(NodeId node, String period) {
+        List<NodeId> synchronous = view.synchronousNodes(); // Includes the leader.
+        return Optional.of(period + ", "
+                        + SynchronousStatus.withoutStandby(
+                                members.config().master().synchronous()) + ".")
+                .filter(_ -> synchronous.size() == 2
+                        && synchronous.contains(node)
+                        && !view.get().leader().equals(Optional.of(node)));
     }
 }

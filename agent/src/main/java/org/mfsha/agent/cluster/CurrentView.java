@@ -7,11 +7,14 @@ import java.util.OptionalLong;
 import java.util.function.Predicate;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator;
+import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.protocol.InSyncSet;
+import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.BootClock;
 
 /** Publishes the core's latest view of the cluster to other threads. Thread-safe. */
 public final class CurrentView {
+    private final ProtectionCounter protection = new ProtectionCounter();
     private volatile Coordinator.View view;
     private volatile long setAtNanos = BootClock.nanos();
     private volatile Instant synchronousSince = Instant.now();
@@ -90,5 +93,34 @@ public final class CurrentView {
             wait(leftMillis);
         }
         return true;
+    }
+
+    public ProtectionCounter protection() {
+        return protection;
+    }
+
+    /** Updates {@link #protection}. Only {@code SYNCHRONOUS = on} acknowledges changes despite a missing standby. */
+    public void countProtection(SynchronousStandbys.Mode mode) {
+        Coordinator.View latest = view;
+        protection.observe(
+                mode != SynchronousStandbys.Mode.ON
+                                || !CoreClient.isServing(latest)
+                                || latest.pause().isPresent()
+                        ? ProtectionCounter.State.NOT_APPLICABLE
+                        : isSynchronous(latest)
+                                ? ProtectionCounter.State.PROTECTED
+                                : ProtectionCounter.State.UNPROTECTED,
+                BootClock.nanos());
+    }
+
+    /** Unlike {@link #synchronousNodes}, this stays true during an epoch bump. */
+    private static boolean isSynchronous(Coordinator.View state) {
+        return state.inSync().synchronous()
+                && state.inSync().epoch()
+                        >= state.voterState()
+                                .accepted()
+                                .latestLogStart()
+                                .map(EpochRecord::epoch)
+                                .orElse(0L);
     }
 }

@@ -50,7 +50,7 @@ final class ConfigChecks {
         if (self.filter(node -> node.kind().hasReplica()).isPresent()) {
             checkMaster(master, local);
             checkHooks(hooks);
-            virtualIps.forEach(virtualIp -> checkVirtualIp(virtualIp, nodes));
+            virtualIps.forEach(virtualIp -> checkVirtualIp(virtualIp, virtualIp.equals(virtualIps.getFirst()), nodes));
             if (virtualIps.size() > 1 && election == ElectionMode.EXTERNAL) {
                 settings.report(
                         Key.VIRTUAL_IP,
@@ -252,7 +252,7 @@ final class ConfigChecks {
         return left.startsWith(right) || right.startsWith(left);
     }
 
-    private void checkVirtualIp(VirtualIpConfig virtualIp, List<Node> nodes) {
+    private void checkVirtualIp(VirtualIpConfig virtualIp, boolean isFirst, List<Node> nodes) {
         nodes.stream()
                 .filter(node -> node.hasAddress(virtualIp.address()))
                 .findFirst()
@@ -260,6 +260,9 @@ final class ConfigChecks {
                         Key.VIRTUAL_IP,
                         "VIRTUAL_IP is also the address of node " + node.name(),
                         "use an unused address in the same subnet"));
+        if (!isFirst && !host.hasInterface(virtualIp.interfaceName())) {
+            return; // The status reports it. The node must still vote, and can serve the other networks.
+        }
         if (virtualIp.interfaceName().isEmpty()) {
             settings.report(
                     Key.INTERFACE,

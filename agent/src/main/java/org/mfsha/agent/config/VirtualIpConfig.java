@@ -18,6 +18,9 @@ public record VirtualIpConfig(Inet4Address address, int prefixLength, String int
      */
     public static final String LOOPBACK = "lo";
 
+    /** Stands for the interface of a further virtual IP if none was found. No interface can have this name. */
+    public static final String UNKNOWN_INTERFACE = "no interface";
+
     /**
      * Returns whether the virtual IP is routed: it is outside this host's subnets, so other hosts cannot find it by
      * ARP.

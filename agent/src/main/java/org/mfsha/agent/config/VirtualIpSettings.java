@@ -53,7 +53,7 @@ final class VirtualIpSettings {
                     .or(() -> virtualIps.isEmpty()
                             ? self.flatMap(node -> host.interfaceOf(node, address))
                             : interfaceInSubnetOf(address.get(), host))
-                    .orElse("");
+                    .orElse(virtualIps.isEmpty() ? "" : VirtualIpConfig.UNKNOWN_INTERFACE);
             virtualIps.add(new VirtualIpConfig(address.get(), Math.toIntExact(prefix.get()), device));
         }
         return virtualIps;

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -16,6 +17,9 @@ import java.util.OptionalLong;
 public record MemoryRequirement(long neededBytes, long availableBytes) {
     private static final long MARGIN_BYTES = 64L << 20;
 
+    /** A hard disk needs about two seconds to return this much. */
+    private static final long MAX_SWAPPED_BYTES = 32L << 20;
+
     /**
      * Computes the estimate from a running mfsmaster.
      *
@@ -24,6 +28,18 @@ public record MemoryRequirement(long neededBytes, long availableBytes) {
     public static MemoryRequirement forSecondMaster(long pid, Path proc) throws IOException {
         long resident = readBytes(proc.resolve(Long.toString(pid)).resolve("status"), "VmRSS:");
         return new MemoryRequirement(resident * 6 / 5 + MARGIN_BYTES, available(proc));
+    }
+
+    /**
+     * Returns a message for the operator if so much of a standby's mfsmaster is in swap space that reading it back would
+     * prolong a takeover.
+     */
+    public static Optional<String> swapProblem(long pid, Path proc) throws IOException {
+        long swapped = readBytes(proc.resolve(Long.toString(pid)).resolve("status"), "VmSwap:");
+        return Optional.of(
+                        (swapped >> 20) + " MiB of the standby's mfsmaster are swapped out, so a takeover would stall"
+                                + " clients for longer: set LOCK_MEMORY = 1 in mfsmaster.cfg, or add memory, and restart the agent")
+                .filter(_ -> swapped > MAX_SWAPPED_BYTES);
     }
 
     /** Returns the currently available memory, in bytes. */

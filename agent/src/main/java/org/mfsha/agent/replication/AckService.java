@@ -4,11 +4,9 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -18,7 +16,6 @@ import org.mfsha.agent.cluster.transport.Link;
 import org.mfsha.agent.serving.AckSubscription;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.replica.KnownLeader;
-import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.AckKey;
 import org.mfsha.linux.net.AckSender;
 
@@ -34,7 +31,6 @@ final class AckService {
     private final AckSender ackSender = new AckSender();
     private Optional<KnownLeader> followedLeader = Optional.empty();
     private Optional<CountDownLatch> subscription = Optional.empty();
-    private long restartDeadlineNanos = BootClock.nanos();
 
     /** Finds the network links to a node. */
     interface LinkLookup {
@@ -58,26 +54,6 @@ final class AckService {
         followedLeader = leader;
         cancelSubscription();
         ackSender.setStoredVersion(0);
-        notifyAll();
-    }
-
-    /**
-     * Until the timeout, delays subscriptions instead of rejecting them while no leader is followed. The leader
-     * subscribes again as soon as a subscription ends, and removes this node from the in-sync set if that is rejected.
-     */
-    synchronized void expectRestart(Duration timeout) {
-        restartDeadlineNanos = BootClock.nanos() + timeout.toNanos();
-    }
-
-    private synchronized void awaitRestart() throws InterruptedIOException {
-        try {
-            while (followedLeader.isEmpty() && BootClock.nanos() < restartDeadlineNanos) {
-                TimeUnit.NANOSECONDS.timedWait(this, restartDeadlineNanos - BootClock.nanos());
-            }
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted while waiting for replication to restart");
-        }
     }
 
     /** Stops sending acknowledgements and rejects all subscriptions until {@link #follow} sets a leader again. */
@@ -106,7 +82,6 @@ final class AckService {
         var cancelled = new CountDownLatch(1);
         var out = new DataOutputStream(response);
         synchronized (this) {
-            awaitRestart();
             if (followedLeader
                     .filter(current -> current.id().equals(leader) && current.epoch() == epoch)
                     .isEmpty()) {

@@ -3,11 +3,11 @@ package org.mfsha.agent.replication;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.ReplicaThread;
-import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 
 /**
@@ -23,6 +23,7 @@ final class BuildExecutor {
     private volatile boolean busy;
     private long retryAt;
     private long currentBuildId;
+    private volatile boolean obsolete;
 
     /** A task that builds a replica and starts a standby on it. */
     interface Build {
@@ -33,7 +34,7 @@ final class BuildExecutor {
     interface BuildListener {
         void onBuilt(long buildId, Standby standby);
 
-        void onFailed(long buildId, String description, String reason);
+        void onFailed(long buildId, String description, Throwable failure);
     }
 
     /**
@@ -60,6 +61,7 @@ final class BuildExecutor {
             return false;
         }
         busy = true;
+        obsolete = false;
         long buildId = ++currentBuildId;
         LOG.log(Level.INFO, "building a replica {0}", description);
         Workers.startVirtual("replica-builder", () -> runBuild(buildId, description, build));
@@ -69,9 +71,12 @@ final class BuildExecutor {
     private void runBuild(long buildId, String description, Build build) {
         try {
             listener.onBuilt(buildId, build.run());
+        } catch (CancellationException e) {
+            LOG.log(Level.INFO, "stopped building a replica {0}: {1}", description, e.getMessage());
+            listener.onFailed(buildId, description, e);
         } catch (IOException | RuntimeException | Error e) {
             LOG.log(Level.WARNING, "could not build a replica " + description, e);
-            listener.onFailed(buildId, description, Failures.message(e));
+            listener.onFailed(buildId, description, e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -81,6 +86,16 @@ final class BuildExecutor {
     void abandon() {
         currentBuildId++;
         busy = false;
+    }
+
+    /** Like {@link #abandon}, but the next build waits until the running one has stopped, so that only one of them needs memory. */
+    void invalidate() {
+        obsolete = busy;
+    }
+
+    /** Returns whether the running build was invalidated. Thread-safe. */
+    boolean isObsolete() {
+        return obsolete;
     }
 
     /** Postpones the next build by the retry delay. */
@@ -99,9 +114,9 @@ final class BuildExecutor {
         }
         busy = false;
         retryAt = 0;
-        if (!succeeded) {
+        if (!succeeded && !obsolete) {
             backOff();
         }
-        return true;
+        return !obsolete;
     }
 }

@@ -8,6 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
+import org.mfsha.agent.master.InstallationFiles;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.ActiveMaster;
 import org.mfsha.agent.storage.QuarantineMarker;
@@ -17,6 +19,7 @@ import org.mfsha.core.history.Position;
 import org.mfsha.core.replica.LocalData;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.ChangelogSearch;
+import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.files.ReplicaDirSource;
 
 /**
@@ -121,6 +124,19 @@ record DiskData(
                 Optional.empty());
     }
 
+    /** Returns the data of a replica that has just been assembled. */
+    static DiskData of(ReplicaDir replica, Lineage lineage) throws IOException {
+        return new DiskData(
+                replica.directory(),
+                List.of(),
+                lineage,
+                OptionalLong.empty(),
+                replica.metadataId(),
+                replica.nextVersion(),
+                List.of(ChangelogFile.open(replica.changelog(), replica.checkpointVersion())),
+                Optional.empty());
+    }
+
     /** Returns the data that a stopped leader leaves on disk. */
     static DiskData of(ActiveMaster serving) {
         return new DiskData(
@@ -166,7 +182,19 @@ record DiskData(
 
     /** Returns the files from which to build a replica. */
     ReplicaDirSource source() throws IOException {
-        return scanned.isPresent() ? scanned.get().source() : ReplicaContents.list(directory, leaderLogFiles);
+        if (scanned.isPresent()) {
+            return scanned.get().source();
+        }
+        ReplicaDirSource all = ReplicaDirSource.scan(directory);
+        return new ReplicaDirSource(all.checkpoint(), changelogs(), all.ignored());
+    }
+
+    /** Returns the changelog files, except for a {@link ReceivedLog} that has continued them since, in a later epoch. */
+    List<Path> changelogs() throws IOException {
+        return scanned.isPresent()
+                ? scanned.get().source().changelogs()
+                : Stream.concat(InstallationFiles.changelogs(directory).stream(), leaderLogFiles.stream())
+                        .toList();
     }
 
     /** Returns the first version to exclude from a replica, given the first one that is not committed, if any. */

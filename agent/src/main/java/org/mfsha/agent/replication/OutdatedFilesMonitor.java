@@ -54,7 +54,7 @@ public final class OutdatedFilesMonitor implements AutoCloseable {
 
     /** Starts the periodic checks. */
     public void start() {
-        Workers.repeat(executor, INTERVAL_MILLIS, this::check);
+        Workers.repeat(executor, INTERVAL_MILLIS, () -> Workers.runOptional(this::check));
     }
 
     /** Waits up to {@link #EXIT_CHECKS} seconds until the files have been renamed, and returns whether they were. */

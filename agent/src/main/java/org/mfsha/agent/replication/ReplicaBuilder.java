@@ -10,7 +10,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.MasterVersions;
 import org.mfsha.agent.master.OfflineRestore;
@@ -49,12 +51,18 @@ final class ReplicaBuilder {
     private final LogFetchClient peers;
     private final DownloadLimit downloadLimit;
     private final Progress progress = new Progress();
+    private volatile BooleanSupplier obsolete = () -> false;
 
     ReplicaBuilder(ReplicaDirStore store, MasterLauncher launcher, LogFetchClient peers, DownloadLimit downloadLimit) {
         this.downloadLimit = downloadLimit;
         this.store = store;
         this.launcher = launcher;
         this.peers = peers;
+    }
+
+    /** Makes a build end with a {@link CancellationException} if the condition holds while mfsmaster loads. */
+    void cancelLoadsWhile(BooleanSupplier condition) {
+        obsolete = condition;
     }
 
     /** Returns the progress of the current build as text, or empty if there is none to report. */
@@ -129,8 +137,17 @@ final class ReplicaBuilder {
      * served a later log during it.
      */
     Standby fromLeader(FollowedLeader followedLeader) throws IOException, InterruptedException {
-        KnownLeader leader = followedLeader.leader();
         Path download = store.runDirectory().resolve("download");
+        downloadFromLeader(followedLeader, download);
+        Standby standby = assembleAndLoad(
+                ReplicaDirSource.scan(download), followedLeader.leader().lineage(), OptionalLong.empty());
+        clearDirectory(download);
+        return standby;
+    }
+
+    private void downloadFromLeader(FollowedLeader followedLeader, Path download)
+            throws IOException, InterruptedException {
+        KnownLeader leader = followedLeader.leader();
         clearDirectory(download);
         peers.requireServingLogOf(leader.id(), leader.epoch());
         requireUsableCheckpoint(followedLeader.route());
@@ -139,9 +156,52 @@ final class ReplicaBuilder {
             throw new IOException("could not download a checkpoint from the leader: " + result);
         }
         peers.requireServingLogOf(leader.id(), leader.epoch());
-        Standby standby = assembleAndLoad(ReplicaDirSource.scan(download), leader.lineage(), OptionalLong.empty());
-        clearDirectory(download);
-        return standby;
+    }
+
+    /**
+     * Like {@link #fromLeader}, but does not load the replica.
+     *
+     * @param minVersion the version that the download must reach
+     */
+    Optional<ReceivedLog> download(FollowedLeader leader, long minVersion) throws IOException, InterruptedException {
+        Path download = store.runDirectory().resolve("download-log");
+        try {
+            downloadFromLeader(leader, download);
+            return assembleLog(
+                    ReplicaDirSource.scan(download), leader.leader().lineage(), OptionalLong.empty(), minVersion);
+        } finally {
+            discard(download);
+        }
+    }
+
+    /** Copies the local files up to a version into a new replica, and does not load it. */
+    Optional<ReceivedLog> copy(DiskData data, long endOfHistory) throws IOException {
+        long end = Math.min(data.nextVersion(), endOfHistory);
+        return assembleLog(data.source(), data.lineage(), OptionalLong.of(end), end);
+    }
+
+    private Optional<ReceivedLog> assembleLog(
+            ReplicaDirSource source, Lineage lineage, OptionalLong untilVersion, long minVersion) throws IOException {
+        Path directory = createReplicaDir();
+        Optional<ReceivedLog> log = Optional.empty();
+        try {
+            ReplicaDir replica = ReplicaDirAssembler.assemble(source, directory, untilVersion);
+            if (replica.nextVersion() < minVersion) {
+                throw new IOException("the leader's files end before this node's, at version " + replica.nextVersion());
+            }
+            DurableFile.fsyncParent(directory);
+            store.chownToMaster(directory);
+            log = ReceivedLog.continuing(DiskData.of(replica, lineage), Long.MAX_VALUE, store);
+            return log;
+        } finally {
+            if (log.isEmpty()) {
+                discard(directory);
+            }
+        }
+    }
+
+    private synchronized Path createReplicaDir() throws IOException {
+        return Files.createDirectory(store.nextReplicaDir());
     }
 
     /**
@@ -221,7 +281,7 @@ final class ReplicaBuilder {
             throws IOException, InterruptedException {
         source.ignored()
                 .forEach(reason -> LOG.log(Level.WARNING, "ignoring a file while building the replica: {0}", reason));
-        Path directory = store.nextReplicaDir();
+        Path directory = createReplicaDir();
         boolean complete = false;
         try {
             long changelogBytes = source.changelogs().stream()
@@ -241,7 +301,12 @@ final class ReplicaBuilder {
                     loaded.total() + FileReadTracker.size(replica.changelog()),
                     () -> replayed.get() > 0 ? loaded.total() + replayed.get() : loaded.getAsLong());
             DurableFile.fsyncParent(directory);
-            Standby standby = Standby.load(replica, lineage, store, launcher, replayed::set);
+            Standby standby = Standby.load(replica, lineage, store, launcher, bytes -> {
+                replayed.set(bytes);
+                if (obsolete.getAsBoolean()) {
+                    throw new CancellationException("its files have been replaced");
+                }
+            });
             complete = true;
             return standby;
         } finally {
@@ -253,7 +318,7 @@ final class ReplicaBuilder {
     }
 
     /** Deletes the directory of a failed build. It contains only copies of files that still exist at their source. */
-    private static void discard(Path directory) throws IOException {
+    static void discard(Path directory) throws IOException {
         if (Files.exists(directory)) {
             clearDirectory(directory);
             Files.delete(directory);

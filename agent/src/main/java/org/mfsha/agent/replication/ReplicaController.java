@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.mfsha.agent.backup.archive.ActiveFiles;
 import org.mfsha.agent.backup.archive.ArchiveService;
 import org.mfsha.agent.backup.verify.VerifyService;
@@ -30,6 +31,7 @@ import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.MasterVersions;
+import org.mfsha.agent.master.MemoryRequirement;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.AckSubscription;
 import org.mfsha.agent.serving.ActiveMaster;
@@ -173,14 +175,17 @@ public final class ReplicaController
                 .filter(_ -> cluster.peers().leaderPosition().isPresent())
                 .orElseThrow(
                         () -> new IOException("no leader is serving, so this node's replica may be the only copy"));
-        Standby standby = shared.state
-                .ifHot()
-                .orElseThrow(() -> new IOException("the replica is already being rebuilt: " + describeBuild()));
+        if (shared.state.ifHot().isEmpty()) {
+            throw new IOException("the replica is already being rebuilt: " + describeBuild());
+        }
         if (dryRun) {
             return "This node's replica will be moved to " + store.archiveDirectory() + " and downloaded again from "
-                    + leader + ".\nUntil the new replica is loaded, this node cannot take over.";
+                    + leader + ".\nUntil the new replica is loaded, this node cannot take over."
+                    + cluster.impactOfLosing(self(), "Until the download is complete")
+                            .map(text -> "\n" + text)
+                            .orElse("");
         }
-        standbyController.quarantine(standby, ReplicaDirStore.REINIT, "the operator ran `mfsha reinit`");
+        standbyController.quarantine(ReplicaDirStore.REINIT, "the operator ran `mfsha reinit`");
         standbyController.reconcile();
         return "downloading the metadata from " + leader + "; `mfsha status` shows the progress";
     }
@@ -234,7 +239,7 @@ public final class ReplicaController
             } finally {
                 scanned.countDown();
             }
-            standbyController.reconcile();
+            standbyController.start();
         });
         try {
             if (!scanned.await(SCAN_TIMEOUT_MINUTES, TimeUnit.MINUTES)) {
@@ -292,9 +297,9 @@ public final class ReplicaController
                 .orElse(0L);
     }
 
-    /** Fsyncs the standby's changelog, on the calling thread. */
+    /** Fsyncs the replicated changelog, on the calling thread. */
     public void fsync() throws IOException {
-        StandbySwap.fsync(() -> shared.state.ifHot());
+        StandbySwap.fsync(() -> shared.state.ifFollowing());
     }
 
     /** Returns the replica status that this node reports to the core and to other nodes. */
@@ -316,6 +321,10 @@ public final class ReplicaController
                         .blocking()
                         .map(entry -> entry.describe() + ", see `mfsha skip-entry --help`; ")
                         .orElse("")
+                + (shared.state instanceof ReplicaState.Receiving
+                                && cluster.view().synchronousNodes().contains(self())
+                        ? "it has all acknowledged changes; "
+                        : "")
                 + shared.notReadyReason
                 + builder.progress().map(progress -> " (" + progress + ")").orElse("")
                 + shared.scanFailure
@@ -323,6 +332,10 @@ public final class ReplicaController
                         .map(reason -> "; " + reason + "; if no other candidate has the metadata, see \"Serve without"
                                 + " mfsha\" in /usr/share/doc/mfsha/docs/how-to/troubleshooting.md")
                         .orElse("");
+    }
+
+    private NodeId self() {
+        return new NodeId(config.cluster().self().name());
     }
 
     /** Returns how many entries before a version the standby's mfsmaster has yet to replay; 0 without a standby. */
@@ -443,9 +456,19 @@ public final class ReplicaController
         ReplicaState state = shared.state;
         return state.ifServing()
                 .map(ActiveMaster::problems)
-                .orElseGet(() -> state.ifHot().flatMap(Standby::problem).stream()
-                        .map(ProblemId.STANDBY_TRACKING_INCOMPLETE::problem)
+                .orElseGet(() -> state.ifHot().stream()
+                        .flatMap(standby -> Stream.concat(
+                                standby.problem().stream().map(ProblemId.STANDBY_TRACKING_INCOMPLETE::problem),
+                                swapProblem(standby).stream().map(ProblemId.STANDBY_SWAPPED::problem)))
                         .toList());
+    }
+
+    private static Optional<String> swapProblem(Standby standby) {
+        try {
+            return MemoryRequirement.swapProblem(standby.pid(), Path.of("/proc"));
+        } catch (IOException _) {
+            return Optional.empty(); // mfsmaster has just exited, which is reported separately.
+        }
     }
 
     /** Returns why this node's serving mfsmaster terminated, if it did so within the last day and was not killed. */

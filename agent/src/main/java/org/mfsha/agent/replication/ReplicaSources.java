@@ -4,16 +4,16 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import org.mfsha.agent.master.InstallationFiles;
+import java.util.stream.Stream;
 import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.ReplicaThread;
 import org.mfsha.core.replica.Step;
 import org.mfsha.moosefs.files.ReplicaDir;
+import org.mfsha.moosefs.files.ReplicaDirSource;
 import org.mfsha.moosefs.takeover.LostChange;
 
 /**
@@ -98,12 +98,23 @@ final class ReplicaSources {
         }
     }
 
+    /** Reports the uncommitted entries in a replica that is no longer in use. */
+    void reportLostChanges(Path directory, List<Path> leaderLogs, Step.Lost lost) throws IOException {
+        ReplicaDirSource source = ReplicaDirSource.scan(directory);
+        report(
+                directory,
+                Stream.concat(source.changelogs().stream(), leaderLogs.stream()).toList(),
+                lost);
+    }
+
     /** Reports the uncommitted entries in the local files and returns whether there were any. */
     private boolean reportLostChanges(DiskData data, Step.Lost lost) throws IOException {
-        List<Path> files = new ArrayList<>(InstallationFiles.changelogs(data.directory()));
-        files.addAll(data.leaderLogFiles());
+        return report(data.directory(), data.changelogs(), lost);
+    }
+
+    private boolean report(Path directory, List<Path> changelogs, Step.Lost lost) throws IOException {
         List<LostChange> changes = LostChangeReporter.collect(
-                data.directory().resolve(ReplicaDir.CHECKPOINT_NAME), files, lost.fromVersion());
+                directory.resolve(ReplicaDir.CHECKPOINT_NAME), changelogs, lost.fromVersion());
         if (!changes.isEmpty() && lost.epoch() > 0) {
             lostChangeListener.onLost(lost.epoch(), changes);
         }

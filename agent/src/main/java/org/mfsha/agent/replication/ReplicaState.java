@@ -3,6 +3,7 @@ package org.mfsha.agent.replication;
 import java.util.List;
 import java.util.Optional;
 import org.mfsha.agent.backup.archive.ActiveFiles;
+import org.mfsha.agent.master.standby.ReplicaLog;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.ActiveMaster;
 import org.mfsha.core.history.Position;
@@ -16,6 +17,9 @@ sealed interface ReplicaState {
     /** The files of a former leader or standby are on disk, but no mfsmaster has loaded them. */
     record OnDisk(DiskData data) implements ReplicaState {}
 
+    /** No mfsmaster has loaded the files yet, but the leader's entries can be appended to them. */
+    record Receiving(ReceivedLog log) implements ReplicaState {}
+
     /** A standby mfsmaster has loaded the metadata. */
     record Hot(Standby standby) implements ReplicaState {}
 
@@ -27,6 +31,7 @@ sealed interface ReplicaState {
         return switch (this) {
             case NoData _ -> ReplicaStatus.EMPTY;
             case OnDisk(DiskData data) -> new ReplicaStatus(data.position(), data.metadataId(), false);
+            case Receiving(ReceivedLog log) -> new ReplicaStatus(log.position(), log.metadataId(), false);
             case Hot(Standby standby) ->
                 new ReplicaStatus(
                         standby.position(),
@@ -43,12 +48,11 @@ sealed interface ReplicaState {
             case NoData _ -> AvailableLog.NONE;
             case OnDisk(DiskData data) ->
                 new AvailableLog(data.lineage(), false, data.readableLogs(), data.nextVersion());
-            case Hot(Standby standby) ->
-                new AvailableLog(
-                        standby.lineage(),
-                        false,
-                        List.of(standby.changelog()),
-                        standby.position().version());
+            case Receiving(ReceivedLog log) -> new OnDisk(log.snapshot()).availableLog();
+            case Hot(Standby standby) -> {
+                long end = standby.position().version(); // Read first, so that the lineage covers it.
+                yield new AvailableLog(standby.lineage(), false, List.of(standby.changelog()), end);
+            }
             case Serving(ActiveMaster activeMaster) ->
                 new AvailableLog(activeMaster.lineage(), true, activeMaster.changelogs());
         };
@@ -63,7 +67,7 @@ sealed interface ReplicaState {
             case Serving(ActiveMaster activeMaster) ->
                 Optional.of(
                         new ActiveFiles(activeMaster.directory(), activeMaster.lineage(), activeMaster.changelogs()));
-            case NoData _, OnDisk _ -> Optional.empty();
+            case NoData _, OnDisk _, Receiving _ -> Optional.empty();
         };
     }
 
@@ -75,6 +79,20 @@ sealed interface ReplicaState {
     /** Returns the serving master, or empty in any other state. */
     default Optional<ActiveMaster> ifServing() {
         return this instanceof Serving(ActiveMaster activeMaster) ? Optional.of(activeMaster) : Optional.empty();
+    }
+
+    /** Returns the log that can follow a leader, or empty if there is none. */
+    default Optional<ReplicaLog> ifFollowing() {
+        return this instanceof Receiving(ReceivedLog log) ? Optional.of(log) : ifHot().map(standby -> standby);
+    }
+
+    /** Returns the current contents of the files if no mfsmaster has loaded them. */
+    default Optional<DiskData> ifUnloaded() {
+        return switch (this) {
+            case OnDisk(DiskData data) -> Optional.of(data);
+            case Receiving(ReceivedLog log) -> Optional.of(log.snapshot());
+            case NoData _, Hot _, Serving _ -> Optional.empty();
+        };
     }
 
     /** Returns the hot standby, or empty in any other state. */

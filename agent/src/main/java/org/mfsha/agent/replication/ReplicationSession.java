@@ -7,12 +7,15 @@ import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.Supplier;
 import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.master.standby.ChangelogStream;
-import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.master.standby.ReplicaLog;
 import org.mfsha.agent.serving.Adoption;
 import org.mfsha.core.history.Lineage;
+import org.mfsha.core.history.Position;
 import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.linux.net.AckSender;
 import org.mfsha.linux.net.ChangelogReceiver;
@@ -22,7 +25,7 @@ import org.mfsha.moosefs.wire.PacketChannel;
 import org.mfsha.moosefs.wire.Route;
 
 /**
- * Replicates changelog entries into a standby from one leader, or from the unmanaged mfsmaster before the first leader
+ * Replicates changelog entries into a log from one leader, or from the unmanaged mfsmaster before the first leader
  * is elected, until the session is closed.
  */
 final class ReplicationSession implements Adoption.ReplicationSource {
@@ -39,25 +42,25 @@ final class ReplicationSession implements Adoption.ReplicationSource {
 
     /** Receives the events of a session, on the session's thread. */
     interface Listener {
-        /** Called after new entries have been appended to the standby. */
+        /** Called after new entries have been appended to the log. */
         void onAdvanced();
 
         /**
-         * Called when replication cannot continue, because the standby has diverged from its source or entries are
+         * Called when replication cannot continue, because the log has diverged from its source or entries are
          * missing.
          */
         void onFailed(String reason, boolean diverged);
     }
 
     private ReplicationSession(
-            Route route, Standby standby, AckSender ackSender, ChangelogStream.GapFiller gapFiller, Listener listener) {
+            Route route, ReplicaLog log, AckSender ackSender, ChangelogStream.GapFiller gapFiller, Listener listener) {
         this.master = route.master();
         this.ackSender = ackSender;
         this.listener = listener;
         this.stream = ChangelogStream.start(
                 master,
                 _ -> MetaloggerClient.over(new AcknowledgingConnection(ackSender, route)),
-                standby,
+                log,
                 gapFiller,
                 new StreamListener(),
                 BATCH_DELAY);
@@ -67,21 +70,24 @@ final class ReplicationSession implements Adoption.ReplicationSource {
      * Starts replicating from the leader.
      *
      * @param ackSender tracks which entries have arrived on this host
+     * @param leaderPosition supplies the position in the leader's last heartbeat, if it is reachable
      */
     static ReplicationSession start(
             FollowedLeader followedLeader,
-            Standby standby,
+            Supplier<Optional<Position>> leaderPosition,
+            ReplicaLog log,
             AckSender ackSender,
             LogFetchClient logFetchClient,
             Listener listener) {
         return new ReplicationSession(
                 followedLeader.route(),
-                standby,
+                log,
                 ackSender,
                 new LeaderAgentGapFiller(
                         followedLeader.leader(),
+                        leaderPosition,
                         followedLeader.usesSecondaryAddress(),
-                        standby,
+                        log,
                         logFetchClient,
                         listener),
                 listener);
@@ -92,10 +98,10 @@ final class ReplicationSession implements Adoption.ReplicationSource {
      * no longer has in memory are unavailable.
      */
     static ReplicationSession startFromUnmanagedMaster(
-            MasterProcess running, InetSocketAddress port, Standby standby, AckSender ackSender, Listener listener) {
+            MasterProcess running, InetSocketAddress port, ReplicaLog log, AckSender ackSender, Listener listener) {
         return new ReplicationSession(
                 Route.to(port),
-                standby,
+                log,
                 ackSender,
                 _ -> {
                     if (!running.isAlive()) { // A different mfsmaster may be listening on the port by now.
@@ -121,7 +127,7 @@ final class ReplicationSession implements Adoption.ReplicationSource {
         return stream.isAlive();
     }
 
-    /** Stops the session. No further entries are appended to the standby. */
+    /** Stops the session. No further entries are appended to the log. */
     @Override
     public void close() {
         try {
@@ -135,13 +141,14 @@ final class ReplicationSession implements Adoption.ReplicationSource {
 
     /**
      * Fetches missing entries from the leader's agent. It is always called before the stream from the leader's
-     * mfsmaster starts, because the standby enters the leader's epoch only after that agent has confirmed that it is
+     * mfsmaster starts, because the log enters the leader's epoch only after that agent has confirmed that it is
      * serving in exactly that epoch.
      */
     private record LeaderAgentGapFiller(
             KnownLeader leader,
+            Supplier<Optional<Position>> leaderPosition,
             boolean fetchesBeforeConnect,
-            Standby standby,
+            ReplicaLog log,
             LogFetchClient logFetchClient,
             Listener listener)
             implements ChangelogStream.GapFiller {
@@ -151,19 +158,28 @@ final class ReplicationSession implements Adoption.ReplicationSource {
             return () -> acceptReply(reply);
         }
 
+        @Override
+        public long knownVersion() {
+            return leaderPosition
+                    .get()
+                    .filter(position -> position.epoch() == leader.epoch())
+                    .map(Position::version)
+                    .orElse(0L);
+        }
+
         private List<ChangelogEntry> acceptReply(LogFetchClient.LogFetchReply reply) throws IOException {
             if (!reply.isServingIn(leader.epoch())) {
                 throw LogFetchClient.notServing(leader.id(), leader.epoch());
             }
-            if (!standby.lineage().equals(leader.lineage())) {
-                if (!(leader.lineage().relationOf(standby.position()) instanceof Lineage.Relation.Prefix)) {
+            if (!log.lineage().equals(leader.lineage())) {
+                if (!(leader.lineage().relationOf(log.position()) instanceof Lineage.Relation.Prefix)) {
                     // An earlier stream that was blocked on disk I/O has resumed and appended more entries.
                     String reason = "entries from an earlier leader were appended after this node started to follow "
                             + leader.id();
                     listener.onFailed(reason, false);
                     throw new IOException(reason);
                 }
-                standby.enterEpoch(leader.lineage());
+                log.enterEpoch(leader.lineage());
             }
             return reply.lines();
         }

@@ -2,13 +2,13 @@ package org.mfsha.agent.replication;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.transport.Link;
 import org.mfsha.agent.config.Config;
-import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.master.standby.ReplicaLog;
 import org.mfsha.agent.serving.ReplicaThread;
 import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.moosefs.wire.Route;
@@ -18,9 +18,6 @@ import org.mfsha.moosefs.wire.Route;
  * that session. Used only on the {@link ReplicaThread}, except for {@link #ackService}.
  */
 final class Replicator {
-    /** Shorter than the leader's acknowledgement timeout, after which it would exclude this standby for seconds. */
-    private static final Duration RESTART_TIMEOUT = Duration.ofMillis(400);
-
     private final Supplier<Config> config;
     private final SharedState shared;
     private final LogFetchClient logFetchClient;
@@ -28,6 +25,13 @@ final class Replicator {
     private final Cluster cluster;
     private final AckService ackService;
     private Optional<ReplicationSession> session = Optional.empty();
+    private Optional<CurrentLog> currentLog = Optional.empty();
+
+    /** Receives {@link ReplicationSession.Listener#onFailed}, on the session's thread. */
+    interface FailureListener {
+        /** Handles a failure. {@code isCurrent} tests, on the {@link ReplicaThread}, whether the session still runs. */
+        void onFailed(BooleanSupplier isCurrent, String reason, boolean diverged);
+    }
 
     Replicator(
             Supplier<Config> config,
@@ -44,18 +48,44 @@ final class Replicator {
     }
 
     /** Starts a session with the followed leader, or with the unmanaged mfsmaster if no leader is followed. */
-    void start(Standby standby, ReplicationSession.Listener listener) throws IOException {
+    void start(FailureListener onFailure) throws IOException {
+        var log = new CurrentLog(shared.state.ifFollowing().orElseThrow());
+        var listener = new ReplicationSession.Listener() {
+            @Override
+            public void onAdvanced() {
+                cluster.events().selfChanged();
+            }
+
+            @Override
+            public void onFailed(String reason, boolean diverged) {
+                onFailure.onFailed(() -> currentLog.equals(Optional.of(log)), reason, diverged);
+            }
+        };
         ackService.follow(shared.followedLeader.map(FollowedLeader::leader));
         session = Optional.of(
                 shared.followedLeader.isPresent()
                         ? ReplicationSession.start(
-                                shared.followedLeader.get(), standby, ackService.ackSender(), logFetchClient, listener)
+                                shared.followedLeader.get(),
+                                cluster.peers()::leaderPosition,
+                                log,
+                                ackService.ackSender(),
+                                logFetchClient,
+                                listener)
                         : ReplicationSession.startFromUnmanagedMaster(
-                                unmanagedMaster.sourceOf(standby).orElseThrow(),
+                                shared.state
+                                        .ifHot()
+                                        .flatMap(unmanagedMaster::sourceOf)
+                                        .orElseThrow(),
                                 unmanagedMaster.metaloggerAddress(),
-                                standby,
+                                log,
                                 ackService.ackSender(),
                                 listener));
+        currentLog = Optional.of(log);
+    }
+
+    /** Continues the session, if there is one, in another log; see {@link CurrentLog#replace}. */
+    boolean replaceLog(ReplicaLog replacement, BooleanSupplier complete) {
+        return currentLog.isPresent() ? currentLog.get().replace(replacement, complete) : complete.getAsBoolean();
     }
 
     /**
@@ -79,13 +109,8 @@ final class Replicator {
         ackService.stop(); // Stop acknowledging first: entries that arrive while the session closes may be lost.
         session.ifPresent(ReplicationSession::close);
         session = Optional.empty();
+        currentLog = Optional.empty();
         ackService.follow(Optional.empty());
-    }
-
-    /** Like {@link #stop}, but this node remains a synchronous standby if {@link #start} follows promptly. */
-    void stopForRestart() {
-        ackService.expectRestart(RESTART_TIMEOUT);
-        stop();
     }
 
     /** Returns the current session, which may have failed; empty after {@link #stop}. */

@@ -108,7 +108,7 @@ final class RoleChange implements LocalReplica {
             if (e instanceof MetadataException) {
                 thread.run(
                         "replace a standby that is missing changelog entries",
-                        () -> standbyController.onStandbyFailed(standby, reason));
+                        () -> standbyController.onStandbyFailed(standby, reason, true));
             }
             throw new IOException(reason, e);
         }

@@ -4,15 +4,21 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.EventQueue;
+import org.mfsha.agent.cluster.StepDown;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.MasterProcess;
+import org.mfsha.agent.master.standby.LoadKilledException;
+import org.mfsha.agent.master.standby.ReplicaLog;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.ActiveMaster;
 import org.mfsha.agent.serving.ReplicaThread;
@@ -31,6 +37,7 @@ import org.mfsha.core.replica.ReplicaCoordinator;
 import org.mfsha.core.replica.ReplicaInputs;
 import org.mfsha.core.replica.Step;
 import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.files.ChangelogFile;
 
 /**
  * Implements the standby role by executing the steps that the core's {@link ReplicaCoordinator} chooses: builds
@@ -40,6 +47,11 @@ import org.mfsha.linux.BootClock;
  */
 final class StandbyController {
     private static final Logger LOG = System.getLogger(StandbyController.class.getName());
+
+    /** A new leader's first heartbeat, which shows that it serves, raises no event. */
+    private static final Duration LEADER_POLL_INTERVAL = Duration.ofMillis(50);
+
+    private static final int LEADER_POLLS = 60;
 
     private final Supplier<Config> config;
     private final SharedState shared;
@@ -53,12 +65,14 @@ final class StandbyController {
     private final EpochRollback rollback;
     private final StandbyReadiness readiness;
     private final EventQueue events;
+    private final StepDown stepDown;
     private final ReplicaSources sources;
     private final ReplicaCoordinator coordinator = new ReplicaCoordinator();
     private final ReplicaInputs inputs;
     private final BuildExecutor buildExecutor = new BuildExecutor(buildListener(), BootClock::nanos);
     private final BackgroundSync backgroundSync = new BackgroundSync();
     private final Replicator replicator;
+    private final LogPreparation preparation;
 
     /**
      * Incremented whenever the core names a new source of changelog entries. A fetch from an earlier generation is
@@ -96,9 +110,18 @@ final class StandbyController {
         this.rollback = rollback;
         this.readiness = readiness;
         this.events = cluster.events();
+        this.stepDown = cluster.stepDown();
         this.sources = new ReplicaSources(unmanagedMaster, builder, cluster.history()::recordLoss);
         this.inputs = new AgentReplicaInputs(config, shared, builder, unmanagedMaster, cluster);
+        this.preparation = new LogPreparation(shared, thread, store, builder, sources);
+        builder.cancelLoadsWhile(buildExecutor::isObsolete);
         this.replicator = new Replicator(config, shared, logFetchClient, unmanagedMaster, cluster);
+    }
+
+    /** Continues the work that the previous agent has left unfinished. */
+    void start() throws IOException {
+        preparation.reportLosses();
+        reconcile();
     }
 
     /** Starts following a leader and replicating its data. */
@@ -119,8 +142,17 @@ final class StandbyController {
             shared.rollback = Optional.empty();
             readiness.onNewLeader();
             store.rejectedEntries().clear();
-            reconcile();
+            reconcileUntilServing(shared.followedLeader.orElseThrow().leader(), LEADER_POLLS);
         });
+    }
+
+    private void reconcileUntilServing(KnownLeader leader, int polls) throws IOException {
+        if (polls > 0 && !inputs.isServing(leader) && !closed) {
+            thread.runAfter(
+                    LEADER_POLL_INTERVAL,
+                    () -> thread.run("follow " + leader.id(), () -> reconcileUntilServing(leader, polls - 1)));
+        }
+        reconcile();
     }
 
     /**
@@ -169,7 +201,7 @@ final class StandbyController {
     }
 
     private void executeSteps() throws IOException {
-        boolean more = shared.rollback.isEmpty();
+        boolean more = shared.rollback.isEmpty() && !closed;
         while (more) {
             more = switch (nextStep()) {
                 case Step.NoChange _ -> false;
@@ -181,31 +213,45 @@ final class StandbyController {
                     startBuild(build);
                     yield false;
                 }
+                case Step.PrepareLog prepare -> {
+                    preparation.start(prepare, this::onLogPrepared);
+                    yield false;
+                }
                 case Step.Replicate _ -> {
                     // Closing a session can append more entries, so decide again afterwards.
                     boolean hadSession = replicator.session().isPresent();
                     replicator.stop();
                     if (!hadSession) {
-                        Standby standby = shared.state.ifHot().orElseThrow();
-                        replicator.start(standby, sessionListener(standby, shared.followedLeader));
+                        replicator.start(this::onReplicationFailed);
                     }
-                    yield hadSession;
+                    yield hadSession || replicator.isReplicating();
                 }
                 case Step.StopReplicating _ -> {
                     replicator.stop();
                     yield true;
                 }
                 case Step.Discard(String reason, boolean committed) -> {
-                    Standby standby = shared.state.ifHot().orElseThrow();
                     if (committed) {
-                        stopStandby(standby, reason);
+                        stopFollowing(reason);
                     } else {
-                        quarantine(standby, ReplicaDirStore.DIVERGED, reason);
+                        quarantine(ReplicaDirStore.DIVERGED, reason);
                     }
                     yield true;
                 }
             };
         }
+    }
+
+    private void onLogPrepared(LogPreparation.Outcome outcome) throws IOException {
+        if (outcome == LogPreparation.Outcome.OBSOLETE) {
+            coordinator.onLogAbandoned();
+        } else {
+            coordinator.onLogPrepared(outcome == LogPreparation.Outcome.FAILED);
+        }
+        if (outcome == LogPreparation.Outcome.REPLACED) {
+            buildExecutor.invalidate(); // Its replica has a lower number, so a restart would not choose it.
+        }
+        reconcile();
     }
 
     private Step nextStep() {
@@ -217,22 +263,29 @@ final class StandbyController {
         return switch (shared.state) {
             case ReplicaState.NoData _ -> new LocalData.None();
             case ReplicaState.OnDisk(DiskData data) -> data.toLocalData();
+            case ReplicaState.Receiving(ReceivedLog log) -> log.toLocalData(replicator.isReplicating());
             case ReplicaState.Hot(Standby standby) ->
                 new LocalData.Standby(standby.position(), standby.replica().metadataId(), replicator.isReplicating());
             case ReplicaState.Serving _ -> new LocalData.Served();
         };
     }
 
-    private void stopStandby(Standby standby, String reason) throws IOException {
+    /** Stops replicating, and stops the standby if there is one. The files stay in use. */
+    private void stopFollowing(String reason) throws IOException {
         replicator.stop();
-        LOG.log(
-                Level.WARNING,
-                "stopping the standby on replica {0}: {1}",
-                standby.replica().directory(),
-                reason);
         shared.notReadyReason = "rebuilding the replica: " + reason;
-        standby.stop();
-        shared.state = new ReplicaState.OnDisk(DiskData.of(standby));
+        if (shared.state instanceof ReplicaState.Hot(Standby standby)) {
+            LOG.log(
+                    Level.WARNING,
+                    "stopping the standby on replica {0}: {1}",
+                    standby.replica().directory(),
+                    reason);
+            standby.stop();
+            shared.state = new ReplicaState.OnDisk(DiskData.of(standby));
+        } else if (shared.state instanceof ReplicaState.Receiving(ReceivedLog log)) {
+            LOG.log(Level.WARNING, "no longer storing entries in replica {0}: {1}", log.directory(), reason);
+            shared.state = new ReplicaState.OnDisk(log.snapshot());
+        }
     }
 
     /** Rebuilds the standby without the given entries, which stay in the replaced files. */
@@ -240,7 +293,7 @@ final class StandbyController {
         if (shared.state instanceof ReplicaState.Hot(Standby standby)
                 && standby.replica().checkpointVersion() <= lost.fromVersion()) {
             String reason = "`mfsha failover` discards the diverged entries from version " + lost.fromVersion();
-            stopStandby(standby, reason);
+            stopFollowing(reason);
             DiskData data = DiskData.of(standby);
             shared.state = new ReplicaState.OnDisk(data.truncatedAt(lost.fromVersion(), data.lineage()));
             rollback.add(data.directory(), new QuarantineMarker(lost.fromVersion(), reason), data.lineage());
@@ -251,51 +304,47 @@ final class StandbyController {
     }
 
     /**
-     * Stops the standby and quarantines its replica, which is not part of the committed history. The replica must not
+     * Stops replicating and quarantines the replica, which is not part of the committed history. The replica must not
      * be used for a takeover or as a source of changelog entries.
      */
-    void quarantine(Standby standby, String label, String reason) throws IOException {
+    void quarantine(String label, String reason) throws IOException {
         replicator.stop();
+        ReplicaState before = shared.state;
+        Path directory = before.ifUnloaded()
+                .map(DiskData::directory)
+                .orElseGet(() -> before.ifHot().orElseThrow().replica().directory());
+        if (before.ifHot().isEmpty()) {
+            buildExecutor.invalidate(); // It may be loading a copy of these files.
+        }
         shared.state = new ReplicaState.NoData();
         shared.notReadyReason = "rebuilding the replica: " + reason;
         try { // The marker invalidates the replica even if the agent exits before the directory is moved.
-            new QuarantineMarker(0, reason).write(standby.replica().directory());
+            new QuarantineMarker(0, reason).write(directory);
         } catch (IOException e) {
             LOG.log(Level.ERROR, "could not write the quarantine marker into an invalid replica directory", e);
         }
-        standby.close();
-        Path quarantinePath = store.archive(standby.replica().directory(), label);
+        StandbySwap.release(before);
+        Path quarantinePath = store.archive(directory, label);
         LOG.log(
                 label.equals(ReplicaDirStore.REINIT) ? Level.INFO : Level.ERROR,
                 "quarantined replica {0} as {1}: {2}",
-                standby.replica().directory(),
+                directory,
                 quarantinePath,
                 reason);
     }
 
-    private ReplicationSession.Listener sessionListener(Standby standby, Optional<FollowedLeader> leader) {
-        return new ReplicationSession.Listener() {
-            @Override
-            public void onAdvanced() {
-                events.selfChanged();
+    private void onReplicationFailed(BooleanSupplier isCurrentSession, String reason, boolean diverged) {
+        thread.run("replace a replica that cannot continue to replicate", () -> {
+            if (isCurrentSession.getAsBoolean()) {
+                if (diverged) {
+                    quarantine(ReplicaDirStore.DIFFERS, reason);
+                } else {
+                    stopFollowing(reason);
+                    coordinator.onReplicationFailed();
+                }
+                reconcile();
             }
-
-            @Override
-            public void onFailed(String reason, boolean diverged) {
-                thread.run("replace a standby that cannot continue to replicate", () -> {
-                    if (!shared.followedLeader.map(FollowedLeader::leader).equals(leader.map(FollowedLeader::leader))
-                            || !shared.state.ifHot().equals(Optional.of(standby))) {
-                        return; // The standby has already been replaced, or the leader has changed.
-                    }
-                    if (diverged) {
-                        quarantine(standby, ReplicaDirStore.DIFFERS, reason);
-                        reconcile();
-                    } else {
-                        onStandbyFailed(standby, reason);
-                    }
-                });
-            }
-        };
+        });
     }
 
     private void startBuild(Step.BuildReplica step) {
@@ -303,10 +352,8 @@ final class StandbyController {
         if (reason.isPresent()) {
             shared.notReadyReason =
                     reason.get(); // mfsmaster would exit every time it tried to load the leader's checkpoint.
-        } else if (!closed) {
-            Optional<DiskData> data = shared.state instanceof ReplicaState.OnDisk(DiskData localData)
-                    ? Optional.of(localData)
-                    : Optional.empty();
+        } else {
+            Optional<DiskData> data = shared.state.ifUnloaded();
             ReplicaSources.BuildRequest request = sources.buildRequest(step, data, shared.followedLeader);
             String description = shared.state.ifHot().isPresent()
                     ? request.description() + " to replace the current replica"
@@ -327,8 +374,8 @@ final class StandbyController {
             }
 
             @Override
-            public void onFailed(long buildId, String description, String reason) {
-                thread.run("record a failed replica build", () -> onBuildFailed(buildId, description, reason));
+            public void onFailed(long buildId, String description, Throwable failure) {
+                thread.run("record a failed replica build", () -> onBuildFailed(buildId, description, failure));
             }
         };
     }
@@ -336,20 +383,22 @@ final class StandbyController {
     private void onBuildSucceeded(long buildId, Standby standby) throws IOException, InterruptedException {
         if (!buildExecutor.finish(buildId, true) || closed || !StandbySwap.mayReplace(shared.state, standby)) {
             StandbySwap.discard(standby, store, "it is no longer needed");
-            return;
-        }
-        if (!commit(standby)) {
-            buildExecutor.backOff();
-            coordinator.onBuildFailed();
-            StandbySwap.discard(standby, store, "it could not be completed");
             reconcile();
             return;
         }
         ReplicaState before = shared.state;
-        Optional<Step.Lost> unreportedLoss = lostChanges().filter(lost -> !reportedLoss.equals(Optional.of(lost)));
+        if (!commit(standby)) {
+            buildExecutor.backOff();
+            coordinator.onBuildFailed(buildSource);
+            StandbySwap.discard(standby, store, "it could not be completed");
+            reconcile();
+            return;
+        }
+        Optional<Step.Lost> unreportedLoss =
+                lostChanges(before).filter(lost -> !reportedLoss.equals(Optional.of(lost)));
         coordinator.onReplicaBuilt();
+        stepDown.onLoaded(standby.loadTime());
         store.rejectedEntries().clear();
-        shared.state = new ReplicaState.Hot(standby);
         shared.notReadyReason = "";
         LOG.log(
                 Level.INFO,
@@ -357,56 +406,76 @@ final class StandbyController {
                 standby.position(),
                 standby.replica().directory());
         var _ = standby.exited()
-                .thenAccept(reason ->
-                        thread.run("handle the exit of the standby mfsmaster", () -> onStandbyFailed(standby, reason)));
+                .thenAccept(reason -> thread.run(
+                        "handle the exit of the standby mfsmaster", () -> onStandbyFailed(standby, reason, false)));
+        CompletableFuture<Void> lossReported = preparation.lossReported();
         try {
-            reconcile(); // Restarts replication first: clients are waiting, and a large mfsmaster exits slowly.
+            reconcile(); // Starts replication first, because a large mfsmaster exits slowly.
         } finally {
             StandbySwap.release(before); // Until the state changed, other threads could use the old data.
             Workers.startVirtual("quarantine", () -> {
                 if (unreportedLoss.isPresent() && before instanceof ReplicaState.OnDisk(DiskData data)) {
                     sources.tryReportLostChanges(data, unreportedLoss.get());
                 }
-                thread.run("quarantine the replaced replicas", () -> quarantineOtherReplicas(standby));
+                var _ = lossReported.whenComplete((_, _) ->
+                        thread.run("quarantine the replaced replicas", () -> quarantineOtherReplicas(standby)));
             });
         }
         prepareTakeover.run();
     }
 
-    /** Completes a new replica, and returns whether it may replace the current data. */
+    /** Completes a new replica, and returns whether it has replaced the current data. Replication continues in it. */
     private boolean commit(Standby standby) {
-        if (shared.state instanceof ReplicaState.Hot current) {
-            if (!StandbySwap.copyBacklog(current, standby)) {
-                return false;
-            }
-            replicator.stopForRestart();
+        if (shared.state.ifFollowing().isPresent() && !StandbySwap.copyBacklog(shared.state, standby)) {
+            return false;
         }
-        return StandbySwap.commit(shared.state, standby, shared.followedLeader.map(FollowedLeader::leader), inputs);
+        return replicator.replaceLog(standby, () -> {
+            boolean complete = StandbySwap.commit(
+                    shared.state, standby, shared.followedLeader.map(FollowedLeader::leader), inputs);
+            if (complete) {
+                shared.state = new ReplicaState.Hot(standby);
+            }
+            return complete;
+        });
     }
 
     /**
      * Returns the uncommitted entries in this node's current files. They may have been identified only after the last
      * build started, and thus not have been reported yet.
      */
-    private Optional<Step.Lost> lostChanges() {
-        return nextStep() instanceof Step.BuildReplica(Step.Source _, Optional<Step.Lost> lost)
-                ? lost
+    private Optional<Step.Lost> lostChanges(ReplicaState state) {
+        return state instanceof ReplicaState.OnDisk(DiskData data)
+                ? shared.followedLeader.flatMap(
+                        leader -> ReplicaCoordinator.lostEntries(data.toLocalData(), leader.leader(), inputs))
                 : Optional.empty();
     }
 
-    private void onBuildFailed(long buildId, String description, String reason) {
+    private void onBuildFailed(long buildId, String description, Throwable failure) throws IOException {
         if (buildExecutor.finish(buildId, false)) {
-            shared.notReadyReason = "could not build a replica " + description + " (" + reason + "); retrying";
-            if (buildSource == Step.Source.LOCAL_FILES && shared.state instanceof ReplicaState.OnDisk(DiskData data)) {
-                rescan(data);
+            String reason = Failures.message(failure);
+            if (failure instanceof LoadKilledException) {
+                coordinator.onBuildKilled();
+            } else {
+                coordinator.onBuildFailed(buildSource);
+                if (buildSource == Step.Source.LOCAL_FILES) {
+                    distrustLocalFiles(reason);
+                }
             }
-            coordinator.onBuildFailed();
+            shared.notReadyReason = "could not build a replica " + description + " (" + reason + "); retrying";
             events.selfChanged();
+        } else {
+            reconcile();
         }
     }
 
     /** Lowers the reported position if the files no longer reach it. Other nodes would wait for the missing entries. */
-    private void rescan(DiskData data) {
+    private void distrustLocalFiles(String reason) throws IOException {
+        if (shared.state instanceof ReplicaState.Receiving) {
+            stopFollowing(reason);
+        }
+        if (!(shared.state instanceof ReplicaState.OnDisk(DiskData data))) {
+            return;
+        }
         try {
             shared.state = new ReplicaState.OnDisk(data.rescan());
             data.close();
@@ -415,20 +484,20 @@ final class StandbyController {
         }
     }
 
-    /** Stops and rebuilds a standby whose mfsmaster has exited or that cannot continue to replicate. */
-    void onStandbyFailed(Standby standby, String reason) throws IOException {
-        boolean current = shared.state instanceof ReplicaState.Hot(Standby hot) && hot == standby;
-        if (current && !closed) {
-            recordRejectedEntry(standby);
-            stopStandby(standby, reason);
-            coordinator.onStandbyFailed();
+    /** Stops using a log whose mfsmaster has exited or whose files have failed, and builds a new replica. */
+    void onStandbyFailed(ReplicaLog log, String reason, boolean filesFailed) throws IOException {
+        if (shared.state.ifFollowing().equals(Optional.of(log)) && !closed) {
+            boolean rejected = log instanceof Standby standby && recordRejectedEntry(standby);
+            stopFollowing(reason);
+            coordinator.onStandbyFailed(filesFailed || rejected);
             reconcile();
         }
     }
 
-    /** Records the changelog entry, if any, that made the standby's mfsmaster exit. */
-    void recordRejectedEntry(Standby standby) {
+    /** Records the changelog entry, if any, that made the standby's mfsmaster exit, and returns whether there is one. */
+    boolean recordRejectedEntry(Standby standby) {
         standby.master().rejectedEntry().ifPresent(store.rejectedEntries()::rejected);
+        return standby.master().rejectedEntry().isPresent();
     }
 
     /** Moves all replica directories except the current one to the quarantine. Metadata is never deleted here. */
@@ -457,8 +526,8 @@ final class StandbyController {
         ReplicaState before = shared.state;
         executeSteps();
         fsyncInBackground();
-        boolean readinessChanged =
-                shared.state instanceof ReplicaState.Hot(Standby standby) && readiness.check(standby);
+        Optional<ReplicaLog> log = shared.state.ifFollowing();
+        boolean readinessChanged = log.isPresent() && readiness.check(log.get());
         if (shared.state.ifServing().isPresent() || readiness.isCaughtUp()) {
             shared.coldStart.onRecovered();
         }
@@ -469,11 +538,8 @@ final class StandbyController {
 
     private void fsyncInBackground() {
         switch (shared.state) {
-            case ReplicaState.Hot(Standby standby) ->
-                backgroundSync.fsync(
-                        standby.changelog(),
-                        reason -> thread.run(
-                                "replace a standby after a failed fsync", () -> onStandbyFailed(standby, reason)));
+            case ReplicaState.Hot(Standby standby) -> fsyncInBackground(standby, standby.changelog());
+            case ReplicaState.Receiving(ReceivedLog log) -> fsyncInBackground(log, log.changelog());
             case ReplicaState.Serving(ActiveMaster activeMaster) ->
                 backgroundSync.fsync(activeMaster.changelogs().getLast(), activeMaster::markLeaderLogUnsynced);
             case ReplicaState.OnDisk(DiskData data)
@@ -481,6 +547,13 @@ final class StandbyController {
                 backgroundSync.fsync(data.readableLogs().getLast(), reason -> LOG.log(Level.ERROR, "{0}", reason));
             default -> {}
         }
+    }
+
+    private void fsyncInBackground(ReplicaLog log, ChangelogFile changelog) {
+        backgroundSync.fsync(
+                changelog,
+                reason ->
+                        thread.run("replace a replica after a failed fsync", () -> onStandbyFailed(log, reason, true)));
     }
 
     /**
@@ -492,9 +565,7 @@ final class StandbyController {
         if (shared.state instanceof ReplicaState.Hot(Standby standby)
                 && standby.replica().directory().equals(replicaDir)) {
             quarantine(
-                    standby,
-                    ReplicaDirStore.DIFFERS,
-                    "verification found that the replica differs from the leader's metadata");
+                    ReplicaDirStore.DIFFERS, "verification found that the replica differs from the leader's metadata");
             reconcile();
         }
     }
@@ -504,14 +575,15 @@ final class StandbyController {
      * not appended yet: they are appended before another node fetches them or this node takes over.
      */
     ReplicaStatus status() {
-        ReplicaStatus status = shared.state.status();
-        Position appended = shared.state instanceof ReplicaState.OnDisk ? shared.finalPosition() : status.position();
+        ReplicaState state = shared.state;
+        ReplicaStatus status = state.status();
+        Position appended = state instanceof ReplicaState.OnDisk ? shared.finalPosition() : status.position();
         long received = replicator.ackService().ackSender().receivedVersion();
         return new ReplicaStatus(
                 new Position(appended.epoch(), Math.max(appended.version(), received)),
                 status.metadataId(),
                 status.hot() && readiness.isReady(),
-                status.hot() && readiness.isCaughtUp());
+                (status.hot() || state instanceof ReplicaState.Receiving) && readiness.isCaughtUp());
     }
 
     /** Abandons the fetch in progress, if any. Its result is not posted to the core. */
@@ -521,7 +593,7 @@ final class StandbyController {
 
     /** Returns whether a replica build is running. */
     boolean isBuildingReplica() {
-        return buildExecutor.isBusy();
+        return buildExecutor.isBusy() || preparation.isRunning();
     }
 
     /** Forgets the followed leader and abandons any replica build, because this node is about to take over. */

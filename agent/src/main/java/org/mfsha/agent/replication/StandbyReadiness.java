@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.PeerTable;
+import org.mfsha.agent.master.standby.ReplicaLog;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.replica.Eligibility;
@@ -57,20 +58,20 @@ final class StandbyReadiness {
     }
 
     /**
-     * Updates the readiness from the current state of the standby.
+     * Updates the readiness from the current state of the log, which need not be loaded yet.
      *
      * @return whether the readiness or the caught-up state has changed since the previous check, including through an
      *     external blocker
      */
-    boolean check(Standby standby) throws IOException {
+    boolean check(ReplicaLog log) throws IOException {
         boolean readyBefore = wasReady;
         boolean wasCaughtUp = caughtUp;
-        stopped = standby.isStopped();
+        stopped = log instanceof Standby standby && standby.isStopped();
         Optional<Position> leader = peers.leaderPosition();
         if (leader.isPresent()) {
-            boolean caughtUpNow = hasCaughtUp(standby.position(), leader.get());
+            boolean caughtUpNow = hasCaughtUp(log.position(), leader.get());
             if (caughtUpNow && !caughtUp) {
-                standby.fsync(); // The leader relies on a hot standby having the entries even after a power failure.
+                log.fsync(); // The leader relies on a standby having the entries even after a power failure.
             }
             caughtUp = caughtUpNow;
         }

@@ -7,6 +7,7 @@ import java.nio.channels.ClosedChannelException;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.mfsha.agent.master.standby.ReplicaLog;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.workers.Failures;
@@ -29,29 +30,30 @@ final class StandbySwap {
 
     /**
      * Returns whether a newly built standby can be used. It cannot if this node has become the leader, or if the
-     * current standby now follows a different history.
+     * current log now follows a different history.
      */
     static boolean mayReplace(ReplicaState current, Standby newStandby) {
         return !(current instanceof ReplicaState.Serving)
-                && current.ifHot()
-                        .filter(oldStandby -> !newStandby.isPrefixOf(oldStandby))
+                && current.ifFollowing()
+                        .filter(log -> !newStandby.isPrefixOf(log))
                         .isEmpty();
     }
 
     /**
-     * Copies and fsyncs the entries that the current standby received during the build, while more keep arriving. This
-     * leaves little for {@link #commit}, during which clients wait for this node's acknowledgements. The new replica
+     * Copies and fsyncs the entries that the current log received during the build, while more keep arriving. This
+     * leaves little for {@link #commit}, during which arriving entries are only buffered. The new replica
      * does not become valid yet.
      *
      * @return false if the new standby must not replace the current one; the cause is logged
      */
-    static boolean copyBacklog(ReplicaState.Hot current, Standby newStandby) {
+    static boolean copyBacklog(ReplicaState current, Standby newStandby) {
         try {
             for (int round = 0; round < MAX_COPY_ROUNDS; round++) {
                 AvailableLog source = current.availableLog();
-                if (!current.standby().lineage().equals(newStandby.lineage())) {
-                    break; // The histories may have diverged, which can be decided only after replication has stopped.
+                if (!(source.lineage().relationOf(newStandby.position()) instanceof Lineage.Relation.Prefix)) {
+                    break; // The histories have diverged, so commit rejects the new standby.
                 }
+                newStandby.adoptLineage(source.lineage());
                 if (!copy(source, source.endVersion(), newStandby)) {
                     throw new IOException("version " + newStandby.nextVersion() + " is not in the current replica");
                 }
@@ -86,8 +88,8 @@ final class StandbySwap {
         }
         try {
             boolean complete = switch (current) {
-                case ReplicaState.Hot(Standby oldStandby) ->
-                    catchUp(current.availableLog(), oldStandby.nextVersion(), newStandby);
+                case ReplicaState.Hot _, ReplicaState.Receiving _ ->
+                    catchUp(current.availableLog(), current.position().version(), newStandby);
                 case ReplicaState.OnDisk(DiskData data)
                 when data.lineage().relationOf(newStandby.position()) instanceof Lineage.Relation.Prefix -> {
                     long end = ReplicaCoordinator.endOfHistory(data.toLocalData(), leader, inputs);
@@ -118,8 +120,8 @@ final class StandbySwap {
      */
     static boolean catchUp(AvailableLog source, long endVersion, Standby newStandby) throws IOException {
         boolean complete = copy(source, endVersion, newStandby);
-        if (complete && source.lineage().epoch() > newStandby.lineage().epoch()) {
-            newStandby.enterEpoch(source.lineage());
+        if (complete) {
+            newStandby.adoptLineage(source.lineage());
         }
         return complete;
     }
@@ -157,6 +159,7 @@ final class StandbySwap {
             switch (former) {
                 case ReplicaState.Hot(Standby oldStandby) -> oldStandby.close();
                 case ReplicaState.OnDisk(DiskData data) -> data.close();
+                case ReplicaState.Receiving(ReceivedLog log) -> log.release();
                 default -> {}
             }
         } catch (IOException e) {
@@ -165,16 +168,16 @@ final class StandbySwap {
     }
 
     /**
-     * Fsyncs the changelog of the current standby. If that standby is replaced and closed concurrently, fsyncs its
+     * Fsyncs the current log. If it is replaced and closed concurrently, fsyncs its
      * replacement instead.
      */
-    static void fsync(Supplier<Optional<Standby>> current) throws IOException {
-        Optional<Standby> standby = current.get();
-        if (standby.isPresent()) {
+    static void fsync(Supplier<Optional<ReplicaLog>> current) throws IOException {
+        Optional<ReplicaLog> log = current.get();
+        if (log.isPresent()) {
             try {
-                standby.get().fsync();
+                log.get().fsync();
             } catch (ClosedChannelException e) {
-                if (current.get().equals(standby)) {
+                if (current.get().equals(log)) {
                     throw e;
                 }
                 fsync(current);

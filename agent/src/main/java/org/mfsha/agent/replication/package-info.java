@@ -5,7 +5,8 @@
  * <p>{@link org.mfsha.agent.replication.ReplicaController} owns the data and modifies it on a single thread. Slow work,
  * such as downloading and loading metadata, runs in the background and reports its result to that thread.
  * {@link org.mfsha.agent.replication.ReplicaBuilder} builds a replica from this node's local files, from the leader,
- * from an existing MooseFS installation, or as an empty file system.
+ * from an existing MooseFS installation, or as an empty file system. Meanwhile,
+ * {@link org.mfsha.agent.replication.ReceivedLog} stores the leader's entries.
  * {@link org.mfsha.agent.replication.RoleChange} passes the replica to the leader role, which the {@code serving} package
  * owns, and takes it back afterwards.
  *

@@ -173,6 +173,7 @@ public final class Agent implements AutoCloseable {
                 latest -> {
                     takeoverTimer.observe(latest);
                     view.set(latest);
+                    view.countProtection(members.config().master().synchronous());
                     node.observe(latest);
                     systemd.observe(latest);
                     inSyncWriter.observe(latest);
@@ -261,12 +262,14 @@ public final class Agent implements AutoCloseable {
             cluster.events().post(event);
         });
         node.startBackgroundTasks();
-        Workers.start(
+        Workers.startOptional(
                 "lost-host-reset",
+                Workers.Priority.INHERITED,
                 () -> new LostHostReset(config.master().ports().chunkservers()).run(cluster, connections));
         readiness.share(this::localProblems);
         Workers.repeat(timer, HEARTBEAT_MILLIS, heartbeats::send);
-        Workers.repeat(timer, TRIM_MILLIS, HeapTrimmer.ofThisProcess()::collectIfNeeded);
+        HeapTrimmer trimmer = HeapTrimmer.ofThisProcess();
+        Workers.repeat(timer, TRIM_MILLIS, () -> Workers.runOptional(trimmer::collectIfNeeded));
         if (cluster.network().listenAddresses().size() > 1) {
             Workers.repeat(timer, PING_MILLIS, cluster.network()::ping);
         }

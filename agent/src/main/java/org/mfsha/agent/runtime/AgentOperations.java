@@ -7,6 +7,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.mfsha.agent.admin.operations.FailoverManagerOperations;
 import org.mfsha.agent.admin.operations.FailoverOperation;
@@ -16,6 +17,7 @@ import org.mfsha.agent.admin.operations.MaintenanceOperation;
 import org.mfsha.agent.admin.operations.MemberOperation;
 import org.mfsha.agent.admin.operations.OperationRouter;
 import org.mfsha.agent.admin.operations.PauseOperation;
+import org.mfsha.agent.admin.operations.Protection;
 import org.mfsha.agent.admin.operations.ReloadOperation;
 import org.mfsha.agent.admin.operations.RestartPermitOperation;
 import org.mfsha.agent.admin.operations.RestartPermits;
@@ -38,6 +40,7 @@ import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.serving.ReplayBarrier;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.replica.StepDownPolicy.Cause;
 import org.mfsha.linux.BootClock;
 
 /** Creates the operations that this agent offers to its clients and to other nodes. Thread-safe. */
@@ -74,7 +77,11 @@ final class AgentOperations {
                 node.hooks(),
                 cluster.history(),
                 (standby, version, timeout) -> ReplayBarrier.await(cluster.network(), standby, version, timeout),
-                cluster.health());
+                cluster.health(),
+                new Protection(
+                        cluster.view(),
+                        () -> cluster.members().config().master().synchronous(),
+                        cluster.stepDown()::loadTime));
         long promotionMillis = config.cluster().settleMillis() + config.master().startTimeoutMillis();
         this.failoverManager = new FailoverManagerOperations(
                 cluster.core(), node::pollVirtualIp, node::hasUnmanagedMaster, Duration.ofMillis(promotionMillis));
@@ -143,7 +150,13 @@ final class AgentOperations {
     void failBack(NodeId target) {
         if (node.recovery().filter(report -> report.status().active()).isEmpty()
                 && !permits.isRestartPending(BootClock.nanos())) {
-            switchover.failBack(target, () -> requireSamePriorities(target));
+            switchover.failBack(target, () -> requireSamePriorities(target), () -> {
+                Optional<String> refusal =
+                        cluster.stepDown().refusal(Cause.FAILBACK, Optional.of(target), Duration.ZERO);
+                if (refusal.isPresent()) {
+                    throw new OperationException(refusal.get());
+                }
+            });
         }
     }
 

@@ -30,6 +30,7 @@ import org.mfsha.agent.backup.verify.VerifyService;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.KnownConnections;
+import org.mfsha.agent.cluster.StepDown;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
 import org.mfsha.agent.cluster.codec.PeerStatus;
@@ -199,7 +200,7 @@ final class Candidate implements LocalNode {
     public void start(StreamHandler operations) throws IOException {
         charts.update(); // Before the first standby, which may take over at once.
         outdatedFiles.start();
-        Workers.start("record-deletions", deletions::run);
+        Workers.startOptional("record-deletions", Workers.Priority.INHERITED, deletions::run);
         replica.start();
         verifyService.start();
         archiveService.start();
@@ -213,6 +214,9 @@ final class Candidate implements LocalNode {
         if (request.equals(ClientPathProbe.REQUEST)) {
             return (_, _, response) -> clientPaths.respondToProbe(response);
         }
+        if (request.equals(StepDown.DISK_REQUEST)) {
+            return (_, _, response) -> cluster.stepDown().testDisk(response);
+        }
         if (request.equals(ChartsSync.REQUEST)) {
             return charts::handle;
         }
@@ -225,10 +229,10 @@ final class Candidate implements LocalNode {
     @Override
     public void startBackgroundTasks() {
         hooks.start();
-        Workers.start("charts", Workers.Priority.NORMAL, charts::run);
+        Workers.startOptional("charts", Workers.Priority.NORMAL, charts::run);
         readiness.start(Optional.of(configSync));
         readiness.watch(clientPaths);
-        Workers.start("virtual-ip-monitor", this::monitorVirtualIp);
+        Workers.startOptional("virtual-ip-monitor", Workers.Priority.INHERITED, this::monitorVirtualIp);
     }
 
     private void monitorVirtualIp() {

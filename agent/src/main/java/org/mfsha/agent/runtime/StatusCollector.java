@@ -131,7 +131,12 @@ final class StatusCollector {
         if (standbys.isEmpty() && mode() == SynchronousStandbys.Mode.OFF) {
             return Optional.empty();
         }
-        return Optional.of(new SynchronousStatus(standbys, view.synchronousSince(), localNode.meanReplyWaitMicros()));
+        return Optional.of(new SynchronousStatus(
+                standbys,
+                view.synchronousSince(),
+                localNode.meanReplyWaitMicros(),
+                Optional.of(view.protection().fallbacks()),
+                Optional.of(view.protection().unprotected().toMillis())));
     }
 
     private SynchronousStandbys.Mode mode() {

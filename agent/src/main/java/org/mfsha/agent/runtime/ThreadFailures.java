@@ -1,17 +1,19 @@
 package org.mfsha.agent.runtime;
 
+import static java.util.Objects.requireNonNull;
+
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.Optional;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.workers.Workers;
 
 /**
  * Handles uncaught exceptions in the agent's threads.
  *
- * <p>Each platform thread runs a permanent task, such as the health check, so its failure terminates the agent: the
- * guard stops mfsmaster, another node takes over, and systemd restarts the agent. A virtual thread runs a single task,
- * such as one request, and its failure is only reported. Thread-safe.
+ * <p>The failure of an essential task, such as the health check, terminates the agent: the guard stops mfsmaster,
+ * another node takes over, and systemd restarts the agent. Other failures are only reported; see {@link Workers}. Thread-safe.
  */
 final class ThreadFailures implements Thread.UncaughtExceptionHandler {
     private static final Logger LOG = System.getLogger(ThreadFailures.class.getName());
@@ -25,8 +27,10 @@ final class ThreadFailures implements Thread.UncaughtExceptionHandler {
     }
 
     @Override
-    public void uncaughtException(Thread thread, Throwable failure) {
-        boolean fatal = !thread.isVirtual() && !shuttingDown;
+    public void uncaughtException(Thread thread, Throwable thrown) {
+        boolean optional = thrown instanceof Workers.OptionalTaskFailure;
+        Throwable failure = optional ? requireNonNull(thrown.getCause()) : thrown;
+        boolean fatal = !optional && !thread.isVirtual() && !shuttingDown;
         try {
             problem = Optional.of(new Problem(
                     ProblemId.INTERNAL_ERROR,

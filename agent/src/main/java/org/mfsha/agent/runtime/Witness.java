@@ -7,6 +7,7 @@ import org.mfsha.agent.admin.operations.FailoverManagerOperations;
 import org.mfsha.agent.admin.readiness.ReadinessMonitor;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.Network;
+import org.mfsha.agent.cluster.StepDown;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.rpc.Api;
@@ -23,11 +24,13 @@ final class Witness implements LocalNode {
     private final ReadinessMonitor readiness;
     private final HeartbeatBuilder heartbeat;
     private final Network network;
+    private final StepDown stepDown;
     private volatile List<StreamServer> requestServers = List.of();
 
     Witness(Config config, Cluster cluster, ReadinessMonitor readiness) {
         this.readiness = readiness;
         this.network = cluster.network();
+        this.stepDown = cluster.stepDown();
         this.heartbeat = new HeartbeatBuilder(
                 cluster.view(),
                 config.cluster().self().name(),
@@ -41,7 +44,13 @@ final class Witness implements LocalNode {
 
     @Override
     public void start(StreamHandler operations) {
-        requestServers = network.serve(readiness.settings()::handle);
+        requestServers = network.serve((request, body, response) -> {
+            if (request.equals(StepDown.DISK_REQUEST)) {
+                stepDown.testDisk(response);
+            } else {
+                readiness.settings().handle(request, body, response);
+            }
+        });
     }
 
     @Override

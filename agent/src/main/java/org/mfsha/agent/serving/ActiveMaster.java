@@ -18,7 +18,6 @@ import java.util.stream.Stream;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.EventQueue;
 import org.mfsha.agent.cluster.KnownConnections;
-import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
@@ -34,6 +33,7 @@ import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Event;
+import org.mfsha.core.replica.StepDownPolicy.Cause;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.config.StartupTimer;
@@ -134,27 +134,28 @@ public final class ActiveMaster implements AutoCloseable {
         this.reserve = new DiskReserve(
                 List.of(promoted.replica()::changelog, () -> logSegments.last().file()),
                 tailer::isFileIncomplete,
-                this::requestSwitchover);
-        Workers.start("disk-reserve", () -> reserve.runUntil(closed));
+                description -> cluster.stepDown()
+                        .reportImpaired(Cause.DISK_FULL, Optional.empty(), Duration.ZERO, description));
+        Workers.startOptional("disk-reserve", Workers.Priority.INHERITED, () -> reserve.runUntil(closed));
         this.health = new HealthCheck(
                 virtualIp,
                 master()::cpuTime,
                 Duration.ofMillis(settings.hangMillis()),
                 HangDetector.countConsecutiveFailures(lineage),
-                reason -> events.post(new Event.MasterHangs(takeoverEpoch, reason)),
-                () -> events.post(new Event.MasterResponsive(takeoverEpoch)),
+                (reason, lasted) -> cluster.stepDown().reportHang(new Event.MasterHangs(takeoverEpoch, reason), lasted),
+                () -> cluster.stepDown().reportResponsive(new Event.MasterResponsive(takeoverEpoch)),
                 // An mfsmaster that the guard has suspended sends nothing at all, while a second network can keep its
                 // lease alive. Held replies must not mask that.
                 () -> sync.isHoldingReplies() && master().problem().isEmpty(),
                 tailer::recordMasterVersion);
-        this.connections = new ConnectionMonitor(
-                cluster, virtualIp, knownConnections, recovery, health, retries, this::epoch, this::requestSwitchover);
+        this.connections =
+                new ConnectionMonitor(cluster, virtualIp, knownConnections, recovery, health, retries, this::epoch);
     }
 
     /** Starts the broadcast of client connections and synchronous replication. */
     void start(SynchronousStandbys.Mode syncMode) {
         undrain(); // The takeover tried to unblock clients only once; this retries.
-        Workers.start("broadcast-connections", () -> connections.runUntil(closed));
+        Workers.startOptional("broadcast-connections", Workers.Priority.INHERITED, () -> connections.runUntil(closed));
         sync.setMode(syncMode);
     }
 
@@ -170,20 +171,6 @@ public final class ActiveMaster implements AutoCloseable {
 
     private long epoch() {
         return lineage.epoch();
-    }
-
-    /**
-     * Requests an immediate switchover to any other node because of a local problem, without asking for confirmation or
-     * waiting for a favourable moment.
-     *
-     * @throws IOException with the reason, if a switchover is currently not possible
-     */
-    private void requestSwitchover() throws IOException {
-        try {
-            cluster.core().submitOrThrow(new Event.SwitchoverRequested(Optional.empty()), "");
-        } catch (OperationException e) {
-            throw new IOException(e.getMessage(), e);
-        }
     }
 
     /** Returns the mfsmaster process, which runs under the guard. */
@@ -351,6 +338,7 @@ public final class ActiveMaster implements AutoCloseable {
                         reserve.problem().stream().map(ProblemId.LEADER_DISK_FULL::problem),
                         master().problem().stream().map(ProblemId.ADDRESS_MISSING::problem),
                         health.problem().stream().map(ProblemId.MASTER_BUSY::problem),
+                        health.toleratedHang().stream().map(ProblemId.MASTER_HUNG::problem),
                         connections.problem().stream().map(ProblemId.LEADER_ISOLATED::problem),
                         sync.problems().stream())
                 .flatMap(problems -> problems)

@@ -16,11 +16,12 @@ import org.mfsha.agent.cluster.codec.PeerMessage;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.serving.proxy.Recovery;
 import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.core.replica.StepDownPolicy.Cause;
 import org.mfsha.linux.BootClock;
 
 /**
  * Monitors the leader's connectivity to its clients: broadcasts their connections, which the next leader must reset,
- * and requests a switchover if clients cannot reach this node. {@link #runUntil} needs a dedicated thread;
+ * and reports if clients cannot reach this node. {@link #runUntil} needs a dedicated thread;
  * {@link #problem} may be called by any thread.
  */
 final class ConnectionMonitor {
@@ -36,11 +37,7 @@ final class ConnectionMonitor {
     /** Covers a mount whose first attempt to reconnect has failed. */
     private static final long RECONNECTION_MILLIS = 2_500;
 
-    /**
-     * The number of consecutive failed link checks that triggers a switchover. A restarting switch also takes the
-     * standby's link down, and the standby needs time to report that.
-     */
-    private static final int MAX_FAILED_LINK_CHECKS = 3;
+    private static final Duration MIN_REPORTED_ISOLATION = Duration.ofSeconds(2);
 
     private final Cluster cluster;
     private final VirtualIp virtualIp;
@@ -49,14 +46,11 @@ final class ConnectionMonitor {
     private final HealthCheck health;
     private final RetryUntilDone retries;
     private final LongSupplier currentEpoch;
-    private final RetryUntilDone.Attempt requestSwitchover;
     private long broadcasts;
     private List<ClientConnection> resetsSuppressedTo = List.of();
-    private int failedLinkChecks;
-    private boolean sawHotStandby;
+    private Optional<Long> isolatedSince = Optional.empty();
     private volatile Optional<String> switchoverProblem = Optional.empty();
 
-    /** @param requestSwitchover fails with the reason if a switchover is currently not possible */
     ConnectionMonitor(
             Cluster cluster,
             VirtualIp virtualIp,
@@ -64,8 +58,7 @@ final class ConnectionMonitor {
             Recovery recovery,
             HealthCheck health,
             RetryUntilDone retries,
-            LongSupplier currentEpoch,
-            RetryUntilDone.Attempt requestSwitchover) {
+            LongSupplier currentEpoch) {
         this.cluster = cluster;
         this.virtualIp = virtualIp;
         this.knownConnections = knownConnections;
@@ -73,7 +66,6 @@ final class ConnectionMonitor {
         this.health = health;
         this.retries = retries;
         this.currentEpoch = currentEpoch;
-        this.requestSwitchover = requestSwitchover;
     }
 
     /** Returns a message for the operator if clients cannot reach this node and no other node can take over. */
@@ -98,7 +90,7 @@ final class ConnectionMonitor {
                         this::broadcastNow);
                 if (BootClock.nanos() >= linkCheckDue) {
                     linkCheckDue = BootClock.nanos() + TimeUnit.MILLISECONDS.toNanos(BROADCAST_INTERVAL_MILLIS);
-                    retries.run("could not check whether clients can reach this node", this::switchOverIfIsolated);
+                    retries.run("could not check whether clients can reach this node", this::reportIsolation);
                 }
             } while (!closed.await(intervalMillis, TimeUnit.MILLISECONDS));
         } catch (InterruptedException e) {
@@ -107,10 +99,10 @@ final class ConnectionMonitor {
     }
 
     /**
-     * Requests a switchover if clients cannot reach this node. If the nodes have a separate network, the others still
+     * Reports if clients cannot reach this node. If the nodes have a separate network, the others still
      * reach this node over it, so none of them would take over.
      */
-    private void switchOverIfIsolated() throws IOException {
+    private void reportIsolation() throws IOException {
         Optional<String> secondary = virtualIp.secondaryLinkProblem();
         Optional<String> reason = virtualIp
                 .linkProblem()
@@ -118,25 +110,17 @@ final class ConnectionMonitor {
                 .or(cluster.network()::isolationReason)
                 .or(() -> recovery.portProblem()
                         .filter(_ -> health.unresponsiveFor().isZero()));
-        failedLinkChecks = reason.isEmpty() ? 0 : failedLinkChecks + 1;
-        boolean hadHotStandby = sawHotStandby;
-        sawHotStandby = cluster.peers().hasHotStandby();
-        try {
-            if (failedLinkChecks >= MAX_FAILED_LINK_CHECKS) {
-                if (!hadHotStandby) { // When a network comes back, a standby may notice it just before this node does.
-                    throw new IOException("no hot standby is available");
-                }
-                requestSwitchover.run();
-                LOG.log(Level.WARNING, "requested a switchover to another node: {0}", reason.orElseThrow());
-            }
-            switchoverProblem = Optional.empty();
-        } catch (IOException e) {
-            Optional<String> problem = reason.map(cause -> cause + "; no other node can take over: " + e.getMessage());
-            if (switchoverProblem.isEmpty()) {
-                LOG.log(Level.ERROR, problem.orElseThrow());
-            }
-            switchoverProblem = problem;
+        long now = BootClock.nanos();
+        isolatedSince = reason.flatMap(_ -> isolatedSince.or(() -> Optional.of(now)));
+        Duration lasted = Duration.ofNanos(now - isolatedSince.orElse(now));
+        Optional<String> problem = reason.flatMap(cause -> cluster.stepDown()
+                .reportImpaired(Cause.ISOLATED, Optional.empty(), lasted, cause)
+                .filter(refusal -> !refusal.isEmpty() && lasted.compareTo(MIN_REPORTED_ISOLATION) >= 0)
+                .map(refusal -> cause + "; no other node can take over: " + refusal));
+        if (switchoverProblem.isEmpty()) {
+            problem.ifPresent(message -> LOG.log(Level.ERROR, message));
         }
+        switchoverProblem = problem;
     }
 
     private void broadcastNow() throws IOException {

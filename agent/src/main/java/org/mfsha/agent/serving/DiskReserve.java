@@ -11,19 +11,19 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.mfsha.agent.workers.Failures;
-import org.mfsha.linux.BootClock;
 import org.mfsha.linux.Errno;
 import org.mfsha.linux.LinuxException;
 import org.mfsha.linux.Preallocation;
 
 /**
- * Preallocates disk space for the leader's changelog files, and requests a switchover when the disk is full.
+ * Preallocates disk space for the leader's changelog files, and reports when the disk is full.
  *
  * <p>mfsmaster ignores errors when it writes a changelog entry and acknowledges the entry anyway (changelog.c,
  * changelog_mr). With preallocated blocks it can keep writing on a full disk, so a failed preallocation leaves enough
- * time for a switchover. A switchover is also requested immediately if entries are already missing from the file. Not
+ * time for a switchover. Entries that are already missing from the file are reported too. Not
  * thread-safe, except for {@link #problem}.
  */
 final class DiskReserve {
@@ -40,29 +40,25 @@ final class DiskReserve {
      */
     private static final Duration CHECK_INTERVAL_AFTER_FAILURE = Duration.ofSeconds(1);
 
-    /** The minimum time before a cancelled switchover is requested again. Each attempt briefly blocks all clients. */
-    private static final long MIN_SWITCHOVER_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
-
     private final List<GrowingFile> files;
     private final BooleanSupplier isIncomplete;
-    private final RetryUntilDone.Attempt requestSwitchover;
+    private final Function<String, Optional<String>> report;
     private boolean preallocationSupported = true;
     private boolean everReserved;
-    private long lastSwitchoverNanos = BootClock.nanos() - MIN_SWITCHOVER_INTERVAL_NANOS;
     private volatile Optional<String> allocationFailure = Optional.empty();
     private volatile Optional<String> switchoverBlocker = Optional.empty();
 
     /**
      * @param files supply the current path of each growing file; a file that has been renamed no longer grows
      * @param isIncomplete returns whether entries are missing from mfsmaster's changelog, for any reason
-     * @param requestSwitchover requests a switchover, and fails if no other node can take over. Called while preallocation
-     *     fails, but only if it has succeeded before on this leader: the previous leader may have switched over for the
-     *     same reason.
+     * @param report receives the problem, and returns why no switchover has started. Called while preallocation fails,
+     *     but only if it has succeeded before on this leader: the previous leader may have switched over for the same
+     *     reason.
      */
-    DiskReserve(List<Supplier<Path>> files, BooleanSupplier isIncomplete, RetryUntilDone.Attempt requestSwitchover) {
+    DiskReserve(List<Supplier<Path>> files, BooleanSupplier isIncomplete, Function<String, Optional<String>> report) {
         this.files = files.stream().map(GrowingFile::new).toList();
         this.isIncomplete = isIncomplete;
-        this.requestSwitchover = requestSwitchover;
+        this.report = report;
     }
 
     /** A growing file and the offset up to which its blocks are preallocated. */
@@ -129,16 +125,12 @@ final class DiskReserve {
         }
     }
 
-    /** Preallocates space as needed. Requests a switchover if that fails or if entries are already missing. */
+    /** Preallocates space as needed. Reports if that fails or if entries are already missing. */
     void check() {
         if (preallocationSupported) {
             reserve();
         }
-        if (!isSwitchoverNeeded()) {
-            switchoverBlocker = Optional.empty();
-        } else if (BootClock.nanos() - lastSwitchoverNanos >= MIN_SWITCHOVER_INTERVAL_NANOS) {
-            trySwitchover();
-        }
+        switchoverBlocker = isSwitchoverNeeded() ? report.apply(diskProblem().orElse("")) : Optional.empty();
     }
 
     private void reserve() {
@@ -173,35 +165,25 @@ final class DiskReserve {
         return (everReserved && allocationFailure.isPresent()) || isIncomplete.getAsBoolean();
     }
 
-    private void trySwitchover() {
-        try {
-            requestSwitchover.run();
-            lastSwitchoverNanos = BootClock.nanos();
-            switchoverBlocker = Optional.empty();
-            LOG.log(
-                    Level.WARNING,
-                    "requested a switchover to another node: {0}",
-                    problem().orElse(""));
-        } catch (IOException e) {
-            switchoverBlocker = Optional.of(Failures.message(e));
-        }
-    }
-
     /**
      * Returns a message for the operator if the disk is full or entries could not be written, including the reason why
      * no switchover is possible.
      */
     Optional<String> problem() {
+        return diskProblem()
+                .map(message -> message
+                        + switchoverBlocker
+                                .map(reason -> "; no other node can take over: " + reason)
+                                .orElse(""));
+    }
+
+    private Optional<String> diskProblem() {
         return allocationFailure
                 .map(reason ->
                         "the disk is full, and the leader can write changelog entries only until its preallocated space runs out: free disk space ("
                                 + reason + ")")
                 .or(() -> isIncomplete.getAsBoolean()
                         ? Optional.of("mfsmaster could not write all entries to its changelog")
-                        : Optional.empty())
-                .map(message -> message
-                        + switchoverBlocker
-                                .map(reason -> "; no other node can take over: " + reason)
-                                .orElse(""));
+                        : Optional.empty());
     }
 }

@@ -1,12 +1,13 @@
 package org.mfsha.agent.serving;
 
 import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.mfsha.agent.serving.vip.VirtualIp;
@@ -20,6 +21,7 @@ import org.mfsha.moosefs.wire.MasterProbe;
  * stopped process.
  */
 final class HealthCheck implements AutoCloseable {
+    private static final Logger LOG = System.getLogger(HealthCheck.class.getName());
     private static final long PROBE_INTERVAL_MILLIS = 500;
     /** A probe without a reply is repeated after this time, so that the hang detection runs often enough. */
     private static final Duration MAX_PROBE_TIMEOUT = Duration.ofSeconds(1);
@@ -30,7 +32,7 @@ final class HealthCheck implements AutoCloseable {
     private final Supplier<Duration> cpuTime;
     private final HangDetector hangDetector;
     private final Duration probeTimeout;
-    private final Consumer<String> whileHung;
+    private final HangListener whileHung;
     private final Runnable onRecovered;
     private final BooleanSupplier repliesHeld;
     private final LongConsumer onVersion;
@@ -41,12 +43,19 @@ final class HealthCheck implements AutoCloseable {
     private volatile boolean responsive = true;
     private volatile long repliedAt = BootClock.nanos();
     private volatile Optional<Duration> busyFor = Optional.empty();
+    private volatile Optional<String> toleratedHang = Optional.empty();
+
+    /** Receives the reports of a hang. */
+    interface HangListener {
+        /** Returns why mfsmaster is not killed; empty if it is. */
+        Optional<String> onHang(String description, Duration lasted);
+    }
 
     /**
      * @param cpuTime supplies the total CPU time of the mfsmaster process
      * @param hangTimeout how long mfsmaster may fail to reply while it uses no CPU time
      * @param consecutiveFailures the number of consecutive mfsmaster failures that preceded this leadership
-     * @param whileHung called repeatedly, with the reason, while mfsmaster is hung
+     * @param whileHung called repeatedly while mfsmaster is hung
      * @param onRecovered called when mfsmaster is no longer hung
      * @param repliesHeld returns whether mfsmaster's replies are being held back, in which case a missing reply does not
      *     indicate a hang
@@ -57,7 +66,7 @@ final class HealthCheck implements AutoCloseable {
             Supplier<Duration> cpuTime,
             Duration hangTimeout,
             int consecutiveFailures,
-            Consumer<String> whileHung,
+            HangListener whileHung,
             Runnable onRecovered,
             BooleanSupplier repliesHeld,
             LongConsumer onVersion) {
@@ -89,6 +98,11 @@ final class HealthCheck implements AutoCloseable {
                         + " s, and all clients are waiting; a snapshot or a recursive operation on many files can take this long");
     }
 
+    /** Returns a message for the operator if mfsmaster hangs, but killing it would not help yet. */
+    Optional<String> toleratedHang() {
+        return toleratedHang;
+    }
+
     /** Returns the time since mfsmaster's last reply if the latest probe failed for any reason, and zero otherwise. */
     Duration unresponsiveFor() {
         return responsive ? Duration.ZERO : Duration.ofNanos(BootClock.nanos() - repliedAt);
@@ -107,10 +121,9 @@ final class HealthCheck implements AutoCloseable {
                 boolean wasHung = hung;
                 hung = isHung();
                 if (hung) {
-                    whileHung.accept("mfsmaster has not replied on port "
-                            + virtualIp.ports().clients() + " for "
-                            + hangDetector.timeSinceReply(BootClock.nanos()).toMillis() + " ms");
+                    reportHang();
                 } else if (wasHung) {
+                    toleratedHang = Optional.empty();
                     onRecovered.run();
                 }
             }
@@ -119,6 +132,19 @@ final class HealthCheck implements AutoCloseable {
         } finally {
             probe.ifPresent(HealthCheck::close);
         }
+    }
+
+    private void reportHang() {
+        Duration lasted = hangDetector.timeSinceReply(BootClock.nanos());
+        String description = "mfsmaster has not replied on port "
+                + virtualIp.ports().clients() + " for " + lasted.toMillis() + " ms";
+        Optional<String> message = whileHung
+                .onHang(description, lasted)
+                .map(reason -> description + ", and all clients are waiting: check its disk; " + reason);
+        if (toleratedHang.isEmpty()) {
+            message.ifPresent(text -> LOG.log(Level.ERROR, text));
+        }
+        toleratedHang = message;
     }
 
     private boolean isHung() {

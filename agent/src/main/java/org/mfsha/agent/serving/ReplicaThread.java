@@ -144,8 +144,10 @@ public final class ReplicaThread {
     }
 
     /** Runs a task once, after a delay. */
-    void runAfter(Duration delay, Runnable work) {
-        var _ = executor.schedule(work, delay.toMillis(), TimeUnit.MILLISECONDS);
+    public void runAfter(Duration delay, Runnable work) {
+        if (!executor.isShutdown()) {
+            var _ = executor.schedule(work, delay.toMillis(), TimeUnit.MILLISECONDS);
+        }
     }
 
     /** Runs a final task after all queued tasks, and then stops the thread. */

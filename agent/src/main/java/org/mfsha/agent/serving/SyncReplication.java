@@ -44,8 +44,7 @@ final class SyncReplication implements AutoCloseable {
     private static final Duration ACK_TIMEOUT = Duration.ofMillis(700);
 
     private static final long CHECK_INTERVAL_MILLIS = 50;
-    private static final long RETRY_MILLIS = 200;
-    private static final long LONG_WAIT_NANOS = Duration.ofSeconds(3).toNanos();
+    private static final long RETRY_MILLIS = 100;
     private static final long STATS_WINDOW_NANOS = Duration.ofSeconds(5).toNanos();
 
     private final VirtualIp virtualIp;
@@ -63,8 +62,7 @@ final class SyncReplication implements AutoCloseable {
      */
     private final List<NodeId> slots = new ArrayList<>();
 
-    private volatile SynchronousStandbys.Mode mode;
-    private volatile Optional<String> failure = Optional.empty();
+    private final ReplyGate gate;
     private Optional<Long> meanWaitMicros = Optional.empty();
     private Set<NodeId> loggedStandbys = Set.of();
     private long windowStartNanos = BootClock.nanos();
@@ -97,7 +95,7 @@ final class SyncReplication implements AutoCloseable {
         this.epoch = epoch;
         this.leaseUntilNanos = leaseUntilNanos;
         this.changelogIncomplete = changelogIncomplete;
-        this.mode = mode;
+        this.gate = new ReplyGate(mode);
         // No reply is released before the first decision below.
         this.replyQueue = virtualIp.queueReplies(directory.resolve("changelog.0.mfs"), nextVersion);
         try (ReplyQueue.Lock lock = replyQueue.lock()) {
@@ -134,7 +132,7 @@ final class SyncReplication implements AutoCloseable {
             T result = action.apply(lock);
             var awaited = new BitSet();
             standbys.awaited().forEach(standby -> awaited.set(slots.indexOf(standby)));
-            if (isBlockedByError()) {
+            if (gate.isClosed()) {
                 lock.setReleaseCondition(new BitSet(), 0, 0);
             } else {
                 lock.setReleaseCondition(awaited, standbys.releaseLimit(), leaseUntilNanos.getAsLong());
@@ -143,20 +141,9 @@ final class SyncReplication implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns whether all replies must be held, because the mode is strict and an error makes it unknown which entries
-     * a reply depends on.
-     */
-    private boolean isBlockedByError() {
-        return mode == SynchronousStandbys.Mode.STRICT && failure.isPresent();
-    }
-
     /** Applies a mode that the operator has changed. */
     synchronized void setMode(SynchronousStandbys.Mode newMode) {
-        if (newMode != SynchronousStandbys.Mode.STRICT) {
-            failure = Optional.empty();
-        }
-        mode = newMode;
+        gate.setMode(newMode);
         withQueueLocked(lock -> {
             standbys.setMode(newMode, lock.nextVersion());
             return true;
@@ -183,26 +170,15 @@ final class SyncReplication implements AutoCloseable {
 
     /** Returns a message for the operator if strict mode is blocking clients indefinitely. */
     Optional<String> problem() {
-        return isBlockedByError()
-                ? failure.map(reason ->
-                        "clients are blocked because SYNCHRONOUS is strict and synchronous replication has failed ("
-                                + reason
-                                + "): switch over to another node, or set SYNCHRONOUS to on and run `mfsha reload`")
-                : longWaitProblem();
-    }
-
-    private Optional<String> longWaitProblem() {
-        return replyQueue
+        return gate.problem(replyQueue
                 .heldSinceNanos()
-                .filter(since -> BootClock.nanos() - since > LONG_WAIT_NANOS)
-                .map(
-                        _ ->
-                                "clients are waiting for a standby because SYNCHRONOUS is strict: restore a standby, or set SYNCHRONOUS to on and run `mfsha reload`");
+                .map(since -> Duration.ofNanos(BootClock.nanos() - since))
+                .orElse(Duration.ZERO));
     }
 
     /** Returns the error that made synchronous replication fail, if any. */
     Optional<String> failure() {
-        return failure;
+        return gate.failure();
     }
 
     /** Called when the core reports that a quorum has recorded the in-sync set. */
@@ -212,12 +188,18 @@ final class SyncReplication implements AutoCloseable {
             return standbys.synchronous();
         });
         if (!after.equals(loggedStandbys)) {
+            if (after.containsAll(loggedStandbys)) {
+                LOG.log(Level.INFO, "synchronous replication is active; synchronous standbys: {0}", after);
+            } else {
+                LOG.log(
+                        Level.WARNING,
+                        after.isEmpty()
+                                ? "synchronous replication is not active, so new changes have no second copy: {0}"
+                                : "synchronous replication continues with {1}: {0}",
+                        standbys.removalCause(),
+                        after);
+            }
             loggedStandbys = after;
-            LOG.log(
-                    Level.INFO,
-                    after.isEmpty()
-                            ? "synchronous replication is not active: there are no synchronous standbys"
-                            : "synchronous replication is active; synchronous standbys: " + after);
         }
     }
 
@@ -250,18 +232,17 @@ final class SyncReplication implements AutoCloseable {
         Optional<String> reason = changelogIncomplete.getAsBoolean()
                 ? Optional.of("mfsmaster could not write all entries to its changelog")
                 : lock.problem();
-        boolean strict = mode == SynchronousStandbys.Mode.STRICT;
-        if (reason.isPresent() && failure.isEmpty()) {
+        boolean strict = gate.isStrict();
+        if (gate.onChecked(reason)) {
             LOG.log(
                     Level.ERROR,
                     "synchronous replication failed, so clients {0}: {1}",
                     strict ? "are blocked" : "no longer wait for standbys",
-                    reason.get());
+                    reason.orElseThrow());
             if (!strict) {
                 standbys.setMode(SynchronousStandbys.Mode.OFF, lock.nextVersion());
             }
         }
-        failure = strict ? reason : failure.or(() -> reason);
         return standbys.update(lock.nextVersion(), now, candidates);
     }
 

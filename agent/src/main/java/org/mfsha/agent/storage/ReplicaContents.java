@@ -38,7 +38,7 @@ public record ReplicaContents(
     }
 
     /** Returns a replica's newest checkpoint and all its changelogs, without reading them. */
-    public static ReplicaDirSource list(Path directory, List<Path> leaderLogs) throws IOException {
+    private static ReplicaDirSource list(Path directory, List<Path> leaderLogs) throws IOException {
         ReplicaDirSource source = ReplicaDirSource.scan(directory);
         for (Path leaderLog : leaderLogs) {
             source = source.plus(leaderLog);

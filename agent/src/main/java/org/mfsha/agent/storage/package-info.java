@@ -9,6 +9,7 @@
  *     metadata.mfs.back         a checkpoint
  *     metadata.mfs.synced       a hard link to the latest checkpoint that has been fsynced
  *     changelog.0.mfs           all changelog entries since the checkpoint
+ *     changelog_ml.N.mfs        further entries, stored while no mfsmaster had loaded the replica
  *     mfsha.lineage             the epochs that these entries belong to
  * DATA_PATH/leader-log/         the leader's copy of the entries that its mfsmaster writes, by epoch
  * DATA_PATH/archive/            old checkpoints and all entries (package {@code backup.archive})

@@ -2,6 +2,7 @@ package org.mfsha.agent.workers;
 
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -16,7 +17,10 @@ import org.mfsha.linux.ProcessProtection;
  * choice of thread determines the consequence:
  *
  * <ul>
- *   <li>A platform thread runs a task that the agent depends on. Its failure terminates the agent.
+ *   <li>A platform thread runs an essential task, on which fencing or replication depends. Its failure terminates the
+ *       agent.
+ *   <li>An {@linkplain #startOptional optional} task is reported as a problem, and restarted. All candidates run it on
+ *       similar input, so terminating the agent could stop them all.
  *   <li>A virtual thread runs a single piece of work, such as a request. Its failure is reported as a problem.
  * </ul>
  *
@@ -36,7 +40,49 @@ public final class Workers {
         LOWEST
     }
 
+    /** Marks the failure of a task that is restarted, so that the default handler does not terminate the agent. */
+    public static final class OptionalTaskFailure extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        OptionalTaskFailure(Throwable cause) {
+            super(cause);
+        }
+    }
+
+    private static final Duration FIRST_RESTART_DELAY = Duration.ofSeconds(1);
+    private static final Duration MAX_RESTART_DELAY = Duration.ofMinutes(1);
+
     private Workers() {}
+
+    /** Starts a platform thread that runs a task until it returns, and restarts it with a backoff if it fails. */
+    public static Thread startOptional(String name, Priority priority, Runnable task) {
+        return start(name, priority, () -> {
+            try {
+                for (long millis = FIRST_RESTART_DELAY.toMillis();
+                        !runOptional(task);
+                        millis = Math.min(2 * millis, MAX_RESTART_DELAY.toMillis())) {
+                    Thread.sleep(millis);
+                }
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        });
+    }
+
+    /**
+     * Runs an optional task once, reports its failure, and returns whether it succeeded. Other errors, such as a lack of
+     * memory, concern the whole agent.
+     */
+    public static boolean runOptional(Runnable task) {
+        try {
+            task.run();
+            return true;
+        } catch (RuntimeException | StackOverflowError | LinkageError e) {
+            Thread thread = Thread.currentThread();
+            thread.getUncaughtExceptionHandler().uncaughtException(thread, new OptionalTaskFailure(e));
+            return false;
+        }
+    }
 
     /** Starts a platform thread. */
     public static Thread start(String name, Runnable task) {

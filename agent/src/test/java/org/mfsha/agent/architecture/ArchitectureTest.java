@@ -217,6 +217,9 @@ final class ArchitectureTest {
                 // Polls until its own server listens, which no other caller waits for.
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.cli.WarmUpCommand")
                 .and()
+                // Delays the restart of a failed task.
+                .doNotHaveFullyQualifiedName("org.mfsha.agent.workers.Workers")
+                .and()
                 // Implements a timeout for a channel that does not support one.
                 .doNotBelongToAnyOf(ControlClient.class)
                 .should()

@@ -57,7 +57,6 @@ final class NetworkSettingsTest {
     @CsvSource(delimiter = '|', textBlock = """
             VIRTUAL_IP = 10.77.0.100/24, 10.77.0.100/24 | 3 | twice
             VIRTUAL_IP = 10.77.0.100/24, 10.79.0.100 | 3 | ADDRESS/PREFIX
-            VIRTUAL_IP = 10.77.0.100/24, 10.80.0.100/24;INTERFACE = eth0 | 4 | is not set for 10.80.0.100/24
             VIRTUAL_IP = 10.77.0.100/24, 10.79.0.100/24;INTERFACE = eth0, eth0 | 3 | outside the subnet
             VIRTUAL_IP = 10.77.0.100/24;INTERFACE = eth0, eth1 | 4 | more interfaces
             VIRTUAL_IP = 10.77.0.100/24, 10.79.0.100/24;ELECTION = external | 3 | not supported
@@ -75,5 +74,16 @@ final class NetworkSettingsTest {
                         error -> assertThat(error.problems())
                                 .anyMatch(problem -> problem.line() == line
                                         && problem.message().contains(message)));
+    }
+
+    @Test
+    void acceptsFurtherVirtualIpWhoseInterfaceIsMissing() throws Exception {
+        assertThat(read("VIRTUAL_IP = 10.77.0.100/24, 10.80.0.100/24;INTERFACE = eth0")
+                        .virtualIps())
+                .extracting(VirtualIpConfig::interfaceName)
+                .containsExactly("eth0", VirtualIpConfig.UNKNOWN_INTERFACE);
+        assertThat(read("VIRTUAL_IP = 10.77.0.100/24, 10.80.0.100/24;INTERFACE = eth0, eth9")
+                        .virtualIps())
+                .hasSize(2);
     }
 }

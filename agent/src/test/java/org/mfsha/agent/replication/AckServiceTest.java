@@ -9,7 +9,6 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.FutureTask;
@@ -26,7 +25,6 @@ import org.mfsha.core.replica.KnownLeader;
 final class AckServiceTest {
     private static final NodeId LEADER = new NodeId("m1");
     private static final long EPOCH = 7;
-    private static final Duration LONGER_THAN_THE_TEST = Duration.ofHours(1);
     private static final InetSocketAddress DISCARD = new InetSocketAddress(InetAddress.getLoopbackAddress(), 9);
 
     private final AckService service = new AckService(_ -> List.of(new Link(DISCARD, DISCARD)));
@@ -44,10 +42,9 @@ final class AckServiceTest {
     }
 
     @Test
-    void acceptsSubscriptionThatArrivesDuringRestart() throws Exception {
-        subscribeDuringRestart();
-
+    void acceptsSubscriptionOfFollowedLeaderUntilStopped() throws Exception {
         service.follow(leaderOf(EPOCH));
+        Thread.ofPlatform().daemon().start(subscription);
 
         await().until(() -> reply.size() > 0);
         service.stop();
@@ -55,27 +52,10 @@ final class AckServiceTest {
     }
 
     @Test
-    void rejectsDelayedSubscriptionIfAnotherEpochIsFollowed() throws Exception {
-        subscribeDuringRestart();
-
+    void rejectsSubscriptionIfAnotherEpochIsFollowed() throws Exception {
         service.follow(leaderOf(EPOCH + 1));
 
-        assertThat(subscription.get()).isFalse();
-    }
-
-    @Test
-    void rejectsSubscriptionIfRestartTimesOut() throws IOException {
-        service.expectRestart(Duration.ofMillis(50));
-
         assertThat(subscribe()).isFalse();
-    }
-
-    private void subscribeDuringRestart() {
-        service.expectRestart(LONGER_THAN_THE_TEST);
-        Thread handler = Thread.ofPlatform().daemon().start(subscription);
-        await().until(() -> handler.getState() == Thread.State.TIMED_WAITING);
-        service.stop();
-        service.follow(Optional.empty());
     }
 
     /** Blocks until the subscription ends, and returns whether it was accepted. */

@@ -21,7 +21,7 @@ final class BuildExecutorTest {
                 }
 
                 @Override
-                public void onFailed(long buildId, String description, String reason) {
+                public void onFailed(long buildId, String description, Throwable failure) {
                     failed.add(buildId);
                 }
             },
@@ -42,5 +42,16 @@ final class BuildExecutorTest {
         return executor.tryStart("from nothing", () -> {
             throw new IOException("no source is available");
         });
+    }
+
+    @Test
+    void invalidatedBuildIsNotReportedAndDoesNotDelayTheNextOne() throws Exception {
+        submitFailingBuild();
+        executor.invalidate();
+        assertThat(submitFailingBuild()).as("before it has stopped").isFalse();
+
+        assertThat(executor.finish(failed.poll(30, TimeUnit.SECONDS), false)).isFalse();
+        assertThat(submitFailingBuild()).isTrue();
+        assertThat(executor.isObsolete()).isFalse();
     }
 }

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.mfsha.agent.master.standby.PrivateHost;
+import org.mfsha.agent.master.standby.ReplicaLog;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
@@ -125,8 +126,8 @@ final class StandbySwapIT {
             try (Standby replacement = loadStandby(CREATE, ACCESS)) {
                 Standby old = loadStandby(CREATE);
                 old.close();
-                Iterator<Standby> current =
-                        List.of(old, replacement, replacement).iterator();
+                Iterator<ReplicaLog> current =
+                        List.<ReplicaLog>of(old, replacement, replacement).iterator();
 
                 StandbySwap.fsync(() -> Optional.of(current.next()));
 

@@ -175,9 +175,8 @@ final class LeadershipTest {
 
         writeEntry(first + 2);
 
-        var request = (EventQueue.Entry.SubmittedCommand) node.nextEntry();
-        assertThat(request.command()).isEqualTo(new Event.SwitchoverRequested(Optional.empty()));
-        request.result().complete(new Action.CommandResult(true, ""));
+        answer(new Event.SwitchoverDryRun(Optional.empty()), true, "b");
+        answer(new Event.SwitchoverRequested(Optional.empty()), true, "");
         node.execute(new Action.Salvage(2));
         assertThat(node.nextEvent()).isEqualTo(new Event.Salvaged(2, new Position(2, first + 1)));
     }
@@ -193,17 +192,13 @@ final class LeadershipTest {
     }
 
     @Test
-    void reportsHangUntilSuspension() throws Exception {
+    void reportsHangWithoutSuccessorUntilSuspension() throws Exception {
         lead(Settings.DEFAULT.withHangMillis(1_000));
 
-        assertThat(node.nextEvent()).isInstanceOf(Event.MasterHangs.class);
+        node.awaitProblem("so it is restarted only after 30 s");
         node.execute(new Action.Suspend());
 
-        Event event = node.nextEvent();
-        while (event instanceof Event.MasterHangs) {
-            event = node.nextEvent();
-        }
-        assertThat(event).isEqualTo(new Event.MasterResponsive(2));
+        assertThat(node.nextEvent()).isEqualTo(new Event.MasterResponsive(2));
     }
 
     @Test
@@ -325,8 +320,16 @@ final class LeadershipTest {
 
         node.virtualIp.hasLink = false;
 
+        for (int second = 0; second < 4; second++) {
+            answer(new Event.SwitchoverDryRun(Optional.empty()), false, "no hot standby is available");
+        }
         node.awaitProblem("the link is down; no other node can take over: no hot standby is available");
-        node.assertNoEvent();
+    }
+
+    private void answer(Event.Command expected, boolean accepted, String text) throws InterruptedException {
+        var request = (EventQueue.Entry.SubmittedCommand) node.nextEntry();
+        assertThat(request.command()).isEqualTo(expected);
+        request.result().complete(new Action.CommandResult(accepted, text));
     }
 
     private void writeEntry(long version) throws IOException {

@@ -2,8 +2,10 @@ package org.mfsha.agent.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.mfsha.agent.workers.Workers;
 
 final class ThreadFailuresTest {
     private final AtomicInteger exits = new AtomicInteger();
@@ -31,5 +33,21 @@ final class ThreadFailuresTest {
 
         assertThat(exits).hasValue(0);
         assertThat(failures.problem().orElseThrow().message()).contains("health-check", "IllegalStateException");
+    }
+
+    @Test
+    void optionalTaskIsReportedAndRestarted() throws InterruptedException {
+        var runs = new AtomicInteger();
+        Thread thread = Workers.startOptional("charts", Workers.Priority.INHERITED, () -> {
+            Thread.currentThread().setUncaughtExceptionHandler(failures);
+            if (runs.incrementAndGet() == 1) {
+                throw new IllegalStateException("expected by the test");
+            }
+        });
+
+        assertThat(thread.join(Duration.ofMinutes(1))).isTrue();
+        assertThat(runs).hasValue(2);
+        assertThat(exits).hasValue(0);
+        assertThat(failures.problem().orElseThrow().message()).contains("charts", "IllegalStateException");
     }
 }

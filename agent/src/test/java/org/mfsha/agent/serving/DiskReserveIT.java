@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -99,17 +100,15 @@ final class DiskReserveIT {
 
         noStandby = false;
         reserve.check();
-        reserve.check(); // The first switchover may still be in progress.
 
         assertThat(switchovers).isOne();
         assertThat(reserve.problem()).get().asString().doesNotContain("no node is ready");
     }
 
-    private void requestSwitchover() throws IOException {
-        if (noStandby) {
-            throw new IOException("no node is ready");
-        }
-        switchovers++;
+    private Optional<String> requestSwitchover(String problem) {
+        assertThat(problem).isNotEmpty();
+        switchovers += noStandby ? 0 : 1;
+        return Optional.of("no node is ready").filter(_ -> noStandby);
     }
 
     private void fill() {

@@ -339,15 +339,10 @@ final class Leader extends Role {
                         leadership.withPauseState(leadership.pauseState().ignoringHang(Optional.empty()))));
     }
 
-    /**
-     * Runs the action that was deferred during a pause: salvages an mfsmaster that has exited, or kills one that hangs.
-     */
-    void runDeferredActions(Optional<String> ignoredHang) {
-        LeaderState leadership = state.leadership.orElseThrow();
-        if (leadership.stage() instanceof Stage.Down) {
+    /** Salvages an mfsmaster that has exited during a pause. One that still hangs is reported again. */
+    void runDeferredActions() {
+        if (state.leadership.orElseThrow().stage() instanceof Stage.Down) {
             salvage();
-        } else {
-            ignoredHang.ifPresent(reason -> context.emit(new Action.KillMaster(leadership.epoch(), reason)));
         }
     }
 

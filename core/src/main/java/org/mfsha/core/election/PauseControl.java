@@ -186,11 +186,10 @@ final class PauseControl extends Role {
 
     private void end(String reason) {
         LeaderState leadership = state.leadership.orElseThrow();
-        Optional<String> ignoredHang = leadership.pauseState().ignoredHang();
         set(leadership.pauseState().ended());
         context.log("the pause has ended: " + reason);
         context.leader.renew();
-        context.leader.runDeferredActions(ignoredHang);
+        context.leader.runDeferredActions();
     }
 
     /**

@@ -53,7 +53,7 @@ public sealed interface Event {
      */
     record MasterFailed(long epoch, String reason) implements Event {}
 
-    /** The serving mfsmaster is running but not responding. Repeated for as long as the condition lasts. */
+    /** The serving mfsmaster is not responding, and {@code StepDownPolicy} has given it up, or the cluster is paused. */
     record MasterHangs(long epoch, String reason) implements Event {}
 
     /** The serving mfsmaster is responding again. */

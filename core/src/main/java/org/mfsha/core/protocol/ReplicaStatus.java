@@ -10,7 +10,7 @@ import org.mfsha.core.history.Position;
  * @param hot whether the node's standby mfsmaster has loaded the metadata, waits at the gate, and could serve
  *     immediately
  * @param caughtUp whether the node follows the leader closely and has persisted the entries that it copied while
- *     catching up; a node in maintenance mode can be caught up without being hot
+ *     catching up; a node that is loading or in maintenance mode can be caught up without being hot
  */
 public record ReplicaStatus(Position position, long metadataId, boolean hot, boolean caughtUp) {
     /** The status of a node without metadata. */

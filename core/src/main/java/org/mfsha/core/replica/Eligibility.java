@@ -41,6 +41,7 @@ public final class Eligibility {
         ENTRIES_MISSING(Kind.DANGER),
         CATCHING_UP(Kind.PREFERENCE),
         NO_SECONDARY_LINK(Kind.PREFERENCE),
+        SECONDARY_ADDRESS_CONFLICT(Kind.PREFERENCE),
         ISOLATED(Kind.PREFERENCE),
         DEGRADED(Kind.PREFERENCE),
         AWAITING_ADOPTION(Kind.OPERATOR);
@@ -91,7 +92,7 @@ public final class Eligibility {
                 && switch (reason) {
                     case CATCHING_UP -> observed.leaderFollowed();
                     // A node that some clients may not reach is better than a leader that none of them reaches.
-                    case NO_SECONDARY_LINK, ISOLATED -> observed.leaderHasLink();
+                    case NO_SECONDARY_LINK, SECONDARY_ADDRESS_CONFLICT, ISOLATED -> observed.leaderHasLink();
                     default -> true;
                 };
     }

@@ -24,6 +24,14 @@ public sealed interface LocalData {
     record Files(Lineage lineage, OptionalLong end, long metadataId) implements LocalData {}
 
     /**
+     * Files that no mfsmaster has loaded yet, but to which the leader's entries can be appended.
+     *
+     * @param nextVersion the version after the last entry
+     * @param replicating whether the node is replicating from a leader, or trying to
+     */
+    record Log(Lineage lineage, long nextVersion, long metadataId, boolean replicating) implements LocalData {}
+
+    /**
      * A hot standby: an mfsmaster that has loaded the metadata and waits at the gate.
      *
      * @param position the standby's log position

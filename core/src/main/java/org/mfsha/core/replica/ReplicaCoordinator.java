@@ -2,6 +2,7 @@ package org.mfsha.core.replica;
 
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Lineage.Relation;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.history.RollbackVersion;
@@ -10,6 +11,9 @@ import org.mfsha.core.history.RollbackVersion;
  * Decides the next step for a candidate's replica. A follower's replica must be a prefix of the leader's history, but a
  * leader that has not served yet cannot cause a replica to be discarded. A node without a leader keeps its data. Not
  * thread-safe.
+ *
+ * <p>Storing the log does not depend on a standby: a node replicates, and therefore acknowledges, as soon as it has
+ * files from which it could rebuild the leader's metadata, while an mfsmaster is still loading them.
  */
 public final class ReplicaCoordinator {
     /** How long to wait for a leader to serve before it is assumed to have failed. Longer than a takeover. */
@@ -20,6 +24,21 @@ public final class ReplicaCoordinator {
     /** Means that all entries are part of the cluster's history. */
     private static final long NO_END = Long.MAX_VALUE;
 
+    /** What is known about the local files. */
+    private enum FileCondition {
+        USABLE,
+        /** The leader's log does not continue them. */
+        OUTDATED,
+        /** They could not be loaded or written, so they are no second copy. */
+        SUSPECT
+    }
+
+    private FileCondition condition = FileCondition.USABLE;
+    private Optional<Step.Source> preparing = Optional.empty();
+
+    /** Limits the unloaded downloads on the disk to one. */
+    private boolean downloaded;
+
     private Optional<KnownLeader> replicatingFrom = Optional.empty();
     private boolean preferLocalFiles = true;
     private Optional<KnownLeader> awaitedLeader = Optional.empty();
@@ -28,6 +47,8 @@ public final class ReplicaCoordinator {
 
     /** Records that a standby is running on a newly built replica. */
     public void onReplicaBuilt() {
+        condition = FileCondition.USABLE;
+        downloaded = false;
         preferLocalFiles = true;
         leaderTimeoutNanos = INITIAL_LEADER_TIMEOUT_NANOS;
     }
@@ -35,7 +56,13 @@ public final class ReplicaCoordinator {
     /**
      * Records that a build has failed. Further attempts alternate between the local files and the leader as the source.
      */
-    public void onBuildFailed() {
+    public void onBuildFailed(Step.Source source) {
+        condition = source == Step.Source.LOCAL_FILES ? FileCondition.SUSPECT : condition;
+        onBuildKilled();
+    }
+
+    /** Like {@link #onBuildFailed}, if mfsmaster was killed from outside. The local files remain a second copy. */
+    public void onBuildKilled() {
         preferLocalFiles = !preferLocalFiles;
         awaitedLeader = Optional.empty();
         leaderTimeoutNanos = Math.min(2 * leaderTimeoutNanos, MAX_LEADER_TIMEOUT_NANOS);
@@ -44,20 +71,94 @@ public final class ReplicaCoordinator {
     /**
      * Records that the standby has exited or could not continue. The cause is probably in its files, so the next
      * replica is built from the leader.
+     *
+     * @param filesFailed whether that is certain: mfsmaster has rejected an entry, or the disk has failed
      */
-    public void onStandbyFailed() {
+    public void onStandbyFailed(boolean filesFailed) {
+        condition = filesFailed ? FileCondition.SUSPECT : condition;
         preferLocalFiles = false;
         awaitedLeader = Optional.empty();
     }
 
+    /** Records that the leader cannot provide the entries that continue the local log. */
+    public void onReplicationFailed() {
+        condition = FileCondition.OUTDATED;
+        onStandbyFailed(false);
+    }
+
     /**
-     * Returns the next step. The caller must call this method again after {@link Step.StopReplicating} and
-     * {@link Step.Discard}.
+     * Records the end of a {@link Step.PrepareLog}.
+     *
+     * @param failed whether there was an error; the node then replicates only after it has loaded a replica
+     */
+    public void onLogPrepared(boolean failed) {
+        if (failed) {
+            condition = FileCondition.SUSPECT;
+        } else if (preparing.equals(Optional.of(Step.Source.LEADER))) {
+            condition = FileCondition.USABLE;
+            downloaded = true;
+            preferLocalFiles = true;
+        }
+        preparing = Optional.empty();
+    }
+
+    /** Records that a {@link Step.PrepareLog} has ended without effect, because the local data has changed meanwhile. */
+    public void onLogAbandoned() {
+        preparing = Optional.empty();
+    }
+
+    /**
+     * Returns the next step. The caller must call this method again after {@link Step.Replicate},
+     * {@link Step.StopReplicating} and {@link Step.Discard}.
      *
      * @param leader the leader that this node follows; empty if it has not seen one yet
      * @param now the current time, in nanoseconds of a monotonic clock
      */
     public Step next(LocalData data, Optional<KnownLeader> leader, ReplicaInputs inputs, long now) {
+        return leader.flatMap(known -> nextForLog(data, known, inputs))
+                .orElseGet(() -> nextForStandby(data, leader, inputs, now));
+    }
+
+    /** Returns the step that lets a node without a standby store the leader's entries; empty if there is none. */
+    private Optional<Step> nextForLog(LocalData data, KnownLeader leader, ReplicaInputs inputs) {
+        return switch (data) {
+            case LocalData.Standby _, LocalData.Served _ -> Optional.empty();
+            case LocalData.Log _
+            when condition != FileCondition.USABLE ->
+                Optional.of(new Step.Discard("the files could not be loaded", true));
+            case LocalData.Log(Lineage lineage, long nextVersion, long metadataId, boolean replicating) -> {
+                var log = new LocalData.Standby(new Position(lineage.epoch(), nextVersion), metadataId, replicating);
+                Step step = followLeader(leader, log, inputs);
+                yield Optional.of(step).filter(_ -> !(step instanceof Step.NoChange));
+            }
+            case LocalData.None _, LocalData.Files _ when preparing.isPresent() -> Optional.of(new Step.NoChange());
+            case LocalData.None _ -> prepareDownload(leader, 0, Optional.empty(), inputs);
+            case LocalData.Files local
+            when condition != FileCondition.SUSPECT
+                    && isAuthoritative(leader, local.lineage().epoch(), inputs) -> {
+                long end = endOfHistory(local, Optional.of(leader), inputs);
+                yield end == 0 || condition == FileCondition.OUTDATED
+                        ? prepareDownload(leader, end, lost(leader, local, end), inputs)
+                        : prepare(Step.Source.LOCAL_FILES, end, lost(leader, local, end));
+            }
+            case LocalData.Files _ -> Optional.empty();
+        };
+    }
+
+    private Optional<Step> prepareDownload(
+            KnownLeader leader, long end, Optional<Step.Lost> lost, ReplicaInputs inputs) {
+        return inputs.isServing(leader) && !downloaded && condition != FileCondition.SUSPECT
+                ? prepare(Step.Source.LEADER, end, lost)
+                : Optional.empty();
+    }
+
+    private Optional<Step> prepare(Step.Source source, long end, Optional<Step.Lost> lost) {
+        preparing = Optional.of(source);
+        return Optional.of(new Step.PrepareLog(source, end, lost));
+    }
+
+    /** Returns the step that provides a hot standby, or keeps it replicating. */
+    Step nextForStandby(LocalData data, Optional<KnownLeader> leader, ReplicaInputs inputs, long now) {
         if (!awaitedLeader.equals(leader) || leader.filter(inputs::isServing).isPresent()) {
             awaitedLeader = leader;
             awaitedSince = now;
@@ -66,6 +167,11 @@ public final class ReplicaCoordinator {
             case LocalData.None _ -> buildFromOtherSource(leader, Optional.empty(), inputs);
             case LocalData.Files files when leader.isPresent() -> buildForLeader(leader.get(), files, inputs, now);
             case LocalData.Files files -> buildWithoutLeader(files, inputs);
+            // The build ends at the current position, which is not known to have diverged.
+            case LocalData.Log _ ->
+                leader.isEmpty() || usesLocalFiles(now)
+                        ? new Step.BuildReplica(Step.Source.LOCAL_FILES, Optional.empty())
+                        : buildFromOtherSource(leader, Optional.empty(), inputs);
             case LocalData.Standby standby when leader.isPresent() -> followLeader(leader.get(), standby, inputs);
             case LocalData.Standby standby -> followUnmanagedMaster(standby, inputs);
             case LocalData.Served _ -> new Step.NoChange();
@@ -102,6 +208,7 @@ public final class ReplicaCoordinator {
     }
 
     private Step discardAfterRollback() {
+        condition = FileCondition.OUTDATED;
         preferLocalFiles = false;
         return new Step.Discard("the metadata was rolled back", true);
     }
@@ -169,16 +276,28 @@ public final class ReplicaCoordinator {
 
     private Step buildForLeader(KnownLeader leader, LocalData.Files files, ReplicaInputs inputs, long now) {
         long end = endOfHistory(files, Optional.of(leader), inputs);
+        Optional<Step.Lost> lost = lost(leader, files, end);
+        return end > 0 && usesLocalFiles(now)
+                ? new Step.BuildReplica(Step.Source.LOCAL_FILES, lost)
+                : buildFromOtherSource(Optional.of(leader), lost, inputs);
+    }
+
+    /** Falls back to valid local files if the leader fails before it can provide a replica. */
+    private boolean usesLocalFiles(long now) {
+        return preferLocalFiles || now - awaitedSince >= leaderTimeoutNanos;
+    }
+
+    private static Optional<Step.Lost> lost(KnownLeader leader, LocalData.Files files, long end) {
         boolean wasServed = end != files.end().orElse(NO_END);
-        Optional<Step.Lost> lost = end == 0 || end == NO_END
+        return end == 0 || end == NO_END
                 ? Optional.empty()
                 : Optional.of(new Step.Lost(
                         end, wasServed ? leader.epochAfter(files.lineage().epoch()) : 0));
-        // Fall back to valid local files if the leader fails before it can provide a replica.
-        boolean useLocalFiles = preferLocalFiles || now - awaitedSince >= leaderTimeoutNanos;
-        return end > 0 && useLocalFiles
-                ? new Step.BuildReplica(Step.Source.LOCAL_FILES, lost)
-                : buildFromOtherSource(Optional.of(leader), lost, inputs);
+    }
+
+    /** Returns the entries of the files that are known not to be part of the cluster's history. */
+    public static Optional<Step.Lost> lostEntries(LocalData.Files files, KnownLeader leader, ReplicaInputs inputs) {
+        return lost(leader, files, endOfHistory(files, Optional.of(leader), inputs));
     }
 
     private static Step buildWithoutLeader(LocalData.Files files, ReplicaInputs inputs) {

@@ -22,6 +22,16 @@ public sealed interface Step {
     record BuildReplica(Source source, Optional<Lost> lost) implements Step {}
 
     /**
+     * Makes the files a {@link LocalData.Log}, without loading them. The runtime then calls
+     * {@link ReplicaCoordinator#onLogPrepared}.
+     *
+     * @param source {@link Source#LOCAL_FILES}, or {@link Source#LEADER} to replace them with a download
+     * @param endOfHistory see {@link ReplicaCoordinator#endOfHistory}; a download must have all earlier local entries
+     * @param lost as in {@link BuildReplica}
+     */
+    record PrepareLog(Source source, long endOfHistory, Optional<Lost> lost) implements Step {}
+
+    /**
      * Starts replicating from the leader or, if there is none yet, from the unmanaged mfsmaster that the standby's
      * metadata came from.
      */
@@ -31,7 +41,7 @@ public sealed interface Step {
     record StopReplicating() implements Step {}
 
     /**
-     * Stops and discards the standby.
+     * Stops and discards the standby, or stops using a {@link LocalData.Log}.
      *
      * @param keepFiles whether the standby's files are part of this cluster's history, except for the entries that
      *     {@link BuildReplica#lost} will report; otherwise they are quarantined as evidence and no longer used

@@ -5,6 +5,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.mfsha.core.NodeId;
 
 /**
@@ -16,19 +17,19 @@ import org.mfsha.core.NodeId;
  * set.
  */
 public final class SynchronousStandbys {
-    /**
-     * The initial and maximum time for which a late standby is excluded, in multiples of the acknowledgement timeout.
-     */
-    private static final int INITIAL_BACKOFF_TIMEOUTS = 4;
+    /** A standby that stalls repeatedly gets a half, and then a quarter, of the acknowledgement timeout. */
+    private static final int MAX_HALVINGS = 2;
 
-    private static final int MAX_BACKOFF_TIMEOUTS = 128;
+    /** How long a standby must keep up after a stall before it is added again, in acknowledgement timeouts. */
+    private static final double PROBATION_TIMEOUTS = 1.5;
 
-    /** The backoff is reset if a standby is not late again for this many times the length of its last exclusion. */
-    private static final int RESET_AFTER_BACKOFFS = 8;
+    /** The time without a stall after which a standby gets the full timeout again, in acknowledgement timeouts. */
+    private static final int RESET_TIMEOUTS = 100;
 
     private final long timeoutNanos;
     private final Map<NodeId, Standby> connected = new HashMap<>();
-    private final Map<NodeId, Exclusion> exclusions = new HashMap<>();
+    private final Map<NodeId, Stalls> stalls = new HashMap<>();
+    private String removalCause = "";
     private Set<NodeId> awaited = Set.of();
 
     /** The synchronous standbys that the core has reported as known to a quorum. */
@@ -61,11 +62,17 @@ public final class SynchronousStandbys {
      *
      * @param version the version of the first entry that the standby does not have
      * @param keptUpAt the last time at which the standby had all entries that the leader had at the previous update
+     * @param hasKeptUp whether that has ever been the case
      */
-    private record Standby(long version, long keptUpAt) {}
+    private record Standby(long version, long keptUpAt, boolean hasKeptUp) {}
 
-    /** A period in which a standby is not synchronous, because clients had to wait for it until the timeout. */
-    private record Exclusion(long until, long length) {}
+    /**
+     * The recent occasions on which a standby was behind for the full timeout.
+     *
+     * @param keptUpAt identifies the latest one by {@link Standby#keptUpAt}
+     * @param seenAt the last update at which it lasted
+     */
+    private record Stalls(int count, long keptUpAt, long seenAt) {}
 
     /**
      * The standbys whose acknowledgements the leader waits for.
@@ -108,8 +115,9 @@ public final class SynchronousStandbys {
     public void onAck(NodeId standby, long version, long now) {
         connected.merge(
                 standby,
-                new Standby(version, now - timeoutNanos), // A new standby counts as late until it has kept up.
-                (previous, _) -> new Standby(Math.max(previous.version(), version), previous.keptUpAt()));
+                new Standby(version, now - timeoutNanos, false), // A new standby counts as late until it has kept up.
+                (previous, _) ->
+                        new Standby(Math.max(previous.version(), version), previous.keptUpAt(), previous.hasKeptUp()));
         releaseLimit = computeReleaseLimit();
     }
 
@@ -172,13 +180,20 @@ public final class SynchronousStandbys {
      *     repeatedly until the core responds
      */
     public Optional<Awaited> update(long newEnd, long now, Set<NodeId> candidates) {
-        connected.replaceAll((_, standby) -> standby.version() >= end ? new Standby(standby.version(), now) : standby);
+        connected.replaceAll(
+                (_, standby) -> standby.version() >= end ? new Standby(standby.version(), now, true) : standby);
+        recordStalls(now);
         end = newEnd;
         if (pendingStandbys.isEmpty()) {
             Set<NodeId> desired = desired(now, candidates);
             if (!desired.containsAll(awaited)) {
                 heldVersion = clientAckedUpTo(end);
-                awaited.stream().filter(standby -> isLate(standby, now)).forEach(late -> exclude(late, now));
+                removalCause = awaited.stream()
+                        .filter(standby -> !desired.contains(standby))
+                        .map(standby -> describeRemoval(standby, now, candidates))
+                        .distinct()
+                        .sorted()
+                        .collect(Collectors.joining("; "));
                 desired.retainAll(awaited);
                 desired.retainAll(agreedStandbys); // A recently added standby may lack entries acknowledged earlier.
                 pendingStandbys = Optional.of(Set.copyOf(desired));
@@ -203,32 +218,58 @@ public final class SynchronousStandbys {
         return Math.max(heldVersion, Math.min(releaseLimit, newEnd));
     }
 
-    private boolean isLate(NodeId standby, long now) {
-        return connected.containsKey(standby) && now - connected.get(standby).keptUpAt() >= timeoutNanos;
+    private void recordStalls(long now) {
+        stalls.values().removeIf(recent -> now - recent.seenAt() >= RESET_TIMEOUTS * timeoutNanos);
+        connected.forEach((node, standby) -> {
+            if (standby.hasKeptUp() && now - standby.keptUpAt() >= timeoutNanos) {
+                stalls.merge(
+                        node,
+                        new Stalls(1, standby.keptUpAt(), now),
+                        (earlier, latest) -> new Stalls(
+                                earlier.count() + (earlier.keptUpAt() == latest.keptUpAt() ? 0 : 1),
+                                latest.keptUpAt(),
+                                now));
+            }
+        });
     }
 
     /**
-     * Excludes a late standby with exponential backoff. Otherwise a standby that stalls repeatedly would delay clients
-     * by the full timeout each time.
+     * A standby is always added again soon after it has recovered, because changes have no second copy meanwhile. One
+     * that keeps failing gets a shorter timeout instead, so that clients hardly notice its next failure.
      */
-    private void exclude(NodeId late, long now) {
-        long first = INITIAL_BACKOFF_TIMEOUTS * timeoutNanos;
-        long length = Optional.ofNullable(exclusions.get(late))
-                .filter(previous -> now - previous.until() < RESET_AFTER_BACKOFFS * previous.length())
-                .map(previous -> Math.min(2 * previous.length(), MAX_BACKOFF_TIMEOUTS * timeoutNanos))
-                .orElse(first);
-        exclusions.put(late, new Exclusion(now + length, length));
+    private boolean isLate(NodeId standby, long now) {
+        int halvings =
+                stalls.containsKey(standby) ? Math.min(stalls.get(standby).count(), MAX_HALVINGS) : 0;
+        return connected.containsKey(standby) && now - connected.get(standby).keptUpAt() >= timeoutNanos >> halvings;
     }
 
-    private boolean isExcluded(NodeId standby, long now) {
-        return exclusions.containsKey(standby) && now < exclusions.get(standby).until();
+    private boolean isOnProbation(NodeId standby, long now) {
+        return stalls.containsKey(standby) && now - stalls.get(standby).seenAt() < PROBATION_TIMEOUTS * timeoutNanos;
+    }
+
+    private String describeRemoval(NodeId standby, long now, Set<NodeId> candidates) {
+        Standby state = connected.get(standby);
+        if (mode == Mode.OFF) {
+            return "synchronous replication was turned off";
+        }
+        if (!candidates.contains(standby)) {
+            return standby + " is no longer a candidate";
+        }
+        return state == null
+                ? standby + " has stopped replicating, or its connection has failed"
+                : standby + " has not acknowledged entries for " + (now - state.keptUpAt()) / 1_000_000 + " ms";
+    }
+
+    /** Returns why standbys were removed most recently. */
+    public String removalCause() {
+        return removalCause;
     }
 
     private Set<NodeId> desired(long now, Set<NodeId> candidates) {
         Set<NodeId> desired = new HashSet<>();
         if (mode != Mode.OFF) {
             connected.keySet().forEach(node -> {
-                if (!isLate(node, now) && (mode == Mode.STRICT || !isExcluded(node, now))) {
+                if (!isLate(node, now) && (mode == Mode.STRICT || !isOnProbation(node, now))) {
                     desired.add(node);
                 }
             });

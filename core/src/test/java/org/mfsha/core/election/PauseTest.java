@@ -172,7 +172,11 @@ final class PauseTest {
         a.on(new Event.MasterHangs(1, "silent"));
         assertThat(a.emitted(Action.KillMaster.class)).isFalse();
         assertThat(a.view().pause().flatMap(PauseView::problem).orElseThrow()).contains("silent");
-        assertThat(a.runFor(60_000).emitted(Action.KillMaster.class)).isTrue();
+        assertThat(a.runFor(60_000).emitted(Action.KillMaster.class))
+                .as("the kill may no longer help")
+                .isFalse();
+        assertThat(a.on(new Event.MasterHangs(1, "silent")).emitted(Action.KillMaster.class))
+                .isTrue();
     }
 
     @Test

@@ -18,8 +18,12 @@ import org.mfsha.core.replica.Eligibility.Reason;
 final class EligibilityTest {
     private static final long LIMIT = 30_000;
     private static final long DAY = 86_400_000;
-    private static final List<Reason> PREFERENCES =
-            List.of(Reason.CATCHING_UP, Reason.NO_SECONDARY_LINK, Reason.ISOLATED, Reason.DEGRADED);
+    private static final List<Reason> PREFERENCES = List.of(
+            Reason.CATCHING_UP,
+            Reason.NO_SECONDARY_LINK,
+            Reason.SECONDARY_ADDRESS_CONFLICT,
+            Reason.ISOLATED,
+            Reason.DEGRADED);
 
     private static List<Reason> blockers(List<Reason> found, boolean alive, boolean followed, boolean link) {
         List<Condition> conditions =

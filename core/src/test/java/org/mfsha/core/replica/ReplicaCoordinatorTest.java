@@ -108,7 +108,7 @@ final class ReplicaCoordinatorTest {
     }
 
     private Step next(LocalData data, Optional<KnownLeader> leader, ReplicaInputs inputs) {
-        return coordinator.next(data, leader, inputs, TimeUnit.SECONDS.toNanos(seconds));
+        return coordinator.nextForStandby(data, leader, inputs, TimeUnit.SECONDS.toNanos(seconds));
     }
 
     private static ReplicaInputs given(Fact... facts) {
@@ -217,17 +217,17 @@ final class ReplicaCoordinatorTest {
     void alternatesBetweenLocalFilesAndLeaderAfterFailedBuilds() {
         ReplicaInputs inputs = given(Fact.LEADER_SERVES);
 
-        coordinator.onBuildFailed();
+        coordinator.onBuildFailed(Source.LOCAL_FILES);
         assertThat(next(files(SEVEN), SECOND, inputs))
                 .as("the entries that only this node had are still reported as lost")
                 .isEqualTo(build(Source.LEADER, 100, 8));
-        coordinator.onBuildFailed();
+        coordinator.onBuildFailed(Source.LOCAL_FILES);
         assertThat(next(files(SEVEN), SECOND, inputs)).isEqualTo(build(Source.LOCAL_FILES, 100, 8));
     }
 
     @Test
     void prefersLeaderOverLocalFilesAfterStandbyFailure() {
-        coordinator.onStandbyFailed();
+        coordinator.onStandbyFailed(false);
 
         assertThat(next(files(EIGHT), SECOND, given(Fact.LEADER_SERVES))).isEqualTo(build(Source.LEADER));
         assertThat(next(files(EIGHT), NO_LEADER, given()))
@@ -241,7 +241,7 @@ final class ReplicaCoordinatorTest {
     @Test
     void fallsBackToLocalFilesWithBackoffWhenLeaderIsNotServing() {
         ReplicaInputs failedLeader = given(Fact.LEADER_HAS_SERVED);
-        coordinator.onStandbyFailed();
+        coordinator.onStandbyFailed(false);
         assertThat(next(files(SEVEN), SECOND, failedLeader))
                 .as("the leader may start serving shortly")
                 .isInstanceOf(Wait.class);
@@ -249,8 +249,8 @@ final class ReplicaCoordinatorTest {
         seconds += 3;
         assertThat(next(files(SEVEN), SECOND, failedLeader)).isEqualTo(build(Source.LOCAL_FILES, 100, 8));
 
-        coordinator.onBuildFailed();
-        coordinator.onBuildFailed();
+        coordinator.onBuildFailed(Source.LOCAL_FILES);
+        coordinator.onBuildFailed(Source.LOCAL_FILES);
         assertThat(next(files(SEVEN), SECOND, failedLeader))
                 .as("builds from the local files have failed")
                 .isInstanceOf(Wait.class);
@@ -371,5 +371,68 @@ final class ReplicaCoordinatorTest {
                 .isEqualTo(new Replicate());
         assertThat(next(standby(7, 90, false), leader, given(Fact.LEADER_SERVES)))
                 .isEqualTo(new Replicate());
+    }
+
+    // The node stores the leader's entries while it loads.
+
+    private Step nextOfAll(LocalData data, Fact... facts) {
+        return coordinator.next(data, SECOND, given(facts), TimeUnit.SECONDS.toNanos(seconds));
+    }
+
+    private static LocalData log(Lineage lineage, long version, boolean replicating) {
+        return new LocalData.Log(lineage, version, ID, replicating);
+    }
+
+    @Test
+    void replicatesIntoFilesBeforeLoadingThemButOnlyFromLeaderThatHasServed() {
+        assertThat(nextOfAll(files(SEVEN))).isEqualTo(build(Source.LOCAL_FILES));
+
+        assertThat(nextOfAll(files(SEVEN), Fact.LEADER_SERVES))
+                .isEqualTo(new Step.PrepareLog(Source.LOCAL_FILES, 100, Optional.of(new Lost(100, 8))));
+        assertThat(nextOfAll(files(SEVEN), Fact.LEADER_SERVES)).isEqualTo(new NoChange());
+        coordinator.onLogPrepared(false);
+
+        assertThat(nextOfAll(log(SEVEN, 100, false), Fact.LEADER_SERVES)).isEqualTo(new Replicate());
+        assertThat(nextOfAll(log(SEVEN, 100, true), Fact.LEADER_SERVES)).isEqualTo(build(Source.LOCAL_FILES));
+    }
+
+    @Test
+    void discardsLogThatHasDiverged() {
+        assertThat(nextOfAll(log(SEVEN, 101, false), Fact.LEADER_SERVES)).isInstanceOf(Discard.class);
+    }
+
+    @Test
+    void filesThatCannotBeLoadedAreNoSecondCopy() {
+        coordinator.onBuildFailed(Source.LOCAL_FILES);
+
+        assertThat(nextOfAll(log(EIGHT, 120, true), Fact.LEADER_SERVES)).isInstanceOf(Discard.class);
+        assertThat(nextOfAll(files(EIGHT), Fact.LEADER_SERVES)).isEqualTo(build(Source.LEADER));
+    }
+
+    @Test
+    void keepsStoringEntriesAfterLoadWasKilled() {
+        coordinator.onBuildKilled();
+
+        assertThat(nextOfAll(files(EIGHT), Fact.LEADER_SERVES)).isInstanceOf(Step.PrepareLog.class);
+    }
+
+    @Test
+    void keepsStoringEntriesAfterStandbyWasKilledButNotAfterItRejectedOne() {
+        coordinator.onStandbyFailed(false);
+        assertThat(nextOfAll(files(EIGHT), Fact.LEADER_SERVES)).isInstanceOf(Step.PrepareLog.class);
+        coordinator.onLogPrepared(false);
+
+        coordinator.onStandbyFailed(true);
+        assertThat(nextOfAll(files(EIGHT), Fact.LEADER_SERVES)).isEqualTo(build(Source.LEADER));
+    }
+
+    @Test
+    void storesOnlyOneDownloadWithoutLoadingIt() {
+        assertThat(nextOfAll(new LocalData.None(), Fact.LEADER_SERVES))
+                .isEqualTo(new Step.PrepareLog(Source.LEADER, 0, Optional.empty()));
+        coordinator.onLogPrepared(false);
+
+        coordinator.onReplicationFailed();
+        assertThat(nextOfAll(files(EIGHT), Fact.LEADER_SERVES)).isEqualTo(build(Source.LEADER));
     }
 }

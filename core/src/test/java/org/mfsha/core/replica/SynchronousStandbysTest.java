@@ -73,26 +73,58 @@ final class SynchronousStandbysTest {
         assertThat(sync.synchronous()).isEmpty();
     }
 
-    /** Without a backoff, clients would wait for the full timeout each time. */
+    /** Runs a busy leader for a time, and returns for how long it has held replies and for how long it had no standby. */
+    private static long[] run(SynchronousStandbys sync, long from, long duration, boolean standbyWorks) {
+        long[] heldAndUnprotected = new long[2];
+        for (long now = from; now < from + duration; now += 50) {
+            long end = 100 + now;
+            sync.update(end, now, Set.of(B)).ifPresent(awaited -> sync.onAgreed(awaited.standbys()));
+            if (standbyWorks) {
+                sync.onAck(B, end, now);
+            }
+            heldAndUnprotected[0] += sync.releaseLimit() < end ? 50 : 0;
+            heldAndUnprotected[1] += sync.synchronous().isEmpty() ? 50 : 0;
+        }
+        return heldAndUnprotected;
+    }
+
     @Test
-    void excludesRepeatedlyLateStandbyWithExponentialBackoff() {
+    void standbyThatKeepsFailingIsBackWithinTwoSecondsButDelaysClientsLessAndLess() {
         var sync = synchronousWith(Mode.ON, B);
         long now = 100;
-        long end = 100;
-        for (long backoff : new long[] {4, 8, 16}) {
-            end += 100; // The leader appends entries that the standby does not acknowledge.
-            sync.update(end, now, Set.of(B));
-            now += TIMEOUT;
-            assertThat(sync.update(end, now, Set.of(B)).map(Awaited::standbys)).contains(Set.of());
-            sync.onAgreed(Set.of());
-            sync.onAck(B, end, now);
-            now += backoff * TIMEOUT;
-            sync.update(end, now - 1, Set.of(B));
-            assertThat(sync.awaited()).isEmpty();
-            sync.update(end, now, Set.of(B));
-            assertThat(sync.awaited()).containsExactly(B);
-            sync.onAgreed(Set.of(B));
+        for (long timeout : new long[] {700, 350, 175, 175, 175, 175}) {
+            assertThat(run(sync, now, 1_000, false)[0]).isBetween(timeout - 50, timeout + 50);
+            assertThat(sync.removalCause()).startsWith("b has not acknowledged");
+            assertThat(run(sync, now + 1_000, 3_000, true)[1]).isBetween(1_000L, 1_500L);
+            now += 4_000;
         }
+
+        run(sync, now, 100 * TIMEOUT, true);
+        assertThat(run(sync, now + 100 * TIMEOUT, 1_000, false)[0]).isGreaterThanOrEqualTo(TIMEOUT - 50);
+    }
+
+    @Test
+    void standbyThatFailsMoreOftenThanItsProbationLastsDelaysNoClient() {
+        var sync = synchronousWith(Mode.ON, B);
+        run(sync, 100, 1_000, false);
+        for (long now = 1_100; now < 20_000; now += 1_200) {
+            assertThat(run(sync, now, 200, true)[0] + run(sync, now + 200, 1_000, false)[0])
+                    .isZero();
+        }
+    }
+
+    @Test
+    void shortDelaysDoNotProlongTheShorterTimeout() {
+        var sync = synchronousWith(Mode.ON, B);
+        run(sync, 100, 1_000, false);
+        long now = 1_100;
+        for (; now < 110 * TIMEOUT; now += 2_500) {
+            run(sync, now, 2_000, true);
+            run(sync, now + 2_000, 500, false);
+        }
+
+        run(sync, now, 2_000, true);
+        assertThat(run(sync, now + 2_000, 500, false)[1]).isZero();
     }
 
     @Test

@@ -155,6 +155,15 @@ final class ExhaustiveSearchTest {
                         CoverageGoal.LOSSLESS_TAKEOVER,
                         CoverageGoal.RESTARTED),
                 quickCase(
+                        "a synchronous standby that is loading, a crash",
+                        synchronous()
+                                .upToEpoch(2)
+                                .with(Fault.MESSAGE_LOSS, 0)
+                                .with(Fault.CRASH, 1)
+                                .with(Fault.LOADING, 1),
+                        CoverageGoal.SYNCHRONOUS_WRITE,
+                        CoverageGoal.LOSSLESS_TAKEOVER),
+                quickCase(
                         "a synchronous standby, an mfsmaster failure",
                         synchronous().with(Fault.MASTER_LOST, 1),
                         CoverageGoal.LEASE_OF_EPOCH_3,

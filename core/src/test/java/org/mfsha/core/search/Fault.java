@@ -31,7 +31,9 @@ enum Fault {
      * A standby becomes synchronous or stops being synchronous. If the scenario has a budget for this, even of 0, node
      * b is a synchronous standby from the start.
      */
-    SYNC_STANDBY(11);
+    SYNC_STANDBY(11),
+    /** A follower loads its replica: it replicates and acknowledges entries, but is not hot until a later step. */
+    LOADING(12);
 
     private final int index;
 

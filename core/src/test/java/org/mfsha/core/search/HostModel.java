@@ -71,12 +71,19 @@ final class HostModel {
         return id == 0 ? Optional.empty() : Optional.of(fetches.get(id));
     }
 
+    ReplicaStatus status(World world, int node) {
+        ReplicaStatus hot = data(world, node).status(true);
+        return world.bit(World.STALLED, World.LOADING + node)
+                ? new ReplicaStatus(hot.position(), hot.metadataId(), false, true)
+                : hot;
+    }
+
     // Events
 
     /** Reports the status of a node's replica to its core, if the agent is running. */
     void reportStatus(World world, int node) {
         if (world.isRunning(node)) {
-            handle(world, node, new Event.LocalStatusChanged(data(world, node).status(true)));
+            handle(world, node, new Event.LocalStatusChanged(status(world, node)));
         }
     }
 

@@ -123,6 +123,16 @@ final class Transitions {
             hosts.reportStatus(reported, node);
             next.accept(reported);
         }
+        boolean loading = world.bit(World.STALLED, World.LOADING + node);
+        if (loading
+                || (hasBudget(world, Fault.LOADING) && hosts.source(world, node).isPresent())) {
+            World after = loading
+                    ? branch(world, () -> Scenario.name(node) + " has loaded its replica.")
+                    : branch(world, Fault.LOADING, () -> Scenario.name(node) + " starts to load its replica.");
+            after.setBit(World.STALLED, World.LOADING + node, !loading);
+            hosts.reportStatus(after, node);
+            next.accept(after);
+        }
         hosts.source(world, node)
                 .filter(leader -> !hosts.data(world, leader).equals(hosts.data(world, node)))
                 .ifPresent(leader -> {
@@ -139,7 +149,7 @@ final class Transitions {
     private boolean hasUnreportedStatus(World world, int node) {
         int state = world.get(World.NODE_STATE, node);
         var reported = cache.state(node, state).localStatus();
-        var actual = hosts.data(world, node).status(true);
+        var actual = hosts.status(world, node);
         return cache.facts(node, state).isLeader()
                 ? !reported.position().equals(actual.position())
                 : !reported.equals(actual);
@@ -163,7 +173,7 @@ final class Transitions {
         }
         ModelReplica longer = local.extendedTo(fetch.upTo(), remote);
         hosts.setData(after, node, longer);
-        hosts.handle(after, node, new Event.TailFetched(longer.status(true)));
+        hosts.handle(after, node, new Event.TailFetched(hosts.status(after, node)));
         return after;
     }
 

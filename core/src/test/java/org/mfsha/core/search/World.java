@@ -60,6 +60,9 @@ final class World {
     /** The ID of the violated safety property; 0 for none. */
     static final int VIOLATION = 39;
 
+    /** The offset, in the cell {@link #STALLED}, of one bit per candidate that is loading its replica. */
+    static final int LOADING = 8;
+
     /** The offset of the timer bits in the cell {@link #STALLED}. */
     static final int DUE = 4;
 

@@ -387,6 +387,16 @@ final class BrokenVariants {
         };
     }
 
+    /** A node forgets the entries that it acknowledged while it was loading a downloaded replica. */
+    static ProtocolMutation dropsEntriesReceivedWhileLoading() {
+        return new ProtocolMutation() {
+            @Override
+            public boolean dropsEntriesReceivedWhileLoading() {
+                return true;
+            }
+        };
+    }
+
     /** A standby appends entries as they arrive, even if earlier entries are missing. */
     static ProtocolMutation ignoresLogGaps() {
         return new ProtocolMutation() {

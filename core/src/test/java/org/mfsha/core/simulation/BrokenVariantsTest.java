@@ -151,6 +151,12 @@ final class BrokenVariantsTest {
     }
 
     @Test
+    void detectsNodeThatDropsEntriesReceivedWhileLoading() {
+        assertThat(firstViolation(Kind.SYNCHRONOUS, BrokenVariants::dropsEntriesReceivedWhileLoading, "S6.*"))
+                .isPresent();
+    }
+
+    @Test
     void detectsCampaignThatIgnoresSynchronousStandbys() {
         assertThat(firstViolation(Kind.SYNCHRONOUS, BrokenVariants::campaignIgnoresSynchronousStandbys, "S6.*"))
                 .isPresent();

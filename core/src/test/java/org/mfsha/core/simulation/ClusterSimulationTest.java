@@ -39,9 +39,13 @@ final class ClusterSimulationTest {
     }
 
     static Stream<Arguments> regressionSeeds() {
-        return Stream.concat(
-                seeds(Kind.INTERNAL, "seeds-that-once-failed.txt"),
-                seeds(Kind.EXTERNAL, "seeds-that-once-failed-external.txt"));
+        return Stream.of(
+                        seeds(Kind.INTERNAL, "seeds-that-once-failed.txt"),
+                        seeds(Kind.EXTERNAL, "seeds-that-once-failed-external.txt"),
+                        Stream.of(
+                                Arguments.of(Kind.CHANGING, 89_909_846_757_717L), // A removed node blocked the leader.
+                                Arguments.of(Kind.SYNCHRONOUS, 89_909_846_757_743L))) // A forced first election.
+                .flatMap(seeds -> seeds);
     }
 
     private static Stream<Arguments> seeds(Kind kind, String file) {

@@ -93,4 +93,9 @@ interface ProtocolMutation {
     default boolean ignoresLogGaps() {
         return false;
     }
+
+    /** Returns whether a downloaded replica replaces the log without the entries that arrived while it was loading. */
+    default boolean dropsEntriesReceivedWhileLoading() {
+        return false;
+    }
 }

@@ -12,6 +12,7 @@ import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
+import org.mfsha.core.replica.StepDownPolicy;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.core.simulation.SimSettings.Fault;
 import org.mfsha.core.simulation.SimStats.ClusterEvent;
@@ -21,6 +22,10 @@ final class SimLeaderController {
     private static final int MAX_TAKEOVER_ENTRIES = 3;
     private static final long HANG_TIMEOUT = 300 * SeededRandom.MILLI;
 
+    /** The longest time that a simulated mfsmaster needs to download and load a replica. */
+    private static final long LOAD_TIME = 600 * SeededRandom.MILLI;
+
+    private final StepDownPolicy stepDown = new StepDownPolicy(new StepDownPolicy.Limits(HANG_TIMEOUT, HANG_TIMEOUT));
     private final Simulation world;
     private final SimNode node;
     private final SimRuntime runtime;
@@ -81,7 +86,7 @@ final class SimLeaderController {
         if (service.isListening() && !service.isHung()) {
             int serial = service.serial();
             service.setHung(true);
-            scheduleHangReport(serial);
+            scheduleHangReport(serial, world.time().now());
             world.time().schedule(nanos, () -> {
                 if (service.serial() == serial) {
                     endHang();
@@ -90,13 +95,30 @@ final class SimLeaderController {
         }
     }
 
-    private void scheduleHangReport(int serial) {
+    private void scheduleHangReport(int serial, long since) {
         runtime.schedule(HANG_TIMEOUT, () -> {
             if (service.serial() == serial && service.isHung()) {
-                node.deliver(new Event.MasterHangs(service.epoch(), "injected fault"));
-                scheduleHangReport(serial);
+                reportHang(world.time().now() - since);
+                scheduleHangReport(serial, since);
             }
         });
+    }
+
+    private void reportHang(long lasted) {
+        boolean hasSuccessor = world.allNodes().stream()
+                .anyMatch(other -> other != node
+                        && other.isCandidate()
+                        && other.isResponsive()
+                        && other.runtime().isHot()
+                        && world.network().isConnected(node.id(), other.id()));
+        if (stepDown.onHang(lasted, LOAD_TIME, new StepDownPolicy.Successors(hasSuccessor, true), true)
+                instanceof StepDownPolicy.Decision.Kill) {
+            if (!hasSuccessor && lasted < LOAD_TIME) {
+                throw new Violation(
+                        node.id() + " gives up its master, although a reload takes longer than the hang so far");
+            }
+            node.deliver(new Event.MasterHangs(service.epoch(), "injected fault"));
+        }
     }
 
     void endHang() {

@@ -44,11 +44,13 @@ final class SimStandbyController implements ReplicaInputs {
     private Optional<KnownLeader> leader = Optional.empty();
     private boolean served;
     private boolean hot;
+    private boolean receiving;
     private boolean replicating;
     private Optional<Stream> stream = Optional.empty();
     private Optional<NodeId> connectedTo = Optional.empty();
     private boolean building;
     private int buildGeneration;
+    private int logGeneration;
     private long retryAt;
 
     private boolean rejoining;
@@ -123,16 +125,22 @@ final class SimStandbyController implements ReplicaInputs {
 
     /** Marks the standby's mfsmaster as stopped, cancels any replica build, and stops replicating. */
     void stopStandby() {
-        hot = false;
         building = false;
         buildGeneration++;
+        stopLog();
+    }
+
+    private void stopLog() {
+        hot = false;
+        receiving = false;
+        logGeneration++;
         stopReplicating();
     }
 
     /** Handles the exit of the standby's mfsmaster. */
     void onStandbyExit() {
         stopStandby();
-        coordinator.onStandbyFailed();
+        coordinator.onStandbyFailed(false);
     }
 
     /** Deletes the replica. A new one can only be built from a leader. */
@@ -194,9 +202,13 @@ final class SimStandbyController implements ReplicaInputs {
                     build(source, lost);
                     yield false;
                 }
+                case Step.PrepareLog prepare -> {
+                    prepareLog(prepare);
+                    yield false;
+                }
                 case Step.Replicate _ -> {
                     replicating = true;
-                    yield false;
+                    yield true;
                 }
                 case Step.StopReplicating _ -> {
                     receiveInFlightEntries();
@@ -222,6 +234,10 @@ final class SimStandbyController implements ReplicaInputs {
         if (replica.isEmpty()) {
             return new LocalData.None();
         }
+        if (receiving) {
+            return new LocalData.Log(
+                    replica.get().lineage(), replica.get().log().nextVersion(), METADATA_ID, replicating);
+        }
         return hot
                 ? new LocalData.Standby(replica.get().position(), METADATA_ID, replicating)
                 : new LocalData.Files(replica.get().lineage(), OptionalLong.empty(), METADATA_ID);
@@ -243,6 +259,38 @@ final class SimStandbyController implements ReplicaInputs {
 
     // ---------------------------------------------------------------- replica builds
 
+    private void prepareLog(Step.PrepareLog step) {
+        int generation = logGeneration;
+        KnownLeader from = leader.orElseThrow();
+        runtime.schedule(random.millis(5, 100), () -> {
+            if (generation != logGeneration || hot) {
+                coordinator.onLogAbandoned();
+                return;
+            }
+            Optional<SimReplica> prepared = step.source() == Step.Source.LEADER ? downloadFrom(from) : replica;
+            coordinator.onLogPrepared(prepared.isEmpty());
+            prepared.ifPresent(data -> {
+                if (step.source() == Step.Source.LEADER) {
+                    world.stats().count(ClusterEvent.REBUILD);
+                    world.invariants().onCaughtUp(node);
+                    corrupt = false;
+                    cancelBuild();
+                } else if (dropLostEntries(step.lost())) {
+                    cancelBuild();
+                }
+                data.merge();
+                replica = prepared;
+                receiving = true;
+                runtime.reportStatus();
+            });
+        });
+    }
+
+    private void cancelBuild() {
+        building = false;
+        buildGeneration++;
+    }
+
     private void build(Step.Source source, Optional<Step.Lost> lost) {
         if (building || time.now() < retryAt) {
             return;
@@ -255,7 +303,7 @@ final class SimStandbyController implements ReplicaInputs {
                 if (source == Step.Source.LEADER) {
                     load(generation, downloadFrom(from.orElseThrow()));
                 } else {
-                    buildFromLocalFiles(lost);
+                    buildFromLocalFiles(receiving ? Optional.empty() : lost);
                 }
             }
         });
@@ -263,16 +311,22 @@ final class SimStandbyController implements ReplicaInputs {
 
     private void buildFromLocalFiles(Optional<Step.Lost> lost) {
         if (corrupt) {
-            onBuildFailed();
+            onBuildFailed(Step.Source.LOCAL_FILES);
             return;
         }
+        dropLostEntries(lost);
+        replica.orElseThrow().merge();
+        activate(replica.get());
+    }
+
+    private boolean dropLostEntries(Optional<Step.Lost> lost) {
         SimChangelog log = replica.orElseThrow().log();
-        lost.filter(beyond -> beyond.fromVersion() < log.nextVersion()).ifPresent(beyond -> {
+        Optional<Step.Lost> present = lost.filter(beyond -> beyond.fromVersion() < log.nextVersion());
+        present.ifPresent(beyond -> {
             world.stats().count(ClusterEvent.QUARANTINE);
             log.truncate((int) beyond.fromVersion() - 1);
         });
-        replica.get().merge();
-        activate(replica.get());
+        return present.isPresent();
     }
 
     /**
@@ -291,11 +345,13 @@ final class SimStandbyController implements ReplicaInputs {
     /** Loads a downloaded replica. It replaces the old replica only after mfsmaster has loaded it. */
     private void load(int generation, Optional<SimReplica> copy) {
         if (copy.isEmpty()) {
-            onBuildFailed();
+            onBuildFailed(Step.Source.LEADER);
             return;
         }
         runtime.schedule(random.millis(20, 300), () -> {
-            if (generation == buildGeneration) {
+            if (generation == buildGeneration && receiving && !catchUp(copy.get())) {
+                building = false;
+            } else if (generation == buildGeneration) {
                 world.stats().count(ClusterEvent.REBUILD);
                 activate(copy.get());
                 world.invariants().onCaughtUp(node);
@@ -303,7 +359,22 @@ final class SimStandbyController implements ReplicaInputs {
         });
     }
 
+    /** Copies the entries that were received during the build, and returns whether the new replica may be used. */
+    private boolean catchUp(SimReplica newReplica) {
+        SimReplica current = replica.orElseThrow();
+        if (!(current.lineage().relationOf(newReplica.position()) instanceof Lineage.Relation.Prefix)) {
+            return false;
+        }
+        if (!world.mutation().dropsEntriesReceivedWhileLoading()) {
+            newReplica.log().extendFrom(current.log(), current.log().size());
+        }
+        newReplica.setLineage(current.lineage());
+        newReplica.merge();
+        return true;
+    }
+
     private void activate(SimReplica newReplica) {
+        receiving = false;
         building = false;
         replica = Optional.of(newReplica);
         corrupt = false;
@@ -312,10 +383,10 @@ final class SimStandbyController implements ReplicaInputs {
         runtime.reportStatus();
     }
 
-    private void onBuildFailed() {
+    private void onBuildFailed(Step.Source source) {
         building = false;
         retryAt = time.now() + RETRY_DELAY;
-        coordinator.onBuildFailed();
+        coordinator.onBuildFailed(source);
     }
 
     // ---------------------------------------------------------------- changelog streaming
@@ -353,6 +424,9 @@ final class SimStandbyController implements ReplicaInputs {
         stream = Optional.of(new Stream(open.serial(), Math.max(open.next(), end), time.now()));
         if (world.election().synchronousMode() != SynchronousStandbys.Mode.OFF) {
             long ackedVersion = local.nextVersion();
+            if (!hot) {
+                world.stats().count(ClusterEvent.ACK_WHILE_LOADING);
+            }
             world.network()
                     .transmit(
                             node.id(),

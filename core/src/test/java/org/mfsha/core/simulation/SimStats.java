@@ -32,6 +32,7 @@ final class SimStats {
          * agent.
          */
         GAP_FILLED,
+        ACK_WHILE_LOADING,
         REORDERED_MESSAGE,
         /** A pause takes effect. */
         PAUSE,

@@ -43,6 +43,13 @@ final class Cells {
                     330,
                     Map.of("files", OVERHEAD_FILES),
                     (runner, _) -> runner.overhead(OVERHEAD_FILES)),
+            new Cell(
+                    "protection-5m",
+                    "protection",
+                    TRIALS,
+                    200,
+                    Map.of("files", 5 * MILLION),
+                    (runner, _) -> runner.protection(5 * MILLION)),
             sizes(2 * MILLION),
             sizes(5 * MILLION),
             sizes(10 * MILLION),

@@ -142,6 +142,12 @@ public final class TrialRunner extends Experiment {
         }
     }
 
+    Result protection(long files) throws IOException, InterruptedException, TimeoutException {
+        try (LabCleanup cluster = guard(Lab.up(nextCluster().withFiles(files)), "protection-" + files)) {
+            return new ProtectionTrial(cluster.lab()).run();
+        }
+    }
+
     Result overhead(long files) throws IOException, InterruptedException, TimeoutException {
         Map<String, List<Map<String, Object>>> replicas = new LinkedHashMap<>(measureSynchronous(files));
         replicas.putAll(measureReplication(files));

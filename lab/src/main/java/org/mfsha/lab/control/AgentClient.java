@@ -116,6 +116,11 @@ public record AgentClient(Path controlSocket) {
         request("pause", arguments, PAUSE_TIMEOUT);
     }
 
+    /** Makes the agent read its configuration again. */
+    public void reload() throws IOException {
+        request("reload", Map.of(), PAUSE_TIMEOUT);
+    }
+
     /** Ends a pause and resumes automatic failover. */
     public void resume() throws IOException {
         request("resume", Map.of(), PAUSE_TIMEOUT);

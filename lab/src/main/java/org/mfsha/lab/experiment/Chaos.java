@@ -49,8 +49,8 @@ public final class Chaos extends Experiment {
     @Option(names = "--without", split = ",", description = "kinds of faults to exclude")
     private Set<FaultKind> without = EnumSet.noneOf(FaultKind.class);
 
-    @Option(names = "--synchronous", arity = "1", defaultValue = "true", description = "true (default) or false")
-    private boolean synchronous;
+    @Option(names = "--synchronous", defaultValue = "on", description = "off, on (default) or strict")
+    private String synchronous = "on";
 
     @Option(names = "--external", description = "keepalived elects the leader; excludes faults that it cannot handle")
     private boolean external;
@@ -123,13 +123,13 @@ public final class Chaos extends Experiment {
     }
 
     /** Prepares the disks and the configuration of a lab that has not been started. */
-    static void prepare(Lab lab, long seed, boolean synchronous, boolean external)
+    static void prepare(Lab lab, long seed, String synchronous, boolean external)
             throws IOException, InterruptedException {
         HostFaults.enable(lab);
         fileSystem(seed).assign(lab);
         lab.restrictExports("chaos");
-        if (!synchronous) {
-            disableSynchronousReplication(lab);
+        if (!synchronous.equals("on")) {
+            setSynchronousMode(lab, synchronous);
         }
         if (external) {
             for (Host candidate : lab.hosts(HostKind.CANDIDATE)) {
@@ -150,12 +150,12 @@ public final class Chaos extends Experiment {
 
     /** Returns a line with the command that repeats a run. The seed and the kinds of faults determine the schedule. */
     static String reproductionCommand(
-            long seed, double minutes, Collection<FaultKind> kinds, boolean synchronous, boolean external, long files) {
+            long seed, double minutes, Collection<FaultKind> kinds, String synchronous, boolean external, long files) {
         String excluded = EnumSet.allOf(FaultKind.class).stream()
                 .filter(kind -> !kinds.contains(kind) && (!external || kind.supportsExternalElection()))
                 .map(FaultKind::name)
                 .collect(Collectors.joining(","));
-        String arguments = (synchronous ? "" : " --synchronous=false")
+        String arguments = (synchronous.equals("on") ? "" : " --synchronous=" + synchronous)
                 + (external ? " --external" : "")
                 + (files == 0 ? "" : " --files " + files)
                 + (excluded.isEmpty() ? "" : " --without " + excluded);

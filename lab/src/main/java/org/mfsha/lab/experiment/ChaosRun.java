@@ -169,6 +169,7 @@ final class ChaosRun implements AutoCloseable {
     private static final class FaultInjector {
         private final Topology topology;
         private final boolean synchronous;
+        private final boolean strict;
         private final long originNanos;
         private final List<ActiveFault> activeFaults = new ArrayList<>();
         private final List<InjectedFault> injected = new ArrayList<>();
@@ -181,6 +182,9 @@ final class ChaosRun implements AutoCloseable {
                     .status()
                     .synchronous()
                     .isEmpty();
+            this.strict = Files.readAllLines(
+                            topology.lab().host(topology.leader()).etc("mfsha.cfg"))
+                    .contains("SYNCHRONOUS = strict");
             this.originNanos = System.nanoTime();
         }
 
@@ -232,6 +236,7 @@ final class ChaosRun implements AutoCloseable {
                     active.effectiveNanos(),
                     System.nanoTime(),
                     synchronous,
+                    strict,
                     powerOffs));
         }
 

@@ -107,9 +107,14 @@ public abstract class Experiment implements Callable<Integer> {
 
     /** Turns synchronous replication off on all nodes. Must be called before the cluster is started. */
     protected static void disableSynchronousReplication(Lab lab) throws IOException {
+        setSynchronousMode(lab, "off");
+    }
+
+    /** Sets {@code SYNCHRONOUS} on all nodes. Must be called before the cluster is started. */
+    protected static void setSynchronousMode(Lab lab, String mode) throws IOException {
         for (Host host : lab.hosts()) {
             if (host.hasAgent()) {
-                Files.writeString(host.etc("mfsha.cfg"), "SYNCHRONOUS = off\n", StandardOpenOption.APPEND);
+                Files.writeString(host.etc("mfsha.cfg"), "SYNCHRONOUS = " + mode + "\n", StandardOpenOption.APPEND);
             }
         }
     }

@@ -91,7 +91,11 @@ final class InvariantChecker {
         checkOutage("metadata", observation.metadata(), metadataMillis, violations);
         checkOutage("data", observation.data(), dataMillis, violations);
         for (SlowOperation slow : observation.slowDataOperations()) {
-            long boundMillis = dataMillis + (slow.hasOrphanedLock() ? OutageBounds.CHUNK_LOCK_MILLIS : 0);
+            boolean mayMissWakeUp = slow.completion().operation().path().contains("-shared")
+                    && observation.faults().stream().anyMatch(OutageBounds::mayOrphanChunkLock);
+            long boundMillis = dataMillis
+                    + (slow.hasOrphanedLock() ? OutageBounds.CHUNK_LOCK_MILLIS : 0)
+                    + (mayMissWakeUp ? OutageBounds.MISSED_WAKE_UP_MILLIS : 0);
             checkBound(
                     slow.completion().operation() + " took ", slow.completion().nanos(), boundMillis, violations);
         }

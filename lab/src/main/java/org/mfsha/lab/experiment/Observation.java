@@ -39,6 +39,7 @@ record Observation(
      * @param effectiveNanos when the fault had certainly taken effect
      * @param revertedNanos when the fault had been reverted
      * @param synchronous whether the leader listed a synchronous standby just before the round
+     * @param strict whether clients wait while there is none
      * @param powerOffNanos when candidates lost power since the injection started, oldest first
      */
     record InjectedFault(
@@ -47,6 +48,7 @@ record Observation(
             long effectiveNanos,
             long revertedNanos,
             boolean synchronous,
+            boolean strict,
             List<Long> powerOffNanos) {}
 
     /**

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.mfsha.lab.experiment.FaultKind.Outage;
 import org.mfsha.lab.experiment.Observation.InjectedFault;
+import org.mfsha.lab.experiment.Topology.Role;
 
 /**
  * Computes upper bounds on how long applications may stall in a round of faults. The bounds follow from the default
@@ -47,6 +48,12 @@ final class OutageBounds {
     static final long CHUNK_LOCK_MILLIS = 150_000;
 
     /**
+     * After a chunkserver has reconnected, plain MooseFS 4 does not wake the second writer of a chunk, whose request then
+     * waits for this time (docs/reference/moosefs-defects.md). Only after a takeover does the recovery proxy prevent that.
+     */
+    static final long MISSED_WAKE_UP_MILLIS = 30_000;
+
+    /**
      * A newly started agent cannot determine the length of the outage, so it delays appends for the clients' longest
      * retry interval.
      */
@@ -60,6 +67,9 @@ final class OutageBounds {
 
     /** Added per takeover with keepalived: two failed checks, 1 s apart, and up to four advertisement intervals (keepalived.conf.example). */
     static final long KEEPALIVED_MILLIS = 2000 + 4000;
+
+    /** The start of an agent on the lab's machine, and two seconds to join the leader. */
+    private static final long REJOIN_MILLIS = 3000 + 2000;
 
     /** Part of every bound, so an operation that is not longer than this violates none. */
     static final long MACHINE_SLACK_MILLIS = 3000;
@@ -107,8 +117,9 @@ final class OutageBounds {
      *     cut on all nodes
      */
     static long metadataMillis(List<InjectedFault> faults, boolean hadTakeover, long replayMillis) {
-        long expected =
-                faults.stream().mapToLong(OutageBounds::expectedOutageMillis).sum();
+        long expected = faults.stream()
+                .mapToLong(fault -> expectedOutageMillis(fault) + strictMillis(fault))
+                .sum();
         long unexpectedTakeover =
                 hadTakeover && faults.stream().noneMatch(OutageBounds::mayCauseTakeover) ? TAKEOVER_MILLIS : 0;
         return expected + unexpectedTakeover + (hadTakeover ? replayMillis : 0) + MACHINE_SLACK_MILLIS;
@@ -173,6 +184,14 @@ final class OutageBounds {
             case HANG -> HANG_MILLIS + TAKEOVER_MILLIS;
             case PAUSE_AND_TAKEOVER -> 2 * durationMillis(fault) + TAKEOVER_MILLIS;
         };
+    }
+
+    /** With {@code strict} and two candidates, clients also wait until the affected candidate acknowledges again. */
+    private static long strictMillis(InjectedFault fault) {
+        Role role = fault.planned().kind().role;
+        return fault.strict() && (role == Role.LEADER || role == Role.STANDBY)
+                ? durationMillis(fault) + REJOIN_MILLIS
+                : 0;
     }
 
     private static long durationMillis(InjectedFault fault) {

@@ -43,12 +43,12 @@ class ChaosLabTest {
 
     @Test
     void randomFaultsViolateNoInvariant() throws Exception {
-        run("default", KINDS, true);
+        run("default", KINDS, "on");
     }
 
     @Test
     void randomFaultsViolateNoInvariantWithAsynchronousReplication() throws Exception {
-        run("asynchronous", KINDS, false);
+        run("asynchronous", KINDS, "off");
     }
 
     /**
@@ -56,10 +56,10 @@ class ChaosLabTest {
      */
     @Test
     void fullDisksViolateNoInvariantWithSynchronousReplication() throws Exception {
-        run("full-disks", EnumSet.of(FaultKind.DISK_FULL, FaultKind.STANDBY_DISK_FULL), true);
+        run("full-disks", EnumSet.of(FaultKind.DISK_FULL, FaultKind.STANDBY_DISK_FULL), "on");
     }
 
-    private static void run(String name, Set<FaultKind> kinds, boolean synchronous) throws Exception {
+    private static void run(String name, Set<FaultKind> kinds, String synchronous) throws Exception {
         long seed = ThreadLocalRandom.current().nextLong(1_000_000_000);
         Path output =
                 Path.of(System.getProperty("mfsha.root", "")).resolve("build").resolve("chaos-test-" + name);

@@ -369,7 +369,8 @@ class InvariantCheckerTest {
             LoadStats metadata = new LoadStats(1, 0, errors, stallNanos, worstNanos, "CREATE f");
             LoadStats other = new LoadStats(1, 0, List.of(), 1, 1, "CREATE f");
             return new Observation(
-                    List.of(new InjectedFault(planned, FAULT_START, FAULT_EFFECTIVE, faultEnd, synchronous, powerOffs)),
+                    List.of(new InjectedFault(
+                            planned, FAULT_START, FAULT_EFFECTIVE, faultEnd, synchronous, false, powerOffs)),
                     faultEnd,
                     metadata,
                     new LoadStats(1, 0, List.of(), dataStallNanos, 1, "WRITE f"),

@@ -200,7 +200,7 @@ class ArchiveLabTest extends SharedClusterTests {
         assertThat(cluster.mfsha(standby, "reinit", "--yes").exit()).isZero();
 
         cluster.awaitHot(standby);
-        assertThat(cluster.log(standby).substring(start)).contains("building a replica from " + leader);
+        assertThat(cluster.log(standby).substring(start)).contains("downloading the metadata from " + leader);
         assertThat(cluster.lab().host(standby).var("mfsha/archive")).isDirectoryContaining("glob:**-reinit");
         cluster.restoreSteadyState();
         cluster.stopAgent("w1");

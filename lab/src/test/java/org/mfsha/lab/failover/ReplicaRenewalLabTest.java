@@ -104,7 +104,7 @@ class ReplicaRenewalLabTest {
             Await.until(
                     "the leader to log the removal",
                     Cluster.TIMEOUT,
-                    () -> cluster.log(leader).substring(offset).contains("there are no synchronous standbys"));
+                    () -> cluster.log(leader).substring(offset).contains("has not acknowledged entries"));
             cluster.lab().thaw(standby, ProcessSelector.AGENT);
             awaitSynchronousStandby(leader);
             cluster.lab().powerOff(leader);
@@ -125,7 +125,7 @@ class ReplicaRenewalLabTest {
                 () -> cluster.log(standby)
                         .substring(standbyOffset)
                         .matches(
-                                "(?s).*to replace the current replica.*hot standby is loaded.*replicating from the serving.*"));
+                                "(?s).*to replace the current replica.*hot standby is loaded.*moved a replaced replica.*"));
         workload.awaitProgress();
         return !cluster.log(leader).substring(leaderOffset).contains("synchronous replication is");
     }

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.HostKind;
+import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.system.Await;
 
 /**
@@ -112,5 +113,39 @@ class SeveralVirtualIpsLabTest extends SharedClusterTests {
 
         assertThat(cluster.awaitLeaderAbove(second).node()).isEqualTo(leader);
         cluster.lab().powerOn(standby);
+    }
+
+    @Test
+    void conflictForSecondAddressDoesNotPreventTheLastTakeover() throws Exception {
+        cluster.lab().host("cs1").namespace().ip("addr", "add", SECOND_VIRTUAL_IP + "/24", "dev", "eth1");
+        try {
+            cluster.lab().host(leader).namespace().ip("link", "set", "eth1", "arp", "off"); // Only cs1 replies.
+            cluster.awaitProblem(standby, SECOND_VIRTUAL_IP, "which is not a node of this cluster");
+            cluster.lab().kill(leader, ProcessSelector.ALL);
+
+            assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
+        } finally {
+            cluster.lab().host("cs1").namespace().ip("addr", "del", SECOND_VIRTUAL_IP + "/24", "dev", "eth1");
+            cluster.lab().host(leader).namespace().ip("link", "set", "eth1", "arp", "on");
+        }
+    }
+
+    @Test
+    void agentThatStartsWithoutSecondNetworkStillServesTheFirst() throws Exception {
+        String address = cluster.lab().host(standby).address().replace("10.77.", "10.79.") + "/24";
+        cluster.lab().kill(standby, ProcessSelector.ALL);
+        cluster.lab().host(standby).namespace().ip("addr", "del", address, "dev", "eth1");
+        try {
+            cluster.lab().start(standby);
+            cluster.awaitProblem(leader, "no interface was in the subnet");
+            cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
+            cluster.lab().kill(leader, ProcessSelector.ALL);
+
+            assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
+            assertThat(connect(Cluster.VIRTUAL_IP)).isZero();
+        } finally {
+            cluster.lab().kill(standby, ProcessSelector.ALL);
+            cluster.lab().host(standby).namespace().ip("addr", "add", address, "dev", "eth1");
+        }
     }
 }

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.mfsha.lab.ProcessSelector;
+import org.mfsha.lab.system.Await;
 
 /**
  * Tests synchronous replication with two standbys: no operation is acknowledged to a client before every synchronous
@@ -86,8 +87,12 @@ class SynchronousReplicationLabTest extends SharedClusterTests {
             case FIREWALL_FLUSHED ->
                 assertThat(cluster.on(leader, "nft", "flush", "ruleset")).returns(0, result -> result.exit());
             case STANDBY_REPLACED -> {
+                int logged = cluster.log(standby).length();
                 cluster.lab().kill(standby, ProcessSelector.MFSMASTER);
-                awaitSynchronousWithoutFirstStandby();
+                Await.until(
+                        "the new standby",
+                        Cluster.TIMEOUT,
+                        () -> cluster.log(standby).indexOf("hot standby is loaded", logged) >= 0);
             }
             case STRICT_MODE_ENABLED -> cluster.setSynchronousMode("strict", cluster.candidates());
         }

@@ -155,7 +155,7 @@ class PackageLabTest {
         for (String name : leaderLast) {
             String agentPid = unitProperty(machines.get(name), "MainPID");
             assertThat(machines.get(name).run("dpkg", "--install", packagePath))
-                    .contains(name + " can now be restarted safely", "restarting the agent");
+                    .contains(name + " can now be restarted", "restarting the agent");
             assertThat(unitProperty(machines.get(name), "MainPID")).isNotEqualTo(agentPid);
             awaitSteadyState();
         }
@@ -176,8 +176,7 @@ class PackageLabTest {
                     upgrades.put(name, executor.submit(() -> machine.run("dpkg", "--install", packagePath))));
         }
         for (String name : NAMES) {
-            assertThat(upgrades.get(name).get())
-                    .contains(name + " can now be restarted safely", "restarting the agent");
+            assertThat(upgrades.get(name).get()).contains(name + " can now be restarted", "restarting the agent");
             assertThat(unitProperty(machines.get(name), "MainPID")).isNotEqualTo(agentPids.get(name));
         }
         awaitSteadyState();

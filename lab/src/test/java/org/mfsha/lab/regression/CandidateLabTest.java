@@ -123,7 +123,7 @@ class CandidateLabTest extends SharedClusterTests {
 
         cluster.lab().start(standby);
 
-        cluster.awaitLog(standby, "the standby's metadata belongs to another cluster");
+        cluster.awaitLog(standby, "metadata belongs to another cluster");
         cluster.restoreSteadyState();
         assertThat(Commands.tryRun(ArchiveSearch.search(",foreign,", data.resolve("archive"))))
                 .returns(0, result -> result.exit());

@@ -33,7 +33,7 @@ public final class ChangelogFile implements AutoCloseable {
     private final ReentrantLock lock = new ReentrantLock();
     private final long firstVersion;
     private long[] offsetIndex = new long[16]; // element i is the offset of the entry firstVersion + i * index interval
-    private long nextVersion;
+    private volatile long nextVersion;
     private long sizeBytes;
     private volatile boolean isNameUnsynced;
     private volatile boolean fsyncFailed; // After a failed fsync the state on disk is unknown.
@@ -190,14 +190,9 @@ public final class ChangelogFile implements AutoCloseable {
         return firstVersion;
     }
 
-    /** Returns the version that the next appended entry must have. */
+    /** Returns the version that the next appended entry must have. Does not wait for a write that the disk delays. */
     public long nextVersion() {
-        lock.lock();
-        try {
-            return nextVersion;
-        } finally {
-            lock.unlock();
-        }
+        return nextVersion;
     }
 
     /** Returns the total size of all complete lines. */
@@ -318,8 +313,9 @@ public final class ChangelogFile implements AutoCloseable {
 
     private void advance(long bytes) {
         sizeBytes += bytes;
-        nextVersion++;
-        long entryCount = nextVersion - firstVersion;
+        long next = nextVersion + 1; // Only one thread writes the field.
+        nextVersion = next;
+        long entryCount = next - firstVersion;
         if (entryCount % INDEX_INTERVAL == 0) {
             int slot = Math.toIntExact(entryCount / INDEX_INTERVAL);
             if (slot == offsetIndex.length) {

@@ -41,7 +41,7 @@ public record MemoryCheck(MemoryRequirement need, boolean forkMayFail) implement
                     "a second mfsmaster needs " + ByteSize.format(need.neededBytes()) + " of memory, but only "
                             + ByteSize.format(need.availableBytes()) + " is available",
                     "the kernel may kill the serving mfsmaster when a new replica is loaded on this host",
-                    "add memory or swap space, or stop other services on this host"));
+                    "add memory, or stop other services on this host"));
         } else if (need.availableBytes() < need.neededBytes() * GROWTH_MARGIN) {
             findings.add(Finding.warning(
                     "there is barely enough memory for a second mfsmaster (" + ByteSize.format(need.neededBytes())

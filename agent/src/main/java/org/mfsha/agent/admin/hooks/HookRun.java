@@ -75,7 +75,8 @@ final class HookRun {
         var output = new HookOutput(name);
         try {
             Process process = start(hook, argument, variables);
-            Thread reader = Workers.start("hook-output", () -> output.read(process.getInputStream()));
+            Thread reader = Workers.start(
+                    "hook-output", () -> Workers.runOptional(() -> output.read(process.getInputStream())));
             boolean inTime = await(process, timeout, cancelled);
             reader.join(inTime && process.exitValue() != 0 ? REASON_TIMEOUT : OUTPUT_TIMEOUT);
             if (!inTime && cancelled.isDone()) {

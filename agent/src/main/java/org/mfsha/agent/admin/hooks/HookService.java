@@ -221,13 +221,13 @@ public final class HookService implements AutoCloseable {
 
     /** Runs a task and logs any runtime exception, which must not propagate to the core or cancel later tasks. */
     private static void runSafely(InterruptibleTask task) {
-        try {
-            task.run();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } catch (RuntimeException e) {
-            LOG.log(Level.ERROR, "internal error while processing hooks", e);
-        }
+        Workers.runOptional(() -> {
+            try {
+                task.run();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        });
     }
 
     /**

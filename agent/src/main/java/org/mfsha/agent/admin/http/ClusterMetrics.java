@@ -76,6 +76,18 @@ final class ClusterMetrics {
                     snapshot -> snapshot.status().synchronous().stream()
                             .map(sync -> Sample.of(sync.since().toEpochMilli() / Metrics.MILLIS_PER_SECOND))
                             .toList()),
+            Metric.counters(
+                    "mfsha_synchronous_fallbacks_total",
+                    "Times that this node, as the leader, lost its last synchronous standby and continued without one.",
+                    snapshot -> snapshot.status().synchronous().flatMap(SynchronousStatus::fallbacks).stream()
+                            .map(count -> Sample.of(count))
+                            .toList()),
+            Metric.counters(
+                    "mfsha_unprotected_seconds_total",
+                    "Time for which this node has served without a synchronous standby although SYNCHRONOUS is on.",
+                    snapshot -> snapshot.status().synchronous().flatMap(SynchronousStatus::unprotectedMillis).stream()
+                            .map(millis -> Sample.of(millis / Metrics.MILLIS_PER_SECOND))
+                            .toList()),
             gauges(
                     "mfsha_synchronous_wait_seconds",
                     "Time that replies to clients waited on this leader for the synchronous standbys, averaged over five seconds.",

@@ -23,6 +23,7 @@ final class Health {
             ProblemId.CLIENT_PATH,
             ProblemId.VIRTUAL_IP_UNREACHABLE,
             ProblemId.CLIENTS_BLOCKED,
+            ProblemId.MASTER_HUNG,
             ProblemId.ADDRESS_MISSING,
             ProblemId.LEADER_ISOLATED);
 

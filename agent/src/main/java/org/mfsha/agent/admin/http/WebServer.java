@@ -133,7 +133,7 @@ public final class WebServer implements AutoCloseable {
         if (config.isEnabled()) {
             var _ = collector.scheduleWithFixedDelay(
                     this::recordHistory, 0, HISTORY_INTERVAL_SECONDS, TimeUnit.SECONDS);
-            Workers.start("http-accept", Workers.Priority.NORMAL, this::listen);
+            Workers.startOptional("http-accept", Workers.Priority.NORMAL, this::listen);
         }
     }
 

@@ -78,7 +78,16 @@ public final class MaintenanceOperation implements RoutedOperation<Api.SetMainte
                 hooks, HookType.BEFORE_MAINTENANCE, core.view().leaderEpoch(), "", "maintenance mode refused: ");
         String switchoverResult = "";
         if (core.view().leading().isPresent()) {
-            switchoverResult = switchover.switchToAnyStandby(caller::progress) + "; ";
+            try {
+                switchoverResult = switchover.switchToAnyStandby(caller::progress) + "; ";
+            } catch (OperationException e) {
+                if (core.view().leading().isPresent() || core.view().leader().isEmpty()) {
+                    throw e;
+                }
+                local.enable(note); // Another node leads, so this one must not take the role back.
+                core.notifySelfChanged();
+                throw new OperationException(self() + " is in maintenance mode, but " + e.getMessage());
+            }
         }
         local.enable(note);
         core.notifySelfChanged();

@@ -64,6 +64,7 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
     private final Replay replay;
     private final AtomicBoolean failingBack = new AtomicBoolean();
     private final HealthTable health;
+    private final Protection protection;
 
     /**
      * @param hooks the operator's hooks, which can veto a switchover; empty on a witness
@@ -74,13 +75,15 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
             Optional<HookService> hooks,
             TakeoverHistory history,
             Replay replay,
-            HealthTable health) {
+            HealthTable health,
+            Protection protection) {
         this.self = self;
         this.core = core;
         this.hooks = hooks;
         this.history = history;
         this.replay = replay;
         this.health = health;
+        this.protection = protection;
     }
 
     @Override
@@ -151,17 +154,18 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
     }
 
     /**
-     * Starts a switchover to a candidate with a higher priority in the background, unless the previous one is still running. The outcome is logged. As for the operator, a degraded target is refused and hooks can veto it.
+     * Starts a switchover to a candidate with a higher priority in the background, unless the previous one is still running. The outcome is logged. A degraded target is refused.
      *
      * @param precondition checked first, in the background
+     * @param permit checked last, when nothing else can refuse the switchover
      */
-    public void failBack(NodeId target, Precondition precondition) {
+    public void failBack(NodeId target, Precondition precondition, Precondition permit) {
         if (failingBack.compareAndSet(false, true)) {
             Workers.startVirtual("failback", () -> {
                 try {
                     precondition.check();
                     LOG.log(Level.INFO, "failback: switching over to {0}, which has a higher priority", target);
-                    switchOver(Optional.of(target), false, _ -> {});
+                    switchOver(Optional.of(target), false, _ -> {}, permit);
                 } catch (OperationException e) {
                     LOG.log(Level.WARNING, "failback to {0} did not succeed: {1}", target, Failures.message(e));
                 } finally {
@@ -195,10 +199,16 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
             refuseIfDegraded(successor);
         }
         runVetoHooks(target);
-        return self + " would switch over to " + successor + " now";
+        return self + " would switch over to " + successor + " now" + protection.forecast();
     }
 
     private TakeoverRecord switchOver(Optional<NodeId> target, boolean force, Consumer<String> progress)
+            throws OperationException {
+        return switchOver(target, force, progress, () -> {});
+    }
+
+    private TakeoverRecord switchOver(
+            Optional<NodeId> target, boolean force, Consumer<String> progress, Precondition permit)
             throws OperationException {
         if (!force && target.isPresent()) {
             refuseIfDegraded(target.get().name());
@@ -208,13 +218,20 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
         runVetoHooks(target);
         awaitReplay(target, progress);
         awaitSettledReload();
+        permit.check();
+        boolean wasProtected = protection.isActive();
         progress.accept("starting within one second, timed to the chunkservers' reconnect interval");
         awaitStartTime();
         long epoch = core.view().leaderEpoch();
         String plan = core.submitOrThrow(new Event.SwitchoverRequested(target, true), "switchover refused: ");
         progress.accept(plan + ": clients wait while it receives the last changelog entries");
         awaitElection(epoch, plan, progress);
-        return awaitService(epoch, target);
+        long electedAt = System.nanoTime();
+        TakeoverRecord takeover = awaitService(epoch, target);
+        if (wasProtected) {
+            protection.await(takeover, electedAt, progress);
+        }
+        return takeover;
     }
 
     /** Waits, while clients are still served, until the successor has replayed the current entries. */

@@ -13,18 +13,16 @@ import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.channels.ClosedChannelException;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
+import org.mfsha.agent.admin.readiness.PathFindings.Subject;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.codec.PeerStatus;
-import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Role;
@@ -37,7 +35,7 @@ import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator;
-import org.mfsha.core.protocol.Event;
+import org.mfsha.core.replica.StepDownPolicy.Cause;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.TransparentProxy;
 import org.mfsha.moosefs.config.MasterPorts;
@@ -60,41 +58,23 @@ public final class ClientPathMonitor {
     private static final Duration QUERY_INTERVAL = Duration.ofSeconds(2);
     private static final Duration QUERY_TIMEOUT = Duration.ofMillis(500);
 
-    /** A single failure may be caused by a lost packet, a busy host, or a firewall that is being reloaded. */
-    private static final int FAILURE_THRESHOLD = 2;
-
-    /** How long a replaced leader stays degraded the first time, so that two unreachable nodes do not keep switching. */
-    private static final Duration BACKOFF = Duration.ofMinutes(10);
-
-    private static final int MAX_BACKOFF_DOUBLINGS = 7;
-
-    private record Subject(String node, ProblemId cause) {}
-
     private final Cluster cluster;
     private final VirtualIp virtualIp;
     private final String self;
-    private final Map<Subject, String> findings = new ConcurrentHashMap<>();
-    private final Map<Subject, Integer> failures = new HashMap<>();
-    private final Map<Subject, Long> dueNanos = new HashMap<>();
-    private final Subject replaced;
+    private final PathFindings findings;
     private Optional<NodeId> leader = Optional.empty();
     private LeaderReachability reachability = new LeaderReachability();
-    private long overloadedAtNanos;
-    private int replacements;
 
     public ClientPathMonitor(Cluster cluster, VirtualIp virtualIp) {
         this.cluster = cluster;
         this.virtualIp = virtualIp;
         this.self = cluster.members().cluster().self().name();
-        this.replaced = new Subject(self, ProblemId.VIRTUAL_IP_UNREACHABLE);
+        this.findings = new PathFindings(self);
     }
 
     /** Returns the current findings about this node and others. */
     public List<Degradation> degradations() {
-        return findings.entrySet().stream()
-                .map(found ->
-                        new Degradation(found.getKey().node(), found.getKey().cause(), found.getValue()))
-                .toList();
+        return findings.degradations();
     }
 
     /** Runs the tests that are due. Should be called about twice a second. */
@@ -103,18 +83,11 @@ public final class ClientPathMonitor {
         if (!view.leader().equals(leader)) {
             leader = view.leader();
             reachability = new LeaderReachability();
-            Stream.of(findings, failures, dueNanos)
-                    .forEach(map -> map.keySet().removeIf(key -> !key.node().equals(self)));
+            findings.onLeaderChanged();
         }
         rehearse();
-        // Once the leader's test shows the same fault, it will also show the repair.
-        if (findings.containsKey(replaced)
-                && (CoreClient.isServing(view)
-                        || isDue(replaced, Duration.ZERO)
-                        || cluster.health().degradationsOf(self).stream()
-                                .anyMatch(found -> found.cause() == ProblemId.CLIENT_PATH))) {
-            findings.remove(replaced);
-        }
+        findings.expireReplacement(
+                CoreClient.isServing(view) || isDegraded(self, ProblemId.CLIENT_PATH), BootClock.nanos());
         if (CoreClient.isServing(view)) {
             checkAsLeader();
         } else if (view.leading().isEmpty()
@@ -128,21 +101,16 @@ public final class ClientPathMonitor {
         return cluster.members().config();
     }
 
+    private boolean isDegraded(String node, ProblemId cause) {
+        return cluster.health().degradationsOf(node).stream().anyMatch(found -> found.cause() == cause);
+    }
+
     private boolean isDue(Subject subject, Duration firstDelay) {
-        long now = BootClock.nanos();
-        return now - dueNanos.computeIfAbsent(subject, _ -> now + firstDelay.toNanos()) >= 0;
+        return findings.isDue(subject, firstDelay, BootClock.nanos());
     }
 
     private void record(Subject subject, Optional<String> failure, Duration interval) {
-        if (failure.isEmpty()) {
-            failures.remove(subject);
-            findings.remove(subject);
-        } else if (failures.merge(subject, 1, Integer::sum) >= FAILURE_THRESHOLD) {
-            findings.put(subject, failure.get());
-        } else {
-            return; // Repeat the test at once.
-        }
-        dueNanos.put(subject, BootClock.nanos() + interval.toNanos());
+        findings.record(subject, failure, interval, BootClock.nanos());
     }
 
     private void rehearse() {
@@ -163,7 +131,7 @@ public final class ClientPathMonitor {
         Optional<PeerStatus> status =
                 cluster.peers().of(node).map(LastSeen::status).filter(last -> last.role() == Role.LEADER);
         if (status.isEmpty()) {
-            findings.remove(subject);
+            findings.set(subject, Optional.empty());
         }
         if (status.isEmpty() || !isDue(subject, Duration.ZERO)) {
             return;
@@ -179,8 +147,8 @@ public final class ClientPathMonitor {
                                 + ", so clients may hang. Unless mfsmaster is busy, open the port in the firewalls of both nodes");
             }
         }
-        failure.ifPresentOrElse(message -> findings.put(subject, message), () -> findings.remove(subject));
-        dueNanos.put(subject, BootClock.nanos() + (allReplied ? QUERY_INTERVAL.toNanos() : 0));
+        findings.set(subject, failure);
+        findings.postpone(subject, allReplied ? QUERY_INTERVAL : Duration.ZERO, BootClock.nanos());
     }
 
     private List<InetSocketAddress> endpoints(MasterPorts ports) {
@@ -224,8 +192,8 @@ public final class ClientPathMonitor {
         List<Node> standbys = config().cluster().candidates().stream()
                 .filter(node -> !node.name().equals(self) && reports.containsKey(node.name()))
                 .toList();
-        if (virtualIp.isOverloaded()) { // A successor would get the same load.
-            overloadedAtNanos = BootClock.nanos();
+        if (virtualIp.isOverloaded()) {
+            findings.onOverloaded(BootClock.nanos());
         }
         for (Node standby : standbys) {
             var subject = new Subject(standby.name(), ProblemId.CLIENT_PATH);
@@ -235,7 +203,7 @@ public final class ClientPathMonitor {
                     && probeStandby(standby, subject)
                     && unreachable
                     && isUnreachableFrom(standbys)
-                    && switchOver(standby.name())) {
+                    && reportUnreachable(standby.name())) {
                 return;
             }
         }
@@ -247,7 +215,7 @@ public final class ClientPathMonitor {
             try {
                 probe.version();
             } catch (SocketTimeoutException _) {
-                overloadedAtNanos = BootClock.nanos();
+                findings.onOverloaded(BootClock.nanos());
                 return false;
             }
         } catch (IOException e) {
@@ -263,11 +231,13 @@ public final class ClientPathMonitor {
 
     private boolean isUnreachableFrom(List<Node> standbys) {
         Map<String, HealthReport> reports = cluster.health().current();
-        return BootClock.nanos() - overloadedAtNanos >= LeaderReachability.TIMEOUT
-                && standbys.stream()
-                        .allMatch(node -> Stream.ofNullable(reports.get(node.name()))
-                                .flatMap(report -> report.degradations().stream())
-                                .anyMatch(found -> new Subject(found.node(), found.cause()).equals(replaced)));
+        return findings.isUnreachable(
+                standbys.stream()
+                        .map(node -> Optional.ofNullable(reports.get(node.name()))
+                                .map(HealthReport::degradations)
+                                .orElse(List.of()))
+                        .toList(),
+                BootClock.nanos());
     }
 
     /** Returns whether the standby's ports work, or cannot be tested because the virtual IP is routed. */
@@ -291,32 +261,24 @@ public final class ClientPathMonitor {
             // An unreachable agent and a port that is in use are reported by other checks.
             LOG.log(Level.DEBUG, "could not probe the client ports of {0}: {1}", standby.name(), e.getMessage());
         }
-        dueNanos.put(subject, BootClock.nanos() + FIRST_PROBE_DELAY.toNanos());
+        findings.postpone(subject, FIRST_PROBE_DELAY, BootClock.nanos());
         return false;
     }
 
-    private boolean switchOver(String target) throws IOException {
-        if (cluster.health().degradationsOf(target).stream().anyMatch(found -> found.cause() == replaced.cause())) {
-            return false;
+    /** Returns whether a switchover has started. Otherwise the status shows why, such as a standby that is not hot. */
+    private boolean reportUnreachable(String target) {
+        boolean started = !isDegraded(target, ProblemId.VIRTUAL_IP_UNREACHABLE)
+                && cluster.stepDown()
+                        .reportImpaired(
+                                Cause.UNREACHABLE,
+                                Optional.of(new NodeId(target)),
+                                Duration.ZERO,
+                                "no standby can connect to the virtual IP")
+                        .isEmpty();
+        if (started) {
+            findings.onReplaced(BootClock.nanos());
         }
-        try {
-            if (!cluster.core()
-                    .submit(new Event.SwitchoverRequested(Optional.of(new NodeId(target))))
-                    .accepted()) {
-                return false; // The status shows why, such as a pause or a standby that is not hot.
-            }
-        } catch (OperationException e) {
-            throw new IOException(e.getMessage(), e);
-        }
-        LOG.log(Level.WARNING, "switching over to {0}, because no standby can connect to the virtual IP", target);
-        Duration backoff = BACKOFF.multipliedBy(1L << Math.min(replacements++, MAX_BACKOFF_DOUBLINGS));
-        dueNanos.put(replaced, BootClock.nanos() + backoff.toNanos());
-        findings.put(
-                replaced,
-                "it was replaced as the leader because its virtual IP was unreachable, and is avoided for "
-                        + backoff.toMinutes()
-                        + " minutes. Correct its firewall, and test it with `mfsha switchover --force`");
-        return true;
+        return started;
     }
 
     private Optional<Inet4Address> addressOf(Node node) {

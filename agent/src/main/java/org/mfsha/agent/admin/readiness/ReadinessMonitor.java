@@ -111,7 +111,7 @@ public final class ReadinessMonitor implements AutoCloseable {
     }
 
     private void repeat(String name, Duration interval, Check check) {
-        Workers.start(name, () -> {
+        Workers.startOptional(name, Workers.Priority.INHERITED, () -> {
             String lastFailure = "";
             try {
                 do {

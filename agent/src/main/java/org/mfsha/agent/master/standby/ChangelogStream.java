@@ -32,7 +32,9 @@ import org.mfsha.moosefs.wire.MetaloggerEvent;
  */
 public final class ChangelogStream implements AutoCloseable {
     private static final Logger LOG = System.getLogger(ChangelogStream.class.getName());
-    private static final Duration READ_TIMEOUT = Duration.ofMillis(500);
+    /** Also the time after which a silent connection is replaced, if entries are known to be missing. */
+    private static final Duration READ_TIMEOUT = Duration.ofMillis(200);
+
     private static final long RECONNECT_MILLIS = 50;
     /** Bounds memory use. Writing a batch of this size costs little more than writing a few entries. */
     private static final int MAX_BATCH_ENTRIES = 1_000;
@@ -67,6 +69,9 @@ public final class ChangelogStream implements AutoCloseable {
     /** Whether entries have been appended since the listener was last notified. */
     private boolean notificationPending;
 
+    /** Each known version causes at most one reconnection, because mfsmaster may be hung. */
+    private long reconnectedFor;
+
     private long lastNotifiedNanos = System.nanoTime() - NOTIFY_INTERVAL.toNanos();
 
     /** A second source for the entries that mfsmaster can no longer send. */
@@ -83,6 +88,11 @@ public final class ChangelogStream implements AutoCloseable {
          */
         default boolean fetchesBeforeConnect() {
             return false;
+        }
+
+        /** Returns a version that mfsmaster is known to have reached, or 0. Must not block. */
+        default long knownVersion() {
+            return 0;
         }
     }
 
@@ -117,7 +127,7 @@ public final class ChangelogStream implements AutoCloseable {
         /** Called after new entries have been appended to the sink. */
         void onAdvanced();
 
-        /** Called when the sink has all entries before {@code nextVersion}. */
+        /** Called when the sink has all entries before {@code nextVersion}; with 0 to suspend acknowledgements. */
         default void onStored(long nextVersion) {}
 
         /**
@@ -385,10 +395,28 @@ public final class ChangelogStream implements AutoCloseable {
         notifyConnected(true);
         listener.onStored(sink.nextVersion());
         while (running) {
-            processEvents(connection.next(READ_TIMEOUT), connection);
+            long expected = filler.knownVersion();
+            Optional<MetaloggerEvent> event = connection.next(READ_TIMEOUT);
+            if (event.isEmpty() && expected > Math.max(sink.nextVersion(), reconnectedFor)) {
+                failIfSilent(connection, expected);
+            }
+            processEvents(event, connection);
         }
         processEvents(
                 connection.next(Duration.ZERO), connection); // Process the entries that arrived just before the close.
+    }
+
+    /**
+     * Gives up a connection that does not deliver existing entries. After a network failure, TCP may wait as long again
+     * as the failure has lasted before it retransmits (RFC 6298, section 5.5).
+     */
+    private void failIfSilent(MetaloggerClient connection, long expected) throws IOException {
+        listener.onStored(0); // An entry that arrives after the check is discarded, so it must not be acknowledged.
+        if (!connection.hasInput()) {
+            reconnectedFor = expected;
+            throw new IOException("mfsmaster has new entries, but none arrives");
+        }
+        listener.onStored(sink.nextVersion());
     }
 
     /** Processes an event and all following ones, until none arrives within the batch delay. */

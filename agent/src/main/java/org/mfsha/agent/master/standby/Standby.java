@@ -40,7 +40,7 @@ import org.mfsha.moosefs.takeover.TakeoverEntries;
  * A hot standby: an mfsmaster that has loaded a replica and that the gate blocks at the end of its changelog. This
  * class appends replicated entries to that changelog and lets mfsmaster replay them. Thread-safe.
  */
-public final class Standby implements ChangelogSink, AutoCloseable {
+public final class Standby implements ReplicaLog, AutoCloseable {
     private static final Logger LOG = System.getLogger(Standby.class.getName());
     private static final Duration START_TIMEOUT = Duration.ofSeconds(10);
 
@@ -55,6 +55,7 @@ public final class Standby implements ChangelogSink, AutoCloseable {
     private final Gate gate;
     private final GuardedMaster master;
     private final long pid;
+    private final Duration loadTime;
     private final long loadedAtNanos = System.nanoTime();
     private final Map<Long, Filtered> unwritten = new HashMap<>();
     private Lineage lineage;
@@ -71,7 +72,9 @@ public final class Standby implements ChangelogSink, AutoCloseable {
             TakeoverEntries takeoverEntries,
             Gate gate,
             GuardedMaster master,
-            long pid) {
+            long pid,
+            long startedAtNanos) {
+        this.loadTime = Duration.ofNanos(loadedAtNanos - startedAtNanos);
         this.replica = replica;
         this.store = store;
         this.lineage = lineage;
@@ -98,6 +101,7 @@ public final class Standby implements ChangelogSink, AutoCloseable {
             MasterLauncher launcher,
             LongConsumer replayedBytes)
             throws IOException, InterruptedException {
+        long start = System.nanoTime();
         MetadataFile checkpoint = MetadataFile.open(replica.checkpoint());
         TakeoverEntries lines = TakeoverEntries.from(checkpoint, Instant.now().getEpochSecond());
         ChangelogFile changelog = null;
@@ -126,7 +130,7 @@ public final class Standby implements ChangelogSink, AutoCloseable {
             DurableFile.fsyncDirectory(replica.directory());
             SyncedCheckpoint.update(replica.directory());
             loaded = true;
-            return new Standby(replica, store, lineage, changelog, filter, lines, gate, master, pid);
+            return new Standby(replica, store, lineage, changelog, filter, lines, gate, master, pid, start);
         } finally {
             if (!loaded) {
                 lines.close();
@@ -176,7 +180,10 @@ public final class Standby implements ChangelogSink, AutoCloseable {
         if (cause.contains("lock on closed file")) {
             failures.unloadable(replica.checkpointVersion());
         }
-        throw new IOException("mfsmaster could not load the replica: " + cause);
+        String message = "mfsmaster could not load the replica: " + cause;
+        throw cause.contains("(signal 9)") && master.rejectedEntry().isEmpty()
+                ? new LoadKilledException(message)
+                : new IOException(message);
     }
 
     @Override
@@ -228,7 +235,7 @@ public final class Standby implements ChangelogSink, AutoCloseable {
         }
     }
 
-    /** Fsyncs all entries appended so far. May be called from any thread. */
+    @Override
     public void fsync() throws IOException {
         changelog.force();
     }
@@ -236,6 +243,11 @@ public final class Standby implements ChangelogSink, AutoCloseable {
     /** Returns the replica that mfsmaster has loaded. */
     public ReplicaDir replica() {
         return replica;
+    }
+
+    /** Returns how long {@link #load} took. */
+    public Duration loadTime() {
+        return loadTime;
     }
 
     /** Returns the time since the replica was loaded. A step of the wall clock does not affect it. */
@@ -267,10 +279,8 @@ public final class Standby implements ChangelogSink, AutoCloseable {
                         + " may lose their open files or wait up to two minutes to write; upgrade mfsha");
     }
 
-    /**
-     * Returns the log position to report to other nodes. It excludes the takeover entries, which are removed again if
-     * the takeover fails. Does not block.
-     */
+    /** Excludes the takeover entries, which are removed again if the takeover fails. */
+    @Override
     public Position position() {
         return position;
     }
@@ -306,15 +316,12 @@ public final class Standby implements ChangelogSink, AutoCloseable {
         return true;
     }
 
-    /** Returns the epochs that this standby's entries belong to. */
+    @Override
     public synchronized Lineage lineage() {
         return lineage;
     }
 
-    /**
-     * Moves this standby to a later epoch. The new lineage and all entries appended so far are on stable storage when
-     * this returns.
-     */
+    @Override
     public synchronized void enterEpoch(Lineage newLineage) throws IOException {
         changelog.force();
         store.saveLineage(replica.directory(), newLineage);
@@ -322,12 +329,20 @@ public final class Standby implements ChangelogSink, AutoCloseable {
         position = new Position(newLineage.epoch(), changelog.nextVersion());
     }
 
+    /** Moves a standby whose replica is not valid yet to a lineage if that is later. Writes nothing. */
+    public synchronized void adoptLineage(Lineage newLineage) {
+        if (newLineage.epoch() > lineage.epoch()) {
+            lineage = newLineage;
+            position = new Position(newLineage.epoch(), changelog.nextVersion());
+        }
+    }
+
     /**
-     * Returns whether this standby's log is a prefix of the other standby's history, so that it may replace the other.
+     * Returns whether this standby's log is a prefix of the other log's history, so that it may replace that log.
      * That is not guaranteed for a newer replica: it may come from a leader that failed before any other node received
      * its last entries.
      */
-    public boolean isPrefixOf(Standby other) {
+    public boolean isPrefixOf(ReplicaLog other) {
         return other.lineage().relationOf(position()) instanceof Lineage.Relation.Prefix;
     }
 

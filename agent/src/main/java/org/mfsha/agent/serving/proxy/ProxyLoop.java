@@ -151,7 +151,7 @@ final class ProxyLoop {
      */
     void run() throws IOException, InterruptedException {
         pathWorkedAt = BootClock.nanos();
-        Workers.start("proxy-path", this::monitorPath);
+        Workers.startOptional("proxy-path", Workers.Priority.INHERITED, this::monitorPath);
         try (Selector selector = Selector.open()) {
             try {
                 relay(selector);

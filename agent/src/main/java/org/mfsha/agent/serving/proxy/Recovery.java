@@ -252,7 +252,7 @@ public final class Recovery implements AutoCloseable {
         Thread thread = Workers.unstarted("recovery-proxy", () -> run(loop, move, polling, now));
         running = Optional.of(new Running(now, monitor, verifier, loop, move, thread));
         thread.start();
-        Workers.start("poll-deletions", verifier::run);
+        Workers.startOptional("poll-deletions", Workers.Priority.INHERITED, verifier::run);
         Workers.startVirtual("absent-peers", () -> absentPeers.run(closed));
     }
 

@@ -11,7 +11,6 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -55,7 +54,7 @@ final class HostVirtualIp implements VirtualIp {
     private final TransparentProxy proxy;
     private final KnownConnections knownConnections;
     private final Announcer announcer;
-    private Set<Firewall.Rule> rules = EnumSet.noneOf(Firewall.Rule.class);
+    private RuleSelection selection = RuleSelection.INITIAL;
 
     /** The connections from hosted networks that the firewall resets once the virtual IP has left this host. */
     private volatile List<ClientConnection> hosted = List.of();
@@ -97,9 +96,14 @@ final class HostVirtualIp implements VirtualIp {
     @Override
     public Optional<String> secondaryLinkProblem() throws IOException {
         for (VirtualIpConfig other : configs.subList(1, configs.size())) {
+            if (other.interfaceName().equals(VirtualIpConfig.UNKNOWN_INTERFACE)) {
+                return Optional.of("no interface was in the subnet of the virtual IP " + other.cidr()
+                        + " when the agent started, so clients in that network cannot reach it: restore the interface and"
+                        + " restart the agent, or set INTERFACE");
+            }
             if (!InterfaceAddresses.hasLink(other.interfaceName())) {
                 return Optional.of("interface " + other.interfaceName() + " for the virtual IP " + other.cidr()
-                        + " has no link, so clients in that network cannot reach it");
+                        + " is missing or has no link, so clients in that network cannot reach it");
             }
         }
         return Optional.empty();
@@ -169,7 +173,7 @@ final class HostVirtualIp implements VirtualIp {
     private synchronized void removeHostedRules(CountDownLatch cancelled) throws IOException {
         if (cancelled.getCount() > 0) {
             setHosted(List.of());
-            firewall.apply(rules);
+            firewall.apply(selection.rules());
         }
     }
 
@@ -211,37 +215,33 @@ final class HostVirtualIp implements VirtualIp {
 
     @Override
     public synchronized void applyNonBlockingRules() throws IOException {
-        rules = EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE);
+        selection = RuleSelection.passive();
         firewall.dropUnqueuedReplies(false);
-        firewall.apply(rules);
+        firewall.apply(selection.rules());
     }
 
     @Override
     public synchronized void prepareTakeover() throws IOException {
         firewall.suppressResetsTo(Set.of());
-        rules = servingRules();
-        firewall.apply(rules);
+        selection = readyToServe();
+        firewall.apply(selection.rules());
     }
 
-    private Set<Firewall.Rule> servingRules() {
-        Set<Firewall.Rule> serving = EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE, Firewall.Rule.RESTRICT_METALOGGERS);
-        if (hasSeveral() && proxy.isReserved()) {
-            serving.add(Firewall.Rule.REFUSE_OTHER_ADDRESSES);
-        }
-        return serving;
+    private RuleSelection readyToServe() {
+        return RuleSelection.readyToServe(hasSeveral() && proxy.isReserved());
     }
 
     @Override
     public synchronized void restrictLocalUsers(int uid) throws IOException {
         firewall.restrictLocalUsers(uid);
-        firewall.apply(rules);
+        firewall.apply(selection.rules());
     }
 
     @Override
     public synchronized void allowMetaloggers(List<Subnet> sources) throws IOException {
         firewall.allowMetaloggers(sources.stream().map(Subnet::toString).toList());
-        if (rules.contains(Firewall.Rule.RESTRICT_METALOGGERS)) {
-            firewall.apply(rules);
+        if (selection.rules().contains(Firewall.Rule.RESTRICT_METALOGGERS)) {
+            firewall.apply(selection.rules());
         }
     }
 
@@ -255,7 +255,7 @@ final class HostVirtualIp implements VirtualIp {
                         networks.of(connection.client().getAddress()).isPresent())
                 .toList());
         try {
-            firewall.apply(rules);
+            firewall.apply(selection.rules());
         } catch (IOException e) {
             if (!hosted.isEmpty()) { // A kernel without fib must still get all other rules.
                 setHosted(List.of());
@@ -277,7 +277,7 @@ final class HostVirtualIp implements VirtualIp {
     @Override
     public synchronized void restoreRules() throws IOException {
         if (!firewall.isInstalled()) {
-            firewall.apply(rules);
+            firewall.apply(selection.rules());
             LOG.log(
                     Level.WARNING,
                     "the nftables table of mfsha was missing or outdated, probably because the ruleset was flushed; restored it");
@@ -296,8 +296,8 @@ final class HostVirtualIp implements VirtualIp {
 
     /** Not before the takeover, because the leader tests a standby's client port at the standby's own address. */
     private synchronized void refuseOtherAddresses() throws IOException {
-        rules.add(Firewall.Rule.REFUSE_OTHER_ADDRESSES);
-        firewall.apply(rules);
+        selection = selection.refusingOtherAddresses();
+        firewall.apply(selection.rules());
     }
 
     @Override
@@ -408,7 +408,7 @@ final class HostVirtualIp implements VirtualIp {
         replyQueue = Optional.empty();
         firewall.queueReplies(queue);
         try {
-            firewall.apply(rules);
+            firewall.apply(selection.rules());
             replyQueue = queue;
         } catch (IOException e) {
             // The rule may have been applied despite the error, and it would drop all replies once the queue is closed.
@@ -420,7 +420,7 @@ final class HostVirtualIp implements VirtualIp {
 
     private void applyAgain(IOException original) {
         try {
-            firewall.apply(rules);
+            firewall.apply(selection.rules());
         } catch (IOException e) {
             original.addSuppressed(e);
         }
@@ -429,31 +429,29 @@ final class HostVirtualIp implements VirtualIp {
     @Override
     public synchronized void dropUnqueuedReplies(boolean drop) throws IOException {
         if (firewall.dropUnqueuedReplies(drop)) {
-            firewall.apply(rules);
+            firewall.apply(selection.rules());
         }
     }
 
     @Override
     public synchronized void blockClients() throws IOException {
-        rules.add(Firewall.Rule.BLOCK_INCOMING);
-        firewall.apply(rules);
+        selection = selection.withBlocked(true);
+        firewall.apply(selection.rules());
     }
 
     @Override
     public synchronized void blockClientsUntilTakeover(List<ClientConnection> orphaned) throws IOException {
         firewall.resetOrphaned(peers(orphaned));
-        rules = servingRules();
-        rules.add(Firewall.Rule.BLOCK_INCOMING);
-        firewall.apply(rules);
+        selection = readyToServe().withBlocked(true);
+        firewall.apply(selection.rules());
     }
 
     @Override
     public synchronized void unblockClients() throws IOException {
-        if (rules.contains(Firewall.Rule.BLOCK_INCOMING)) {
-            Set<Firewall.Rule> remaining = EnumSet.copyOf(rules);
-            remaining.remove(Firewall.Rule.BLOCK_INCOMING);
-            firewall.apply(remaining); // Update the field only on success, so that a retry applies the change again.
-            rules = remaining;
+        if (selection.blocked()) {
+            RuleSelection unblocked = selection.withBlocked(false);
+            firewall.apply(unblocked.rules());
+            selection = unblocked; // Only after a success, so that a retry applies the change again.
         }
     }
 

@@ -271,14 +271,16 @@ public final class VirtualIpMonitor {
     /** Returns the conditions that may keep this node from serving at the virtual IP. */
     public List<Condition> conditions() {
         List<Condition> found = new ArrayList<>();
-        Reason.ADDRESS_CONFLICT.addTo(
-                found,
-                conflictingHost
-                        .filter(host -> nodeWith(host).isEmpty())
-                        .map(host -> "the virtual IP " + claimed.cidr() + " is in use by " + host
-                                + (hasUnknownCandidate()
-                                        ? ", which may be a candidate whose agent has not responded yet: start all agents; if `mfsha member list` on another node omits this one, run `mfsha leave` here"
-                                        : ", which is not a node of this cluster: remove the address from that host")));
+        (claimed.equals(config) ? Reason.ADDRESS_CONFLICT : Reason.SECONDARY_ADDRESS_CONFLICT)
+                .addTo(
+                        found,
+                        conflictingHost
+                                .filter(host -> nodeWith(host).isEmpty())
+                                .map(
+                                        host -> "the virtual IP " + claimed.cidr() + " is in use by " + host
+                                                + (hasUnknownCandidate()
+                                                        ? ", which may be a candidate whose agent has not responded yet: start all agents; if `mfsha member list` on another node omits this one, run `mfsha leave` here"
+                                                        : ", which is not a node of this cluster: remove the address from that host")));
         Reason.NO_LINK.addTo(found, linkProblem);
         Reason.NO_SECONDARY_LINK.addTo(found, secondaryLinkProblem);
         Reason.PORTS_IN_USE.addTo(found, portsInUse);
@@ -313,7 +315,7 @@ public final class VirtualIpMonitor {
         return previousClaimant.isEmpty()
                 ? Optional.of("still checking whether another host uses the virtual IP " + config.cidr())
                 : previousClaimant
-                        .filter(host -> nodeWith(host).isEmpty())
+                        .filter(host -> nodeWith(host).isEmpty() && claimed.equals(config))
                         .map(host ->
                                 "the virtual IP " + claimed.cidr() + " may be in use by " + host + "; checking again");
     }

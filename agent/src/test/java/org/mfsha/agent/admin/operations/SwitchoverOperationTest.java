@@ -38,6 +38,7 @@ import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.TakeoverRecords;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator.LeaderStage;
+import org.mfsha.core.replica.SynchronousStandbys.Mode;
 
 /** Tests refused and failed switchovers, including vetoes by hooks. Successful switchovers are tested in the lab. */
 final class SwitchoverOperationTest {
@@ -70,7 +71,9 @@ final class SwitchoverOperationTest {
                 Optional.of(hooks),
                 history,
                 (_, _, _) -> --replayPolls < 0,
-                health);
+                health,
+                new Protection(
+                        new CurrentView(Views.leading(LeaderStage.SERVING)), () -> Mode.ON, () -> Duration.ZERO));
     }
 
     @AfterEach

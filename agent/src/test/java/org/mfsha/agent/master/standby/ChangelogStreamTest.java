@@ -55,6 +55,37 @@ final class ChangelogStreamTest {
     }
 
     @Test
+    void replacesConnectionThatDoesNotDeliverKnownEntries() throws Exception {
+        var sink = new RecordingSink(0);
+        var filler = new ChangelogStream.GapFiller() {
+            @Override
+            public ChangelogStream.FetchResult fetch(long version) {
+                return List::of;
+            }
+
+            @Override
+            public long knownVersion() {
+                return 2;
+            }
+        };
+        try (var master = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                var _ = ChangelogStream.start(
+                        new InetSocketAddress(master.getInetAddress(), master.getLocalPort()),
+                        MetaloggerClient::connect,
+                        sink,
+                        filler,
+                        new QuietListener(),
+                        Duration.ZERO);
+                Socket _ = master.accept()) {
+            master.setSoTimeout(8_000); // Shorter than the connection's idle timeout.
+            try (Socket second = master.accept()) {
+                second.getOutputStream().write(entryPacket(1));
+                assertThat(sink.versions.poll(10, TimeUnit.SECONDS)).isEqualTo(1);
+            }
+        }
+    }
+
+    @Test
     void closeDoesNotWaitForPendingFetchAndDiscardsLateReply() throws Exception {
         var requested = new CountDownLatch(1);
         var releaseReply = new CountDownLatch(1);

@@ -1,0 +1,105 @@
+package org.mfsha.agent.admin.readiness;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.ProblemId;
+
+/**
+ * Decides when the tests of {@link ClientPathMonitor} are due, and what their results mean. Uses no clock; times are
+ * nanoseconds. Not thread-safe, except for {@link #degradations}.
+ */
+final class PathFindings {
+    /** A single failure may be caused by a lost packet, a busy host, or a firewall that is being reloaded. */
+    private static final int FAILURE_THRESHOLD = 2;
+
+    /** How long a replaced leader stays degraded the first time, because it cannot test its own virtual IP. */
+    private static final Duration BACKOFF = Duration.ofMinutes(10);
+
+    private static final int MAX_BACKOFF_DOUBLINGS = 7;
+
+    record Subject(String node, ProblemId cause) {}
+
+    private final Map<Subject, String> findings = new ConcurrentHashMap<>();
+    private final Map<Subject, Integer> failures = new HashMap<>();
+    private final Map<Subject, Long> dueNanos = new HashMap<>();
+    private final Subject replaced;
+    private int replacements;
+    private long overloadedAtNanos;
+
+    PathFindings(String self) {
+        this.replaced = new Subject(self, ProblemId.VIRTUAL_IP_UNREACHABLE);
+    }
+
+    List<Degradation> degradations() {
+        return findings.entrySet().stream()
+                .map(found ->
+                        new Degradation(found.getKey().node(), found.getKey().cause(), found.getValue()))
+                .toList();
+    }
+
+    /** Forgets the results about other nodes, which were tested in their former roles. */
+    void onLeaderChanged() {
+        Stream.of(findings, failures, dueNanos)
+                .forEach(map -> map.keySet().removeIf(key -> !key.node().equals(replaced.node())));
+    }
+
+    boolean isDue(Subject subject, Duration firstDelay, long now) {
+        return now - dueNanos.computeIfAbsent(subject, _ -> now + firstDelay.toNanos()) >= 0;
+    }
+
+    void postpone(Subject subject, Duration interval, long now) {
+        dueNanos.put(subject, now + interval.toNanos());
+    }
+
+    /** Records the result of a test. The first failure only makes it due again at once. */
+    void record(Subject subject, Optional<String> failure, Duration interval, long now) {
+        if (failure.isEmpty()) {
+            failures.remove(subject);
+        } else if (failures.merge(subject, 1, Integer::sum) < FAILURE_THRESHOLD) {
+            return;
+        }
+        set(subject, failure);
+        postpone(subject, interval, now);
+    }
+
+    void set(Subject subject, Optional<String> finding) {
+        finding.ifPresentOrElse(message -> findings.put(subject, message), () -> findings.remove(subject));
+    }
+
+    /** Records that mfsmaster is too busy to reply, which a successor would be too. */
+    void onOverloaded(long now) {
+        overloadedAtNanos = now;
+    }
+
+    /** Returns whether all standbys report that they cannot reach this leader, and load does not explain that. */
+    boolean isUnreachable(List<List<Degradation>> reportsOfStandbys, long now) {
+        return now - overloadedAtNanos >= LeaderReachability.TIMEOUT
+                && reportsOfStandbys.stream()
+                        .allMatch(report -> report.stream()
+                                .anyMatch(found -> new Subject(found.node(), found.cause()).equals(replaced)));
+    }
+
+    /** Degrades this node, which has switched over because it was unreachable. */
+    void onReplaced(long now) {
+        Duration backoff = BACKOFF.multipliedBy(1L << Math.min(replacements++, MAX_BACKOFF_DOUBLINGS));
+        postpone(replaced, backoff, now);
+        findings.put(
+                replaced,
+                "it was replaced as the leader because its virtual IP was unreachable, and is avoided for "
+                        + backoff.toMinutes()
+                        + " minutes. Correct its firewall, and test it with `mfsha switchover --force`");
+    }
+
+    /** @param superseded whether this node serves again, or the leader's own test shows the fault and will show its repair */
+    void expireReplacement(boolean superseded, long now) {
+        if (findings.containsKey(replaced) && (superseded || isDue(replaced, Duration.ZERO, now))) {
+            findings.remove(replaced);
+        }
+    }
+}

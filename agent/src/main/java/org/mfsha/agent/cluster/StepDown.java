@@ -1,0 +1,214 @@
+package org.mfsha.agent.cluster;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.config.Node;
+import org.mfsha.agent.storage.DurableFile;
+import org.mfsha.agent.workers.Workers;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.protocol.Event;
+import org.mfsha.core.replica.StepDownPolicy;
+import org.mfsha.core.replica.StepDownPolicy.Cause;
+import org.mfsha.core.replica.StepDownPolicy.Decision;
+import org.mfsha.linux.BootClock;
+
+/** Passes the reports of the leader's monitors to the {@link StepDownPolicy}, and executes its decisions. Thread-safe. */
+public final class StepDown {
+    /** The request that makes a node write to its disk. The reply is one byte, which is 1 after a success. */
+    public static final String DISK_REQUEST = "write-test";
+
+    private static final Logger LOG = System.getLogger(StepDown.class.getName());
+    private static final Duration DISK_TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration PROMPT_TEST = Duration.ofMillis(200);
+
+    private final Members members;
+    private final Network network;
+    private final PeerTable peers;
+    private final EventQueue events;
+    private final CoreClient core;
+    private final StepDownPolicy policy = new StepDownPolicy(StepDownPolicy.DEFAULT_LIMITS);
+
+    /** The latest test of each node during the current hang. */
+    private final Map<String, CompletableFuture<Boolean>> diskTests = new ConcurrentHashMap<>();
+
+    private volatile long hangEpoch;
+    private volatile Duration loadTime = Duration.ZERO;
+
+    public StepDown(Members members, Network network, PeerTable peers, EventQueue events, CurrentView view) {
+        this.members = members;
+        this.network = network;
+        this.peers = peers;
+        this.events = events;
+        this.core = new CoreClient(events, view);
+    }
+
+    /** Records how long this node's mfsmaster took to load the metadata. */
+    public void onLoaded(Duration time) {
+        loadTime = time;
+    }
+
+    /** Returns the time last passed to {@link #onLoaded}. */
+    public Duration loadTime() {
+        return loadTime;
+    }
+
+    /**
+     * Reports that a standby would serve better than this leader, and switches over if the policy agrees.
+     *
+     * @param target the only suitable successor; empty if any standby is
+     * @param lasted the time since the first report
+     * @return why the leader stays, which may be an empty text if it is only waiting; empty if a switchover has started
+     */
+    public Optional<String> reportImpaired(Cause cause, Optional<NodeId> target, Duration lasted, String description) {
+        try {
+            Optional<String> refusal = refusal(cause, target, lasted);
+            if (refusal.isEmpty()) {
+                core.submitOrThrow(new Event.SwitchoverRequested(target), "");
+                LOG.log(Level.WARNING, "requested a switchover to another node: {0}", description);
+            }
+            return refusal;
+        } catch (OperationException e) {
+            return Optional.of(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Like {@link #reportImpaired}, for a caller that performs the switchover itself unless it is refused. */
+    public Optional<String> refusal(Cause cause, Optional<NodeId> target, Duration lasted) throws OperationException {
+        var possible = core.submit(new Event.SwitchoverDryRun(target));
+        synchronized (policy) {
+            return policy.onImpaired(cause, lasted.toNanos(), possible.accepted(), BootClock.nanos())
+                            instanceof Decision.Stay(String reason)
+                    ? Optional.of(possible.accepted() ? reason : possible.text())
+                    : Optional.empty();
+        }
+    }
+
+    /**
+     * Reports that mfsmaster does not respond, and has it killed if the policy agrees. Blocks for up to a second.
+     *
+     * @return why it is not killed; empty if the core decides now, which kills it unless the cluster is paused
+     */
+    public Optional<String> reportHang(Event.MasterHangs hang, Duration lasted) {
+        if (core.view().pause().isEmpty()) {
+            if (hangEpoch != hang.epoch()) {
+                hangEpoch = hang.epoch();
+                forgetHang();
+            }
+            boolean isFirstReport = diskTests.isEmpty();
+            long start = BootClock.nanos();
+            StepDownPolicy.Successors successors = testSuccessors();
+            boolean prompt = isFirstReport && BootClock.nanos() - start < PROMPT_TEST.toNanos();
+            synchronized (policy) {
+                if (policy.onHang(lasted.toNanos(), loadTime.toNanos(), successors, prompt)
+                        instanceof Decision.Stay(String reason)) {
+                    return Optional.of(reason);
+                }
+            }
+        }
+        events.post(hang);
+        return Optional.empty();
+    }
+
+    /** Storage that the nodes share stalls them all, which only a write reveals. */
+    private StepDownPolicy.Successors testSuccessors() {
+        var enough = new CompletableFuture<Void>();
+        List<CompletableFuture<Boolean>> tests = members.cluster().voters().stream()
+                .map(Node::name)
+                .filter(name -> isSelf(name) || lastSeen(name).isPresent())
+                .map(name -> diskTests.compute(
+                        name, (_, earlier) -> earlier == null || earlier.isDone() ? startDiskTest(name) : earlier))
+                .toList();
+        tests.forEach(test -> {
+            var _ = test.thenRun(() -> {
+                if (successors().canTakeOver() || tests.stream().allMatch(CompletableFuture::isDone)) {
+                    enough.complete(null);
+                }
+            });
+        });
+        enough.completeOnTimeout(null, DISK_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
+        return successors();
+    }
+
+    private StepDownPolicy.Successors successors() {
+        ClusterConfig nodes = members.cluster();
+        List<String> writing = nodes.voters().stream()
+                .map(Node::name)
+                .filter(name -> Optional.ofNullable(diskTests.get(name))
+                        .map(test -> test.getNow(false))
+                        .orElse(false))
+                .filter(name -> isSelf(name) || lastSeen(name).isPresent())
+                .toList();
+        return new StepDownPolicy.Successors(
+                writing.stream()
+                        .flatMap(name -> lastSeen(name).stream())
+                        .anyMatch(peer -> peer.status().hot()),
+                nodes.isExternal() || writing.size() > nodes.voters().size() / 2);
+    }
+
+    private boolean isSelf(String node) {
+        return node.equals(members.cluster().self().name());
+    }
+
+    /** Forgets the tests of a hang that has ended, because their results say nothing about the next one. */
+    public void reportResponsive(Event.MasterResponsive event) {
+        forgetHang();
+        events.post(event);
+    }
+
+    private void forgetHang() {
+        diskTests.clear();
+        synchronized (policy) {
+            policy.onResponsive();
+        }
+    }
+
+    private Optional<PeerTable.LastSeen> lastSeen(String node) {
+        return peers.of(new NodeId(node)).filter(PeerTable.LastSeen::isReachable);
+    }
+
+    private CompletableFuture<Boolean> startDiskTest(String node) {
+        return CompletableFuture.supplyAsync(
+                () -> isSelf(node) ? writesToDisk() : requestDiskTest(node),
+                task -> Workers.startVirtual(DISK_REQUEST, task));
+    }
+
+    private boolean requestDiskTest(String node) {
+        long start = BootClock.nanos();
+        try (InputStream reply = network.request(new NodeId(node), DISK_REQUEST, new byte[0])) {
+            return reply.read() == 1;
+        } catch (IOException e) {
+            LOG.log(Level.DEBUG, "{0} did not test its disk: {1}", node, e.getMessage());
+            return BootClock.nanos() - start < DISK_TIMEOUT.toNanos(); // Release 0.1.0 rejects the request.
+        }
+    }
+
+    /** Handles a {@link #DISK_REQUEST}. */
+    public void testDisk(OutputStream response) throws IOException {
+        response.write(writesToDisk() ? 1 : 0);
+    }
+
+    private synchronized boolean writesToDisk() {
+        Path file = members.config().local().dataPath().resolve(DISK_REQUEST);
+        try {
+            DurableFile.rewrite(file, List.of(Long.toString(BootClock.nanos())));
+            return true;
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not write {0}: {1}", file, e.getMessage());
+            return false;
+        }
+    }
+}

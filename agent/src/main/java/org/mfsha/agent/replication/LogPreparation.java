@@ -1,0 +1,179 @@
+package org.mfsha.agent.replication;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.mfsha.agent.serving.ReplicaThread;
+import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.agent.storage.UnreportedLoss;
+import org.mfsha.agent.workers.Failures;
+import org.mfsha.agent.workers.Workers;
+import org.mfsha.core.history.Lineage;
+import org.mfsha.core.replica.Step;
+
+/**
+ * Executes {@link Step.PrepareLog}: turns the local files, or a download, into a {@link ReceivedLog} in the background.
+ * Used only on the {@link ReplicaThread}.
+ */
+final class LogPreparation {
+    private static final Logger LOG = System.getLogger(LogPreparation.class.getName());
+
+    private final SharedState shared;
+    private final ReplicaThread thread;
+    private final ReplicaDirStore store;
+    private final ReplicaBuilder builder;
+    private final ReplicaSources sources;
+    private CompletableFuture<Void> lossReported = CompletableFuture.completedFuture(null);
+    private volatile boolean running;
+
+    enum Outcome {
+        /** The files are continued where they are. */
+        CONTINUED,
+        /** A new directory has replaced the files. */
+        REPLACED,
+        /** The data has changed meanwhile. */
+        OBSOLETE,
+        FAILED
+    }
+
+    /** Receives the outcome on the {@link ReplicaThread}. */
+    interface Listener {
+        void onFinished(Outcome outcome) throws IOException;
+    }
+
+    LogPreparation(
+            SharedState shared,
+            ReplicaThread thread,
+            ReplicaDirStore store,
+            ReplicaBuilder builder,
+            ReplicaSources sources) {
+        this.shared = shared;
+        this.thread = thread;
+        this.store = store;
+        this.builder = builder;
+        this.sources = sources;
+    }
+
+    void start(Step.PrepareLog step, Listener listener) {
+        ReplicaState before = shared.state;
+        FollowedLeader leader = shared.followedLeader.orElseThrow();
+        if (step.source() == Step.Source.LEADER) {
+            shared.notReadyReason = "building a replica from " + leader.leader().id();
+            LOG.log(
+                    Level.INFO,
+                    "downloading the metadata from {0}",
+                    leader.leader().id());
+        }
+        if (before.ifUnloaded().isPresent() && step.endOfHistory() == 0) {
+            LOG.log(
+                    Level.WARNING,
+                    "this node''s metadata belongs to another cluster or history, and will be archived; the leader is {0}",
+                    leader.leader().id());
+        }
+        running = true;
+        Workers.startVirtual("prepare-log", () -> {
+            Optional<ReceivedLog> log = tryPrepare(step, before.ifUnloaded(), leader);
+            thread.run("start storing the leader's entries", () -> {
+                running = false;
+                listener.onFinished(log.map(prepared -> tryInstall(step, before, prepared))
+                        .orElse(isCurrent(before) ? Outcome.FAILED : Outcome.OBSOLETE));
+            });
+        });
+    }
+
+    private boolean isCurrent(ReplicaState state) {
+        return shared.state.equals(state) && shared.rollback.isEmpty();
+    }
+
+    private Optional<ReceivedLog> tryPrepare(Step.PrepareLog step, Optional<DiskData> data, FollowedLeader leader) {
+        try {
+            if (step.source() == Step.Source.LEADER) {
+                return builder.download(
+                        leader,
+                        data.map(old -> Math.min(old.nextVersion(), step.endOfHistory()))
+                                .orElse(0L));
+            }
+            DiskData files = data.orElseThrow();
+            Optional<ReceivedLog> continued = ReceivedLog.continuing(files, step.endOfHistory(), store);
+            return continued.isPresent() ? continued : builder.copy(files, step.endOfHistory());
+        } catch (IOException | RuntimeException | Error e) {
+            LOG.log(
+                    Level.WARNING,
+                    "cannot store the leader''s entries until a replica is loaded: {0}",
+                    Failures.message(e));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        return Optional.empty();
+    }
+
+    private Outcome tryInstall(Step.PrepareLog step, ReplicaState before, ReceivedLog log) {
+        Optional<DiskData> old = before.ifUnloaded();
+        boolean continued = old.map(DiskData::directory).equals(Optional.of(log.directory()));
+        try {
+            if (!isCurrent(before)) {
+                log.changelog().close();
+                if (!continued) {
+                    log.snapshot().close();
+                    ReplicaBuilder.discard(log.directory());
+                }
+                return Outcome.OBSOLETE;
+            }
+            if (!continued) {
+                if (old.isPresent() && step.lost().isPresent()) {
+                    UnreportedLoss.write(old.get().directory(), step.lost().get());
+                }
+                log.enterEpoch(log.lineage()); // The lineage file makes the directory the one that a restart uses.
+            }
+        } catch (IOException e) {
+            LOG.log(Level.ERROR, "could not complete replica " + log.directory(), e);
+            return Outcome.FAILED;
+        }
+        shared.state = new ReplicaState.Receiving(log);
+        if (continued) {
+            return Outcome.CONTINUED;
+        }
+        StandbySwap.release(before);
+        reportLosses();
+        return Outcome.REPLACED;
+    }
+
+    /**
+     * Reports the lost entries of the replaced replicas in the background. That reads their whole checkpoint, which must
+     * not delay the second copy.
+     */
+    void reportLosses() {
+        lossReported = lossReported
+                .exceptionally(_ -> null)
+                .thenRunAsync(this::reportMarkedReplicas, task -> Workers.startVirtual("lost-changes", task));
+    }
+
+    private void reportMarkedReplicas() {
+        try {
+            for (Path directory : store.replicaDirsExcept(List.of())) {
+                Optional<Step.Lost> lost = UnreportedLoss.read(directory);
+                if (lost.isPresent()) {
+                    Lineage lineage = store.lineage(directory);
+                    sources.reportLostChanges(directory, store.leaderLogs(lineage), lost.get());
+                    UnreportedLoss.clear(directory);
+                }
+            }
+        } catch (IOException e) {
+            LOG.log(Level.ERROR, "could not list the lost changelog entries of a replaced replica", e);
+        }
+    }
+
+    /** Returns a future that completes when the replaced directories are no longer being read. */
+    CompletableFuture<Void> lossReported() {
+        return lossReported;
+    }
+
+    /** Returns whether a preparation is running. Thread-safe. */
+    boolean isRunning() {
+        return running;
+    }
+}

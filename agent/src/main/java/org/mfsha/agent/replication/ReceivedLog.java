@@ -1,0 +1,203 @@
+package org.mfsha.agent.replication;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
+import org.mfsha.agent.master.standby.ReplicaLog;
+import org.mfsha.agent.storage.DurableFile;
+import org.mfsha.agent.storage.ReplicaContents;
+import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.core.history.Lineage;
+import org.mfsha.core.history.Position;
+import org.mfsha.core.replica.LocalData;
+import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.ChangelogFile;
+import org.mfsha.moosefs.files.ChangelogFollower;
+import org.mfsha.moosefs.files.ReplicaDirSource;
+
+/**
+ * Stores the leader's entries while no mfsmaster has loaded the replica. They go to a further changelog in the replica's
+ * directory, which is named like a metalogger's, so that a scan, release 0.1.0 and {@code mfsmaster -a} all read it.
+ * Thread-safe.
+ */
+final class ReceivedLog implements ReplicaLog {
+    private static final String PREFIX = "changelog_ml.";
+
+    private final ReplicaDirStore store;
+    private final DiskData base;
+    private final ReplicaDirSource source;
+    private final ChangelogFile tail;
+    private volatile Lineage lineage;
+    private volatile Position position;
+
+    private ReceivedLog(ReplicaDirStore store, DiskData base, ReplicaDirSource source, ChangelogFile tail) {
+        this.store = store;
+        this.base = base;
+        this.source = source.plus(tail.file());
+        this.tail = tail;
+        this.lineage = base.lineage();
+        this.position = base.position();
+    }
+
+    /**
+     * Continues the files where they are, without reading their entries. The result takes over their open changelogs.
+     *
+     * @param endOfHistory the first version that does not belong to the leader's history
+     * @return empty if the files are damaged or contain entries that must be left out, so that they have to be copied
+     * @throws IOException also if only loading the files can show that they are intact
+     */
+    static Optional<ReceivedLog> continuing(DiskData data, long endOfHistory, ReplicaDirStore store)
+            throws IOException {
+        if (data.scanned().filter(ReplicaContents::needsUnsyncedCheckpoint).isPresent()) {
+            throw new IOException("a power failure may have damaged the checkpoint in " + data.directory());
+        }
+        if (data.cutoffVersion().isPresent()
+                || data.nextVersion() > endOfHistory
+                || data.scanned().flatMap(ReplicaContents::damage).isPresent()) {
+            return Optional.empty();
+        }
+        for (ChangelogFile log : data.readableLogs()) {
+            log.force(); // Entries after a gap could not be loaded.
+        }
+        ReplicaDirSource source = data.source();
+        if (data.scanned().isEmpty()
+                && !endsWithReadableLogs(data, source.checkpoint().version())) {
+            return Optional.empty();
+        }
+        DurableFile.fsyncFile(source.checkpoint().path());
+        // A scan finds the leader log by the lineage, which is about to change.
+        var changelogs = source.changelogs().stream()
+                .filter(file -> !data.leaderLogFiles().contains(file));
+        source = new ReplicaDirSource(source.checkpoint(), changelogs.toList(), source.ignored());
+        for (Path leaderLog : data.leaderLogFiles()) {
+            if (Files.exists(leaderLog)) {
+                source = source.plus(Files.createLink(unusedName(data.directory()), leaderLog));
+            }
+        }
+        ChangelogFile tail = ChangelogFile.open(unusedName(data.directory()), data.nextVersion());
+        try {
+            tail.force(); // Also fsyncs the directory.
+        } catch (IOException e) {
+            try (tail) {
+                throw e;
+            }
+        }
+        return Optional.of(new ReceivedLog(store, data, source, tail));
+    }
+
+    /** Returns whether the open logs lead from the checkpoint to the end, and a stopped master wrote nothing beyond it. */
+    private static boolean endsWithReadableLogs(DiskData data, long checkpointVersion) throws IOException {
+        long reached = checkpointVersion;
+        for (ChangelogFile log : data.readableLogs().stream()
+                .sorted(Comparator.comparingLong(ChangelogFile::firstVersion))
+                .toList()) {
+            reached = log.firstVersion() <= reached ? Math.max(reached, log.nextVersion()) : reached;
+        }
+        if (reached != data.nextVersion() || data.leaderLogFiles().isEmpty()) {
+            return reached == data.nextVersion();
+        }
+        try (ChangelogFollower rest = ChangelogFollower.from(data.directory(), reached)) {
+            return rest.next().isEmpty();
+        }
+    }
+
+    private static Path unusedName(Path directory) {
+        return Stream.iterate(0, number -> number + 1)
+                .map(number -> directory.resolve(PREFIX + number + ".mfs"))
+                .filter(file -> !Files.exists(file, LinkOption.NOFOLLOW_LINKS))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Override
+    public long nextVersion() {
+        return tail.nextVersion();
+    }
+
+    @Override
+    public synchronized ChangelogFile.AppendResult append(ChangelogEntry line) throws IOException {
+        ChangelogFile.AppendResult result = tail.append(line);
+        updatePosition();
+        return result;
+    }
+
+    @Override
+    public synchronized void appendNext(List<ChangelogEntry> lines) throws IOException {
+        tail.appendAll(lines);
+        updatePosition();
+    }
+
+    private void updatePosition() {
+        position = new Position(lineage.epoch(), tail.nextVersion());
+    }
+
+    @Override
+    public Position position() {
+        return position;
+    }
+
+    @Override
+    public Lineage lineage() {
+        return lineage;
+    }
+
+    @Override
+    public synchronized void enterEpoch(Lineage newLineage) throws IOException {
+        tail.force();
+        store.saveLineage(base.directory(), newLineage);
+        lineage = newLineage;
+        updatePosition();
+    }
+
+    @Override
+    public void fsync() throws IOException {
+        tail.force();
+    }
+
+    /** Closes the files, and removes the leader log's former names, which no lineage leads to any longer. */
+    void release() throws IOException {
+        snapshot().close();
+        for (Path leaderLog : base.leaderLogFiles()) {
+            Files.deleteIfExists(leaderLog);
+        }
+    }
+
+    /** Returns the file to which entries are appended. */
+    ChangelogFile changelog() {
+        return tail;
+    }
+
+    long metadataId() {
+        return base.metadataId();
+    }
+
+    Path directory() {
+        return base.directory();
+    }
+
+    LocalData.Log toLocalData(boolean replicating) {
+        DiskData now = snapshot();
+        return new LocalData.Log(now.lineage(), now.nextVersion(), metadataId(), replicating);
+    }
+
+    /** Returns the data up to the current position. It shares the open files with this log. Does not block. */
+    DiskData snapshot() {
+        long next =
+                position.version(); // Read first: a lineage covers all entries that were appended before it was read.
+        return new DiskData(
+                base.directory(),
+                List.of(),
+                lineage,
+                OptionalLong.empty(),
+                metadataId(),
+                next,
+                Stream.concat(base.readableLogs().stream(), Stream.of(tail)).toList(),
+                Optional.of(new ReplicaContents(source, next, Optional.empty(), false)));
+    }
+}

@@ -1,0 +1,63 @@
+package org.mfsha.agent.serving;
+
+import java.time.Duration;
+import java.util.Optional;
+import org.mfsha.core.replica.SynchronousStandbys.Mode;
+
+/**
+ * Decides what happens to mfsmaster's replies after an error has made it unknown which entries they depend on: strict
+ * mode holds them while the error lasts, and otherwise synchronous replication ends. Thread-safe.
+ */
+final class ReplyGate {
+    private static final Duration LONG_WAIT = Duration.ofSeconds(3);
+    private static final String REMEDY = "or set SYNCHRONOUS to on and run `mfsha reload`";
+
+    private volatile Mode mode;
+    private volatile Optional<String> failure = Optional.empty();
+
+    ReplyGate(Mode mode) {
+        this.mode = mode;
+    }
+
+    /** Applies a mode that the operator has changed. An error that persists is found again. */
+    synchronized void setMode(Mode newMode) {
+        failure = failure.filter(_ -> newMode == Mode.STRICT);
+        mode = newMode;
+    }
+
+    /** Records the result of a check, and returns whether it is a new failure. */
+    synchronized boolean onChecked(Optional<String> error) {
+        boolean isNew = error.isPresent() && failure.isEmpty();
+        failure = isStrict() ? error : failure.or(() -> error);
+        return isNew;
+    }
+
+    boolean isStrict() {
+        return mode == Mode.STRICT;
+    }
+
+    /** Returns whether no reply may be released. */
+    boolean isClosed() {
+        return isStrict() && failure.isPresent();
+    }
+
+    Optional<String> failure() {
+        return failure;
+    }
+
+    /**
+     * Returns a message for the operator if strict mode is blocking clients indefinitely.
+     *
+     * @param held for how long the oldest reply has waited
+     */
+    Optional<String> problem(Duration held) {
+        return failure.filter(_ -> isStrict())
+                .map(reason ->
+                        "clients are blocked because SYNCHRONOUS is strict and synchronous replication has failed ("
+                                + reason + "): switch over to another node, " + REMEDY)
+                .or(() -> Optional.of(
+                                "clients are waiting for a standby because SYNCHRONOUS is strict: restore a standby, "
+                                        + REMEDY)
+                        .filter(_ -> held.compareTo(LONG_WAIT) > 0));
+    }
+}

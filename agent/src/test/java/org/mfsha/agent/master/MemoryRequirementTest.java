@@ -1,0 +1,22 @@
+package org.mfsha.agent.master;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class MemoryRequirementTest {
+    @Test
+    void reportsOnlyEnoughSwappedMemoryToProlongATakeover(@TempDir Path proc) throws IOException {
+        Path status = Files.createDirectory(proc.resolve("7")).resolve("status");
+
+        Files.writeString(status, "VmRSS:\t  900000 kB\nVmSwap:\t    4096 kB\n");
+        assertThat(MemoryRequirement.swapProblem(7, proc)).isEmpty();
+
+        Files.writeString(status, "VmRSS:\t  1000 kB\nVmSwap:\t  512000 kB\n");
+        assertThat(MemoryRequirement.swapProblem(7, proc).orElseThrow()).contains("500 MiB", "LOCK_MEMORY");
+    }
+}
