@@ -47,7 +47,7 @@ final class Cells {
                     "protection-5m",
                     "protection",
                     TRIALS,
-                    200,
+                    150,
                     Map.of("files", 5 * MILLION),
                     (runner, _) -> runner.protection(5 * MILLION)),
             sizes(2 * MILLION),
