@@ -157,6 +157,7 @@ public final class ActiveMaster implements AutoCloseable {
         undrain(); // The takeover tried to unblock clients only once; this retries.
         Workers.startOptional("broadcast-connections", Workers.Priority.INHERITED, () -> connections.runUntil(closed));
         sync.setMode(syncMode);
+        recovery.watchHeldReplies(sync::heldSinceNanos);
     }
 
     /** Restores the operator's setting for each {@link StartupTimer} when its time has passed. */

@@ -18,6 +18,7 @@ import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.replica.SynchronousStandbys;
+import org.mfsha.linux.BootClock;
 
 /**
  * Applies the configured mode of synchronous replication while this node is serving: starts and stops
@@ -38,6 +39,7 @@ final class SyncController {
     private final VirtualIp virtualIp;
     private final RetryUntilDone retries;
     private final CountDownLatch closed;
+    private final long createdAtNanos = BootClock.nanos();
     private volatile Optional<SyncReplication> syncReplication = Optional.empty();
     private volatile Optional<String> syncProblem = Optional.empty();
     private volatile SynchronousStandbys.Mode syncMode;
@@ -129,9 +131,14 @@ final class SyncController {
 
     /** Returns whether mfsmaster's replies are currently being queued or dropped instead of delivered. */
     boolean isHoldingReplies() {
+        return heldSinceNanos().isPresent();
+    }
+
+    /** Returns when the oldest held reply was queued, on {@code CLOCK_BOOTTIME}; an earlier time if replies are dropped. */
+    Optional<Long> heldSinceNanos() {
         return syncReplication
-                .map(SyncReplication::isHoldingReplies)
-                .orElse(syncMode == SynchronousStandbys.Mode.STRICT);
+                .map(SyncReplication::heldSinceNanos)
+                .orElse(Optional.of(createdAtNanos).filter(_ -> syncMode == SynchronousStandbys.Mode.STRICT));
     }
 
     /** Returns the recent mean time that a reply waited for synchronous standbys, or empty if it was not measured. */

@@ -158,9 +158,9 @@ final class SyncReplication implements AutoCloseable {
         return standbys.isDisabled();
     }
 
-    /** Returns whether at least one reply is waiting in the queue. */
-    boolean isHoldingReplies() {
-        return replyQueue.heldSinceNanos().isPresent();
+    /** Returns when the oldest reply in the queue has arrived, if there is one. */
+    Optional<Long> heldSinceNanos() {
+        return replyQueue.heldSinceNanos();
     }
 
     /** Returns the recent mean time that a reply waited in the queue, or empty if mfsmaster sent no replies. */

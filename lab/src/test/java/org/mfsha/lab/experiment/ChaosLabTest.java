@@ -51,6 +51,12 @@ class ChaosLabTest {
         run("asynchronous", KINDS, "off");
     }
 
+    /** The successor holds all replies until the lost host is back, while its recovery proxy is running. */
+    @Test
+    void hostLossesViolateNoInvariantWithStrictReplication() throws Exception {
+        run("strict", EnumSet.of(FaultKind.HOST_LOST), "strict");
+    }
+
     /**
      * mfsmaster acknowledges operations even if it could not write their changelog entries (changelog.c, changelog_mr).
      */

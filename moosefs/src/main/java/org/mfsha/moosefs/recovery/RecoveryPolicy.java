@@ -204,11 +204,11 @@ public final class RecoveryPolicy {
     }
 
     /**
-     * Records that clients could not reach the master for the given time. The caller must not call {@link #tick} during
-     * that time.
+     * Records that clients have been unable to reach the master, or to receive its replies, for the given time. While
+     * that lasts, the caller calls this instead of {@link #tick}.
      */
-    public void resumed(Duration suspension, long now) {
-        sessions.resumed(suspension.toNanos(), now);
+    public void suspended(Duration suspension, long now) {
+        sessions.suspended(suspension.toNanos(), now);
     }
 
     /** Returns whether the master would now reply correctly to every request without the proxy. */

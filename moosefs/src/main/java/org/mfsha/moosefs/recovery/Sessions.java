@@ -42,10 +42,20 @@ final class Sessions {
         boolean abandoned;
         int disconnections;
         long firstDisconnectedAt;
+        /** Since when the client's requests may have been failing. A short connection does not reset its backoff. */
         long disconnectedAt;
+
         long goneAt;
         long resendsUntil;
         long stalledUntil;
+
+        boolean isCatchingUp(long now) {
+            return connected && (now - resendsUntil < 0 || now - stalledUntil < 0);
+        }
+
+        long failingSince(long now) {
+            return connected && !isCatchingUp(now) ? now : disconnectedAt;
+        }
     }
 
     /** The least recently used session comes first. */
@@ -83,11 +93,12 @@ final class Sessions {
         if (before.abandoned) {
             return;
         }
-        long disconnected = before.connected ? 0 : now - before.disconnectedAt;
+        long disconnected = now - before.failingSince(now);
         // n attempts take about 0.15 n^2 s, and the next sleep is 0.3 n s.
         long sleep = Math.min(MAX_SLEEP, (long) Math.sqrt(0.6 * NANOS_PER_SECOND * disconnected));
         var session = new Session();
         session.connected = true;
+        session.disconnectedAt = before.failingSince(now);
         session.disconnections = before.disconnections;
         session.firstDisconnectedAt = before.firstDisconnectedAt;
         session.resendsUntil = now + (disconnected < RECONNECT_INTERVAL ? RESEND_WINDOW : sleep + RESEND_WINDOW / 2);
@@ -103,20 +114,21 @@ final class Sessions {
         session.firstDisconnectedAt = before.disconnections == 0 ? now : before.firstDisconnectedAt;
         session.abandoned = session.disconnections >= MAX_DISCONNECTIONS
                 && now - session.firstDisconnectedAt >= ChunkLocks.LOCK_TIMEOUT;
-        session.disconnectedAt = now;
+        session.disconnectedAt = before.failingSince(now);
         session.goneAt = session.abandoned ? now : now + RECONNECT_TIMEOUT;
         put(id, session);
     }
 
     /**
-     * Extends the timeouts after the master was unreachable for the given time. TCP retransmits with a delay of up to
+     * Extends the timeouts while the master has been unreachable for the given time. TCP retransmits with a delay of up to
      * that time.
      */
-    void resumed(long suspendedNanos, long now) {
+    void suspended(long suspendedNanos, long now) {
         restartTimeout(absent, suspendedNanos, now);
         waitingSince = now;
         for (Session session : sessions.values()) {
             restartTimeout(session, suspendedNanos, now);
+            session.disconnectedAt = session.failingSince(now - suspendedNanos);
             session.stalledUntil = now + RESEND_WINDOW + Math.min(MAX_SLEEP, suspendedNanos);
         }
     }
@@ -158,7 +170,7 @@ final class Sessions {
      * Returns whether a write request that arrives now may be the first for data that was buffered before the takeover.
      */
     boolean isCatchingUp(long id, long now) {
-        return isResending(id, now) || (isConnected(id) && now - get(id).stalledUntil < 0);
+        return get(id).isCatchingUp(now);
     }
 
     /** Returns whether the session is presumed dead only because it has not reconnected in time. */

@@ -153,10 +153,34 @@ final class AppendReservationTest {
         appender.assertDelayed(reserve(1, FILE));
         scenario.now += Duration.ofMinutes(1).toNanos();
 
-        scenario.policy.resumed(Duration.ofMinutes(1), scenario.now);
+        scenario.policy.suspended(Duration.ofMinutes(1), scenario.now);
 
         scenario.advance(14_990);
         appender.assertMasterReceived();
+    }
+
+    /** The mounts give up a registration whose reply is held, and their requests sleep longer with each failure. */
+    @Test
+    void shortConnectionsDoNotShortenTheTimeForResends() {
+        var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
+        long start = scenario.now;
+        Mount writer = scenario.reconnect(1);
+        for (int seconds = 1; seconds <= 30; seconds++) {
+            scenario.now += Duration.ofSeconds(1).toNanos();
+            scenario.policy.suspended(Duration.ofNanos(scenario.now - start), scenario.now);
+            scenario.policy.close(writer.client, scenario.now);
+            writer = scenario.reconnect(1);
+        }
+        Mount appender = scenario.reconnect(2);
+        scenario.policy.close(writer.client, scenario.now);
+        scenario.advance(5_000);
+        scenario.reconnect(1);
+
+        appender.assertDelayed(reserve(1, FILE));
+        scenario.advance(4_000);
+        appender.assertMasterReceived();
+        scenario.advance(1_500);
+        appender.assertMasterReceived(reserve(1, FILE));
     }
 
     @Test
@@ -166,7 +190,7 @@ final class AppendReservationTest {
         scenario.advance(16_000);
         assertThat(scenario.policy.awaitsResends(scenario.now)).isFalse();
 
-        scenario.policy.resumed(Duration.ofMillis(100), scenario.now);
+        scenario.policy.suspended(Duration.ofMillis(100), scenario.now);
         scenario.advance(1_000);
 
         appender.assertForwarded(reserve(1, FILE));

@@ -74,6 +74,9 @@ final class ProxyLoop {
     /** How long the last connections may take to reach mfsmaster, while no new client can connect. */
     private static final Duration LAST_CONNECT_TIMEOUT = Duration.ofMillis(100);
 
+    /** Shorter than each of the policy's timeouts for a client's next request. */
+    private static final Duration LONG_HOLD = Duration.ofMillis(300);
+
     /** A snapshot of the proxy's activity; the fields are those of {@link org.mfsha.agent.cluster.status.RecoveryStatus}. */
     record Counters(
             boolean handingOver,
@@ -108,6 +111,7 @@ final class ProxyLoop {
     private volatile long pathWorkedAt;
     private volatile boolean stopped;
     private volatile boolean suspended;
+    private volatile Supplier<Optional<Long>> repliesHeldSince = Optional::empty;
     private OptionalLong suspendedAt = OptionalLong.empty();
     private OptionalLong listenerClosedAt = OptionalLong.empty();
     private boolean movingPort;
@@ -208,6 +212,11 @@ final class ProxyLoop {
     /** Stops the policy's timeouts while clients cannot reach the master, and restarts them afterwards. */
     void suspended(boolean isSuspended) {
         suspended = isSuspended;
+    }
+
+    /** See {@link Recovery#watchHeldReplies}. */
+    void watchHeldReplies(Supplier<Optional<Long>> heldSince) {
+        repliesHeldSince = heldSince;
     }
 
     AppendRisks appendRisks() {
@@ -349,10 +358,13 @@ final class ProxyLoop {
             connection.reset(!connection.hasMasterResponded());
         }
         limitMemory();
-        if (suspended) {
-            suspendedAt = OptionalLong.of(suspendedAt.orElse(now));
-        } else {
-            suspendedAt.ifPresent(since -> policy.resumed(Duration.ofNanos(now - since), now));
+        Optional<Long> heldSince = repliesHeldSince.get().filter(since -> now - since >= LONG_HOLD.toNanos());
+        boolean unreachable = suspended || heldSince.isPresent();
+        if (unreachable && suspendedAt.isEmpty()) {
+            suspendedAt = OptionalLong.of(heldSince.orElse(now));
+        }
+        suspendedAt.ifPresent(since -> policy.suspended(Duration.ofNanos(now - since), now));
+        if (!unreachable) {
             suspendedAt = OptionalLong.empty();
             policy.updatePacing(pacing.turn());
             policy.tick(registration.get(), now);

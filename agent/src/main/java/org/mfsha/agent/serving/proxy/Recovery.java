@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.DeletionRecord;
@@ -455,6 +456,16 @@ public final class Recovery implements AutoCloseable {
             pauses.remove(reason);
         }
         running.flatMap(Running::loop).ifPresent(loop -> loop.suspended(!pauses.isEmpty()));
+    }
+
+    /**
+     * Suspends the proxy's timeouts while synchronous replication holds replies for long. They are held after the proxy
+     * has sent them, so it would mistake a waiting client for one that has nothing to resend.
+     *
+     * @param heldSince supplies when the oldest held reply was queued, on {@code CLOCK_BOOTTIME}; must not block
+     */
+    public void watchHeldReplies(Supplier<Optional<Long>> heldSince) {
+        running.flatMap(Running::loop).ifPresent(loop -> loop.watchHeldReplies(heldSince));
     }
 
     /**
