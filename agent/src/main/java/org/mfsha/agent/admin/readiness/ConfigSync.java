@@ -1,6 +1,5 @@
 package org.mfsha.agent.admin.readiness;
 
-import static java.util.Objects.requireNonNull;
 import static org.mfsha.agent.admin.readiness.ConfigRequests.FETCH;
 import static org.mfsha.agent.admin.readiness.ConfigRequests.TIMEOUT;
 
@@ -21,13 +20,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.admin.readiness.ConfigRequests.Update;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.HealthTable;
-import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
+import org.mfsha.agent.cluster.PeerTable.LastSeen;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ClusterConfig;
@@ -41,15 +41,13 @@ import org.mfsha.agent.master.ExportAccounts;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.BootClock;
 
 /**
- * Distributes the MooseFS configuration together with the cluster-wide settings of mfsha, and validates it on this host.
- *
- * <p>{@link #apply} succeeds once a quorum has persisted the new version number. Every later election includes a voter
- * from that quorum, whose vote carries the number, and a candidate that lacks that version does not serve. So no later
- * takeover uses older exports. Thread-safe.
+ * Distributes the MooseFS configuration together with the cluster-wide settings of mfsha, and validates it on this
+ * host. {@link ConfigRollout} makes the decisions of {@link #apply}. Thread-safe.
  */
 public final class ConfigSync {
     private static final Logger LOG = System.getLogger(ConfigSync.class.getName());
@@ -58,10 +56,6 @@ public final class ConfigSync {
 
     /** The names of the requests that {@link #handle} accepts. */
     public static final Set<String> REQUESTS = Set.of(VALIDATE, INSTALL, FETCH);
-
-    private static final String REBUILD_WARNING =
-            "\nWARNING: KEEP_EMPTY_FILES_IN_TRASH has changed, so the standbys no longer"
-                    + " replay deletions as the leader executes them. Rebuild each standby now; see docs/reference/readiness.md";
 
     private static final int MAX_SHOWN_CHANGES = 100;
     private static final Duration HOST_CHECK_INTERVAL = Duration.ofSeconds(10);
@@ -129,28 +123,49 @@ public final class ConfigSync {
      */
     public String apply(boolean dryRun) throws IOException, InterruptedException {
         synchronized (applyLock) {
-            ClusterConfig nodes = cluster.members().cluster();
             Update update = readOperatorFiles();
-            SharedConfig config = update.config();
-            // With external election there is no quorum, and no guarantee for a node that is unreachable.
-            int quorum = nodes.isExternal() ? 1 : nodes.quorumSize();
-            List<Node> reachable = reachableNodes(nodes, quorum);
-            String changes = validate(update, reachable);
+            ConfigRollout rollout = plan(update.config());
+            String changes = validate(update, rollout.recipients());
             if (dryRun) {
                 return changes;
             }
-            List<SettingsFile> changed = config.differences(store.current());
             // Install on this node last. If it is the leader and fails midway, its successor then has the files and not
             // only their version number.
-            for (Node node : reachable) {
-                if (node.kind().hasReplica() && !node.equals(nodes.self())) {
-                    push(node, update);
-                }
+            rollout.pushTargets().forEach(node -> push(node, update));
+            try {
+                install(update);
+            } catch (IOException e) {
+                throw new IOException(rollout.describeLocalFailure(Failures.message(e)), e);
             }
-            boolean needsRebuild = config.replaysDifferentlyFrom(store.current());
-            install(update);
-            return awaitOutcome(config, changed, nodes, reachable, quorum) + (needsRebuild ? REBUILD_WARNING : "");
+            health.await(() -> rollout.isConfirmed(observe()), TIMEOUT);
+            return rollout.conclude(observe());
         }
+    }
+
+    private ConfigRollout plan(SharedConfig config) throws IOException {
+        ClusterConfig nodes = cluster.members().cluster();
+        VoterState voterState = cluster.view().get().voterState();
+        return ConfigRollout.plan(
+                nodes,
+                health.current().keySet(),
+                names(
+                        nodes.peers(),
+                        peer -> cluster.peers()
+                                .of(new NodeId(peer.name()))
+                                .filter(LastSeen::isReachable)
+                                .isPresent()),
+                names(nodes.nodes(), node -> health.voters().counts(node, nodes, voterState)),
+                store.current(),
+                config);
+    }
+
+    private static Set<String> names(List<Node> nodes, Predicate<Node> condition) {
+        return nodes.stream().filter(condition).map(Node::name).collect(Collectors.toSet());
+    }
+
+    private ConfigRollout.Observation observe() {
+        return new ConfigRollout.Observation(
+                health.current(), cluster.view().get().leader().map(NodeId::name), health.knownConfigVersion());
     }
 
     private Update readOperatorFiles() throws IOException {
@@ -181,32 +196,6 @@ public final class ConfigSync {
      */
     public void adoptLocalFiles() throws IOException, InterruptedException {
         install(readOperatorFiles());
-    }
-
-    private List<Node> reachableNodes(ClusterConfig nodes, int quorum) throws IOException {
-        Set<String> reporting = health.current().keySet();
-        for (Node peer : nodes.peers()) {
-            if (!reporting.contains(peer.name())
-                    && cluster.peers()
-                            .of(new NodeId(peer.name()))
-                            .filter(lastSeen -> lastSeen.isReachable())
-                            .isPresent()) {
-                throw new IOException("nothing was changed: " + peer.name()
-                        + " is still starting or runs an older version of mfsha; try again, or upgrade it");
-            }
-        }
-        long voters = nodes.nodes().stream()
-                .filter(node -> reporting.contains(node.name())
-                        && health.voters()
-                                .counts(node, nodes, cluster.view().get().voterState()))
-                .count();
-        if (voters < quorum) {
-            throw new IOException("nothing was changed: only " + voters + " of "
-                    + nodes.voters().size() + " nodes are reachable and can vote, but a quorum requires " + quorum);
-        }
-        return nodes.nodes().stream()
-                .filter(node -> reporting.contains(node.name()))
-                .toList();
     }
 
     /** Validates an update on the given nodes, and returns the changes that it would make on each. */
@@ -276,62 +265,6 @@ public final class ConfigSync {
             // The node fetches the configuration on its own, and the final report shows whether it has.
             LOG.log(Level.WARNING, "could not send {0} to {1}: {2}", update.config(), node.name(), Failures.message(e));
         }
-    }
-
-    private String awaitOutcome(
-            SharedConfig config, List<SettingsFile> changed, ClusterConfig nodes, List<Node> reachable, int quorum)
-            throws IOException, InterruptedException {
-        long version = config.version();
-        boolean complete = health.await(
-                () -> {
-                    Map<String, HealthReport> reports = health.current();
-                    // The leader counts even if it is unreachable, because it may still be serving the old exports.
-                    Optional<String> leader = cluster.view().get().leader().map(NodeId::name);
-                    return reports.keySet().stream()
-                                            .filter(nodes::isVoter)
-                                            .filter(name -> requireNonNull(reports.get(name))
-                                                            .knownConfigVersion()
-                                                    >= version)
-                                            .count()
-                                    >= quorum
-                            && nodes.nodes().stream()
-                                    .filter(node -> reachable.contains(node)
-                                            || reports.containsKey(node.name())
-                                            || leader.equals(Optional.of(node.name())))
-                                    .allMatch(node -> reports.containsKey(node.name())
-                                            && reports.get(node.name()).configVersion() >= version);
-                },
-                TIMEOUT);
-        String outcome = nodes.nodes().stream()
-                .map(node -> node.name() + ": " + outcome(node, version))
-                .collect(Collectors.joining("\n"));
-        if (health.knownConfigVersion() > version) {
-            throw new IOException(
-                    config + " was superseded by a configuration that another operator applied at the same time;"
-                            + " this host's files are kept as FILE.old");
-        }
-        if (!complete) {
-            throw new IOException(config + " was not confirmed within " + TIMEOUT.toSeconds()
-                    + " s, so a takeover may still use the previous one. The nodes keep trying.\n" + outcome);
-        }
-        String files = changed.stream().map(SettingsFile::defaultName).collect(Collectors.joining(", "));
-        return "Applied " + config + (files.isEmpty() ? "" : "; changed: " + files) + "\n" + outcome;
-    }
-
-    private String outcome(Node node, long version) {
-        Optional<HealthReport> report = Optional.ofNullable(health.current().get(node.name()));
-        if (report.isEmpty()) {
-            return "unreachable; it fetches the configuration when it returns";
-        }
-        if (report.get().configVersion() < version) {
-            return "NOT APPLIED; see its log";
-        }
-        if (!node.kind().hasReplica()) {
-            return "stored";
-        }
-        return cluster.view().get().leader().equals(Optional.of(new NodeId(node.name())))
-                ? "reloaded by the serving mfsmaster"
-                : "stored; takes effect from the first request after a takeover";
     }
 
     /** Handles one of the {@link #REQUESTS} from another candidate. */

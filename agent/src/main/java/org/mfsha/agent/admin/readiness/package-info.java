@@ -4,7 +4,8 @@
  *
  * <p>{@link org.mfsha.agent.admin.readiness.ReadinessMonitor} collects the results into this node's health report.
  * {@link org.mfsha.agent.admin.readiness.ReadinessRules} evaluates them with pure functions.
- * {@link org.mfsha.agent.admin.readiness.ConfigSync} distributes the configuration, and
+ * {@link org.mfsha.agent.admin.readiness.ConfigSync} distributes the configuration as
+ * {@link org.mfsha.agent.admin.readiness.ConfigRollout} decides, and
  * {@link org.mfsha.agent.admin.readiness.ClientPathProbe} tests the standbys' client ports.
  */
 package org.mfsha.agent.admin.readiness;
