@@ -23,7 +23,6 @@ import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.OperationException;
-import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.serving.ActiveMaster;
 import org.mfsha.agent.serving.ReplicaThread;
@@ -38,7 +37,7 @@ import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ReplicaDir;
 
 /**
- * Executes {@code mfsha rollback} on the leader, in the background. Thread-safe.
+ * Executes {@code mfsha rollback} on the leader, in the background, as {@link RollbackRules} decides. Thread-safe.
  *
  * <p>The leader stops its mfsmaster and resigns with a {@link RollbackVersion}, so that no other node is eligible. It
  * then restores the metadata, stores it as a new replica with that version, and wins an ordinary election. The lineage
@@ -136,21 +135,18 @@ public final class Rollback {
     }
 
     private ActiveMaster requireServing() throws OperationException {
-        if (cluster.isPaused()) {
-            throw new OperationException("the cluster is paused: run `mfsha resume` first");
-        }
-        return shared.state
-                .ifServing()
-                .filter(_ -> CoreClient.isServing(cluster.view().get()))
-                .orElseThrow(() -> new OperationException(
-                        "this node is not serving: run the command on the leader that `mfsha status` shows"));
+        return RollbackRules.requireServing(
+                shared.state
+                        .ifServing()
+                        .filter(_ -> CoreClient.isServing(cluster.view().get())),
+                cluster.isPaused());
     }
 
     private String run(Api.Rollback request, ActiveMaster master) throws IOException, InterruptedException {
         Path work = store.runDirectory().resolve("rollback");
         DiskData old;
         try {
-            restore(request, master, 0, work);
+            restore(request, master, master.position().version(), work);
             report(true, false, "stopping mfsmaster and restoring the metadata; clients wait");
             SharedState.PendingRollback pending = thread.call(STEP_TIMEOUT, () -> stop(master));
             old = pending.stopped().get(STEP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
@@ -166,16 +162,14 @@ public final class Rollback {
                 cluster.events().selfChanged();
             });
         }
-        FileTrees.delete(work); // After a failure, it contains the log of mfsmaster.
-        report(true, false, "loading the restored metadata");
-        TakeoverRecord takeover = cluster.history()
-                .awaitServiceAfter(old.lineage().epoch(), LOAD_TIMEOUT)
-                .orElseThrow(() -> new IOException("no node has become the leader yet: check `mfsha status`"));
-        if (!takeover.reason().equals(TakeoverRecord.ROLLBACK)) {
-            throw cancelled();
+        try {
+            FileTrees.delete(work); // After a failure, it contains the log of mfsmaster.
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not delete " + work + "; the rollback continues", e);
         }
-        return takeover.leader() + " serves the restored metadata in epoch " + takeover.epoch()
-                + ". To undo this, run: mfsha rollback --version " + old.nextVersion();
+        report(true, false, "loading the restored metadata");
+        return RollbackRules.conclude(
+                cluster.history().awaitServiceAfter(old.lineage().epoch(), LOAD_TIMEOUT), old.nextVersion());
     }
 
     /** @param endOfLog the version up to which the files must be readable */
@@ -183,14 +177,8 @@ public final class Rollback {
             throws IOException, InterruptedException {
         Config config = cluster.members().config();
         try (Closeable _ = new Archive(store.archiveDirectory()).lockShared()) {
-            Catalogue catalogue = Catalogue.ofNode(config.local().dataPath());
-            if (catalogue.timelineEndingAt(Optional.empty()).end() < endOfLog) {
-                throw new IOException("could not read the latest changelog entries: " + catalogue.problems());
-            }
-            Timeline timeline = catalogue.timelineEndingAt(Optional.of(request.epoch()));
-            if (timeline.branch().metadataId() != master.metadataId()) {
-                throw new IOException("the newest files in the archive belong to another file system");
-            }
+            Timeline timeline = RollbackRules.source(
+                    Catalogue.ofNode(config.local().dataPath()), request.epoch(), master.metadataId(), endOfLog);
             return new Restorer(
                             config.masterFiles(), line -> LOG.log(Level.INFO, "rollback: {0}", line), new Progress())
                     .skipping(Set.copyOf(request.skipped()))
@@ -202,7 +190,7 @@ public final class Rollback {
 
     private SharedState.PendingRollback stop(ActiveMaster master) throws IOException, OperationException {
         if (!requireServing().equals(master)) {
-            throw cancelled();
+            throw RollbackRules.cancelled();
         }
         var pending = new SharedState.PendingRollback(
                 RollbackVersion.after(master.position().version()), new CompletableFuture<>());
@@ -213,7 +201,7 @@ public final class Rollback {
 
     private Path install(MetadataFile restored, DiskData old) throws IOException {
         if (shared.rollback.isEmpty()) {
-            throw cancelled();
+            throw RollbackRules.cancelled();
         }
         Path directory = Files.createDirectory(store.nextReplicaDir());
         Files.move(restored.path(), directory.resolve(ReplicaDir.CHECKPOINT_NAME));
@@ -225,9 +213,5 @@ public final class Rollback {
         shared.state = new ReplicaState.OnDisk(data);
         StandbySwap.release(before);
         return directory;
-    }
-
-    private static IOException cancelled() {
-        return new IOException("the leader has changed, so the metadata was not rolled back: run the command again");
     }
 }

@@ -85,6 +85,11 @@ public final class Timeline {
         return segments.stream().mapToLong(branch::endIn).max().orElse(0);
     }
 
+    /** Returns the highest version that can be restored, or 0 if there is no checkpoint. */
+    public long restorableEnd() {
+        return checkpoints.isEmpty() ? 0 : contiguousEnd(checkpoints.getLast().first());
+    }
+
     /** Returns the version of the first missing entry at or after the given version. */
     public long contiguousEnd(long from) {
         List<Slice> slices = slices(from, Long.MAX_VALUE);

@@ -40,6 +40,17 @@ public final class ArchiveFixtures {
         return new EpochRecord(number, new NodeId("m" + number), first, EpochRecord.Reason.LEASE_LOST);
     }
 
+    /** Describes archived entries of an epoch, or a checkpoint if both versions are equal. No file is written. */
+    public static Segment segment(long epoch, long first, long next) {
+        return new Segment(METADATA_ID, epoch, first, next, 0, START_SECONDS + next, "000001", Path.of("segment.zst"));
+    }
+
+    /** Returns a catalogue with one branch and no problems. */
+    public static Catalogue catalogue(Lineage lineage, Segment... segments) {
+        return new Catalogue(
+                Path.of("archive"), List.of(segments), List.of(new Branch(METADATA_ID, lineage)), List.of());
+    }
+
     /** Writes a replica directory with a checkpoint, a changelog and a lineage file. */
     public static Path writeReplica(Path directory, Lineage lineage, long checkpointVersion, long next) {
         try {
