@@ -4,17 +4,16 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import org.mfsha.agent.cli.setup.LeaveRules;
 import org.mfsha.agent.cli.setup.NodeLeave;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
-import org.mfsha.core.NodeKind;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -62,18 +61,22 @@ final class LeaveCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws CommandException, InterruptedException {
-        if ((!master && (force || !skipped.isEmpty())) || (metadata.isPresent() && !force)) {
-            throw new ParameterException(
-                    spec.commandLine(), "--force and --skip-entry require --master, and --metadata requires --force");
+        var rules = new LeaveRules(master, force, metadata, skipped);
+        Optional<String> usageError = rules.usageError();
+        if (usageError.isPresent()) {
+            throw new ParameterException(spec.commandLine(), usageError.get());
         }
         try {
-            var leave = new NodeLeave(agent.configFile(), this::print);
+            var leave = new NodeLeave(agent.configFile(), rules, this::print);
             if (leave.isCommitted()) {
                 print("Completing an interrupted run of this command.");
-            } else if (master) {
-                leaveAsMaster(leave);
             } else {
-                leaveWithoutMaster(leave);
+                confirm(leave, consequence(leave, checkedStatus(leave)));
+                Optional<Status> status = checkedStatus(leave); // The operator may have taken minutes to confirm.
+                if (master && status.isPresent()) {
+                    preventTakeovers(leave, status.get());
+                }
+                leave.commit();
             }
             leave.finish();
             return ExitStatus.OK;
@@ -84,70 +87,41 @@ final class LeaveCommand implements Callable<Integer> {
         }
     }
 
-    private void leaveWithoutMaster(NodeLeave leave) throws CommandException, IOException, InterruptedException {
+    private Optional<Status> checkedStatus(NodeLeave leave) throws CommandException, IOException {
         Optional<Status> status = status();
-        if (status.filter(LeaveCommand::isLeader).isPresent() || (leave.isLastLeader() && !leave.isVirtualIpServed())) {
-            throw new IOException("this node has the newest metadata: add --master to serve it with plain MooseFS, or"
-                    + " run `mfsha switchover` first");
-        }
-        confirm(
-                leave,
-                status.flatMap(Status::leader)
-                        .map(leader -> leader + " is still the leader. Its cluster loses this node's vote, and stops"
-                                + " serving if no quorum remains.")
-                        .orElse("This command will not start an mfsmaster on this host."));
-        leave.commit(Optional.empty());
+        leave.check(status);
+        return status;
     }
 
-    private void leaveAsMaster(NodeLeave leave) throws CommandException, IOException, InterruptedException {
-        if (!leave.config().cluster().self().kind().hasReplica()) {
-            throw new IOException("a witness has no metadata: use --master on the leader");
+    /** Also reads the metadata, because a refusal must come while the cluster still serves. */
+    private String consequence(NodeLeave leave, Optional<Status> status) throws IOException {
+        if (!master) {
+            return status.flatMap(Status::leader)
+                    .map(leader -> leader + " is still the leader. Its cluster loses this node's vote, and stops"
+                            + " serving if no quorum remains.")
+                    .orElse("This command will not start an mfsmaster on this host.");
         }
-        var export = new NodeLeave.Export(metadata, skipped, force);
-        export.check();
-        Optional<Status> status = status();
-        if (force && status.isPresent()) {
-            throw new IOException("--force requires that the agents of all nodes are stopped, but this one is running");
+        String load = "Clients will wait until a plain mfsmaster on this host has loaded " + leave.describeMetadata();
+        if (force) {
+            return load + ".\nNewer changes on any node will be LOST. If there are any, unmount all clients first, or"
+                    + " they can overwrite other files. Do not start the other agents again.";
         }
-        if (!force && !(status.isPresent() ? isLeader(status.get()) : leave.isLastLeader())) {
-            throw notLeader();
-        }
-        if (!force) {
-            leave.readableCatalogue(false); // A refusal must come while the cluster still serves.
-        }
-        confirm(
-                leave,
-                "Clients will wait until a plain mfsmaster on this host has loaded "
-                        + (metadata.isPresent() ? metadata.get() : "the metadata at position " + leave.position())
-                        + (force
-                                ? ".\nNewer changes on other nodes will be LOST. If there are any, unmount all clients first,"
-                                        + " or they can overwrite other files. Do not start the other agents again."
-                                : ".\nThe other candidates will be put into maintenance mode, so that they cannot take over."));
-        if (status.isPresent()) {
-            preventTakeovers(status.get());
-            leave.recordLastLeader(status().filter(LeaveCommand::isLeader)
-                    .orElseThrow(LeaveCommand::notLeader)
-                    .epoch());
-        }
-        leave.commit(Optional.of(export));
+        return load
+                + (status.isPresent()
+                        ? ".\nThe other candidates will be put into maintenance mode, so that they cannot take over."
+                        : ".\nAn earlier run put the other candidates into maintenance mode. If you have ended it, one"
+                                + " of them may have newer changes, which will be LOST.");
     }
 
-    private void preventTakeovers(Status status) throws CommandException, IOException {
-        List<NodeStatus> others = status.nodes().stream()
-                .filter(node -> node.kind().equals(NodeKind.CANDIDATE.label())
-                        && !node.name().equals(status.node()))
-                .toList();
-        for (NodeStatus node : others) {
-            if (!node.reachable()) {
-                throw new IOException(node.name() + " is unreachable and could take over later: start it, or remove it"
-                        + " with `mfsha member remove`");
-            }
-        }
-        for (NodeStatus node : others) {
+    private void preventTakeovers(NodeLeave leave, Status status) throws CommandException, IOException {
+        for (NodeStatus node : LeaveRules.otherCandidates(status)) {
             String reason = "mfsha leave: do NOT end this while a plain mfsmaster serves";
             agent.request(
                     Api.MAINTENANCE, new Api.SetMaintenance(node.name(), true, CurrentUser.name(), reason), TIMEOUT);
         }
+        leave.recordLastLeader(checkedStatus(leave)
+                .orElseThrow(() -> new IOException("the agent has stopped: start it, and run this command again"))
+                .epoch());
     }
 
     private void confirm(NodeLeave leave, String consequence) throws CommandException {
@@ -156,15 +130,6 @@ final class LeaveCommand implements Callable<Integer> {
                 "The agent will be stopped and disabled. Its data and configuration, and outdated metadata in "
                         + config.master().dataPath() + ", will be archived.\n" + consequence,
                 config.cluster().self().name());
-    }
-
-    private static boolean isLeader(Status status) {
-        return status.leader().equals(Optional.of(status.node()));
-    }
-
-    private static IOException notLeader() {
-        return new IOException("this node is not the leader, so another node may have newer metadata: run this command"
-                + " on the leader; if no node can become the leader, see --force");
     }
 
     /** Returns the status, or empty if the agent is not running. */

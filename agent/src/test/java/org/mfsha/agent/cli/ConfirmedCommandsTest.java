@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -59,7 +60,12 @@ final class ConfirmedCommandsTest {
     }
 
     private ControlServer serve(String leader) throws Exception {
-        operations.add(Api.STATUS, (_, _) -> StatusExamples.of("w1", Optional.of(leader), "", 2, List.of(), List.of()));
+        return serve(() -> leader);
+    }
+
+    private ControlServer serve(Supplier<String> leader) throws Exception {
+        operations.add(
+                Api.STATUS, (_, _) -> StatusExamples.of("w1", Optional.of(leader.get()), "", 2, List.of(), List.of()));
         return new ControlServer(directory.resolve("control.sock"), operations, Duration.ofMinutes(1));
     }
 
@@ -88,6 +94,7 @@ final class ConfirmedCommandsTest {
         "leave --yes --force, require --master",
         "leave --yes --skip-entry 5, require --master",
         "leave --yes --master --metadata file, requires --force",
+        "leave --yes --master --force --metadata file --skip-entry 5, has no effect with --metadata",
         "init --yes --import, a witness cannot import"
     })
     void refusedCommandChangesNothing(String command, String reason) {
@@ -97,6 +104,14 @@ final class ConfirmedCommandsTest {
     @Test
     void leaderCannotLeaveWithoutKeepingItsMetadataInService() throws Exception {
         try (var _ = serve("w1")) {
+            assertRefused("leave --yes", "this node has the newest metadata");
+        }
+    }
+
+    @Test
+    void leaveIsRefusedIfNodeBecomesLeaderDuringConfirmation() throws Exception {
+        var leaders = new ConcurrentLinkedQueue<>(List.of("m1", "w1"));
+        try (var _ = serve(leaders::remove)) {
             assertRefused("leave --yes", "this node has the newest metadata");
         }
     }
@@ -126,6 +141,7 @@ final class ConfirmedCommandsTest {
     void leaveResumesAfterItsCommitPoint() throws Exception {
         Files.move(config, directory.resolve("mfsha.cfg.leaving"));
 
+        assertThat(run("leave --master")).as("%s", output).isNotZero();
         assertThat(run("leave")).as("%s", output).isZero();
         assertArchived();
     }

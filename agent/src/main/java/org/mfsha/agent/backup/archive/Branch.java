@@ -24,7 +24,7 @@ public record Branch(long metadataId, Lineage lineage) {
      * Returns the epoch of the entry with the given version. Entries older than the oldest known epoch are attributed
      * to that epoch.
      */
-    long epochOf(long version) {
+    public long epochOf(long version) {
         return lineage.records().reversed().stream()
                 .filter(record -> record.firstVersion() <= version)
                 .findFirst()

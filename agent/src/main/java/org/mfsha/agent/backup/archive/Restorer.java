@@ -158,6 +158,11 @@ public final class Restorer {
         output.accept("Using the checkpoint at version " + checkpoint.first() + " from " + checkpoint.file());
         output.accept(
                 "Applying " + (version - checkpoint.first()) + " changelog entries from " + slices.size() + " files");
+        skipped.stream()
+                .filter(entry -> entry < checkpoint.first() || entry >= version)
+                .sorted()
+                .forEach(entry -> output.accept(
+                        "WARNING: --skip-entry " + entry + " has no effect, because it is not one of these entries"));
         Files.createDirectory(workDir);
         IssuedIds issued;
         try {

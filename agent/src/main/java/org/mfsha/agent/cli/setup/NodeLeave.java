@@ -13,15 +13,14 @@ import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.mfsha.agent.admin.doctor.UnitsCheck;
 import org.mfsha.agent.backup.archive.Catalogue;
 import org.mfsha.agent.backup.archive.Restorer;
-import org.mfsha.agent.backup.archive.Timeline;
 import org.mfsha.agent.cluster.KnownConnections;
+import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
@@ -40,7 +39,8 @@ import org.mfsha.agent.storage.progress.Progress;
 import org.mfsha.moosefs.files.MetadataFile;
 
 /**
- * Executes the steps of {@code mfsha leave} on this host. Every step can be repeated. Not thread-safe.
+ * Executes the steps of {@code mfsha leave} on this host, as {@link LeaveRules} decides. Every step can be repeated.
+ * Not thread-safe.
  *
  * <p>Renaming the configuration file is the commit point. Before it, the node's data is unchanged, and its agent can be
  * started again. After it, no agent can start, and another run finds the renamed file and only calls {@link #finish}.
@@ -53,6 +53,7 @@ public final class NodeLeave {
     private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
 
     private final Path file;
+    private final LeaveRules rules;
     private final Config config;
     private final Path data;
     private final Path installation;
@@ -64,7 +65,8 @@ public final class NodeLeave {
      *
      * @param output receives messages for the operator
      */
-    public NodeLeave(Path configFile, Consumer<String> output) throws ConfigException {
+    public NodeLeave(Path configFile, LeaveRules rules, Consumer<String> output) throws ConfigException {
+        this.rules = rules;
         this.file = configFile.toAbsolutePath().normalize();
         this.config = new ConfigReader().read(renamedFile(file).orElse(file));
         this.data = config.local().dataPath();
@@ -96,7 +98,7 @@ public final class NodeLeave {
     }
 
     /** Returns whether {@link #recordLastLeader} was called in the latest epoch that this node knows. */
-    public boolean isLastLeader() throws IOException {
+    private boolean isLastLeader() throws IOException {
         Optional<List<String>> recorded = DurableFile.read(data.resolve("last-leader"));
         return recorded.isPresent()
                 && recorded.get()
@@ -106,44 +108,40 @@ public final class NodeLeave {
                                 .epoch())));
     }
 
-    /** Returns the log position of the newest metadata on this node, as {@code epoch:version}. */
-    public String position() throws IOException {
-        Timeline timeline = Catalogue.ofPossiblyDamagedNode(data).timelineEndingAt(Optional.empty());
-        return timeline.branch().epoch() + ":" + timeline.end();
+    /**
+     * Fails unless this node may leave now.
+     *
+     * @param status empty if the agent is not running
+     */
+    public void check(Optional<Status> status) throws IOException {
+        // With --force, the voter state may be unreadable.
+        boolean lastLeader = !rules.force() && isLastLeader();
+        rules.checkNode(config.cluster().self().kind(), status, lastLeader, this::isVirtualIpServed);
     }
 
-    /**
-     * Selects the metadata for the plain mfsmaster.
-     *
-     * @param file a metadata file; empty for the newest metadata of this node
-     * @param skipped the versions of the changelog entries to skip
-     * @param force whether to continue although a replica is unreadable
-     */
-    public record Export(Optional<Path> file, Set<Long> skipped, boolean force) {
-        /** Fails if the file is not a complete metadata file. */
-        public void check() throws IOException {
-            if (file.isPresent()) {
-                MetadataFile.open(file.get());
-            }
-        }
+    /** Describes the metadata that the plain mfsmaster would load, or fails if it cannot be used. */
+    public String describeMetadata() throws IOException {
+        return rules.metadata().isPresent()
+                ? MetadataFile.open(rules.metadata().get()).path().toString()
+                : "the metadata at position " + source().position();
     }
 
-    /**
-     * Stops the agent, undoes its changes to the network, prepares MASTER_DATA_PATH, and commits.
-     *
-     * @param export present if this host continues as the master
-     */
-    public void commit(Optional<Export> export) throws IOException, InterruptedException {
+    private LeaveRules.Source source() throws IOException {
+        return rules.source(Catalogue.ofPossiblyDamagedNode(data));
+    }
+
+    /** Stops the agent, undoes its changes to the network, prepares MASTER_DATA_PATH, and commits. */
+    public void commit() throws IOException, InterruptedException {
         if (isSystemdUnit()) {
             run("systemctl", "disable", "--now", UnitsCheck.unitOf(file));
         }
         try (InstanceLock _ = lock()) {
             if (config.cluster().self().kind().hasReplica()) {
-                cleanUpCandidate(export);
+                cleanUpCandidate();
             }
             Files.move(
                     file,
-                    Path.of(file + (export.isPresent() ? LEAVING_AS_MASTER : LEAVING)),
+                    Path.of(file + (rules.master() ? LEAVING_AS_MASTER : LEAVING)),
                     StandardCopyOption.ATOMIC_MOVE);
             DurableFile.fsyncParent(file);
         }
@@ -157,7 +155,7 @@ public final class NodeLeave {
         }
     }
 
-    private void cleanUpCandidate(Optional<Export> export) throws IOException, InterruptedException {
+    private void cleanUpCandidate() throws IOException, InterruptedException {
         ImportPermit permit = ImportPermit.of(config);
         boolean unmanaged = MasterProcess.find(installation).isPresent();
         // Before the adoption, the virtual IP and MASTER_DATA_PATH belong to the operator's mfsmaster.
@@ -168,21 +166,21 @@ public final class NodeLeave {
         // Opening replaces the firewall and routing rules of an agent that has crashed, and closing deletes them.
         VirtualIp.open(config.virtualIps(), config.master().ports(), new KnownConnections())
                 .close();
-        if (export.isPresent()) {
-            if (unmanaged || isVirtualIpServed()) {
-                throw new IOException("an mfsmaster is already running in " + installation
-                        + " or serving at the virtual IP, and may have newer metadata: omit --master on this host");
+        switch (rules.installation(unmanaged, permit.isOutdated(), this::isVirtualIpServed)) {
+            case EXPORT -> {
+                install(metadata(), launcher.ownership());
+                outdated.release();
             }
-            install(metadata(export.get()), launcher.ownership());
-            outdated.release();
-        } else if (!unmanaged && permit.isOutdated()) {
-            archiveInstallation(); // Otherwise systemd could start an mfsmaster with this metadata.
-            outdated.release();
+            case ARCHIVE -> {
+                archiveInstallation();
+                outdated.release();
+            }
+            case KEEP -> {}
         }
     }
 
     /** Returns whether an mfsmaster on any host accepts connections at the virtual IP. */
-    public boolean isVirtualIpServed() {
+    private boolean isVirtualIpServed() {
         try (var socket = new Socket()) {
             socket.connect(
                     new InetSocketAddress(
@@ -195,32 +193,16 @@ public final class NodeLeave {
         }
     }
 
-    private Path metadata(Export export) throws IOException, InterruptedException {
-        if (export.file().isPresent()) {
-            return export.file().get().toRealPath();
+    private Path metadata() throws IOException, InterruptedException {
+        if (rules.metadata().isPresent()) {
+            return rules.metadata().get().toRealPath();
         }
-        if (!export.force() && !isLastLeader()) {
-            throw new IOException("another node has become the leader: run this command there");
-        }
-        Timeline timeline = readableCatalogue(export.force()).timelineEndingAt(Optional.empty());
+        check(Optional.empty()); // The agent may have learned of another leader before it stopped.
+        LeaveRules.Source source = source();
         return new Restorer(config.masterFiles(), output, new Progress())
-                .skipping(export.skipped())
-                .restoreInDataPath(timeline, _ -> timeline.end(), data.resolve("run/leave"))
+                .skipping(rules.skipped())
+                .restoreInDataPath(source.timeline(), _ -> source.version(), data.resolve("run/leave"))
                 .path();
-    }
-
-    /**
-     * Returns this node's checkpoints and changelogs.
-     *
-     * @throws IOException if any of them is unreadable, unless {@code force} is set
-     */
-    public Catalogue readableCatalogue(boolean force) throws IOException {
-        Catalogue catalogue = Catalogue.ofPossiblyDamagedNode(data);
-        if (!force && !catalogue.problems().isEmpty()) {
-            throw new IOException("the newest metadata may be unreadable: " + catalogue.problems()
-                    + "; move these files away if they are old, or add --force to use the position " + position());
-        }
-        return catalogue;
     }
 
     private void install(Path metadata, Ownership ownership) throws IOException {
@@ -252,6 +234,8 @@ public final class NodeLeave {
     /** Archives DATA_PATH and the configuration file, and starts the plain mfsmaster if this host is to run it. */
     public void finish() throws IOException, InterruptedException {
         Path renamed = renamedFile(file).orElseThrow();
+        boolean asMaster = renamed.toString().endsWith(LEAVING_AS_MASTER);
+        rules.checkResumption(asMaster);
         // The time of the commit gives the same name in every run. DATA_PATH itself may be a mount point.
         String name = ARCHIVE_PREFIX
                 + DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss", Locale.ROOT)
@@ -268,7 +252,7 @@ public final class NodeLeave {
         }
         DurableFile.fsyncDirectory(archive);
         DurableFile.fsyncDirectory(data);
-        if (renamed.toString().endsWith(LEAVING_AS_MASTER)) {
+        if (asMaster) {
             startMaster();
         }
         Files.move(renamed, Path.of(file + "." + name));
@@ -277,8 +261,8 @@ public final class NodeLeave {
     }
 
     private void startMaster() throws IOException, InterruptedException {
-        // The operator may have let another node take over since an interrupted run.
-        if (isVirtualIpServed() && MasterProcess.find(installation).isEmpty()) {
+        if (!LeaveRules.mayStartMaster(
+                isVirtualIpServed(), MasterProcess.find(installation).isPresent())) {
             outdated.blockStart();
             outdated.renameFiles();
             output.accept("Another mfsmaster serves at the virtual IP, so the metadata in " + installation

@@ -7,5 +7,8 @@
  * and the cluster key to the other hosts, for example through an ssh pipe, and
  * {@link org.mfsha.agent.cli.setup.NodeJoin} adapts them to each node. {@link org.mfsha.agent.cli.setup.NewNode} writes
  * the configuration file and the key file, either both or neither.
+ *
+ * <p>{@link org.mfsha.agent.cli.setup.NodeLeave} undoes the setup for {@code mfsha leave}, as
+ * {@link org.mfsha.agent.cli.setup.LeaveRules} decides.
  */
 package org.mfsha.agent.cli.setup;

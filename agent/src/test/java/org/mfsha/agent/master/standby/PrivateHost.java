@@ -112,6 +112,10 @@ public final class PrivateHost implements AutoCloseable {
         }
     }
 
+    public Config config() {
+        return config;
+    }
+
     public VirtualIpConfig virtualIp() {
         return config.virtualIp().orElseThrow();
     }

@@ -1,0 +1,150 @@
+package org.mfsha.agent.cli.setup;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import org.mfsha.agent.backup.archive.Catalogue;
+import org.mfsha.agent.backup.archive.Timeline;
+import org.mfsha.agent.cluster.status.NodeStatus;
+import org.mfsha.agent.cluster.status.Status;
+import org.mfsha.core.NodeKind;
+
+/**
+ * Makes the decisions of {@code mfsha leave} for the operator's options, without I/O. They keep the newest metadata in
+ * service, and prevent a second master. Each refusal is an {@link IOException} with a message for the operator.
+ *
+ * @param master whether this host continues with a plain mfsmaster
+ * @param force whether to continue without the guarantee that this host has the newest metadata
+ * @param metadata the file to serve; empty for the newest metadata of this node
+ * @param skipped the versions of the changelog entries to skip
+ */
+public record LeaveRules(boolean master, boolean force, Optional<Path> metadata, Set<Long> skipped) {
+    /** The treatment of MASTER_DATA_PATH. */
+    enum Installation {
+        /** It receives the metadata for the plain mfsmaster. */
+        EXPORT,
+        /** Its metadata is moved away, because systemd could start an mfsmaster with it. */
+        ARCHIVE,
+        /** It belongs to the operator's mfsmaster. */
+        KEEP
+    }
+
+    /** The version that the plain mfsmaster will serve, and the files from which it is restored. */
+    public record Source(Timeline timeline, long version) {
+        /**
+         * Returns {@code epoch:version}, by which the operator compares the candidates. The epoch is the one in which
+         * that version was written: a node with a damaged changelog also knows later ones.
+         */
+        public String position() {
+            return timeline.branch().epochOf(version) + ":" + version;
+        }
+    }
+
+    /** Returns why the options contradict each other; empty if they do not. */
+    public Optional<String> usageError() {
+        if ((!master && (force || !skipped.isEmpty())) || (metadata.isPresent() && !force)) {
+            return Optional.of("--force and --skip-entry require --master, and --metadata requires --force");
+        }
+        return Optional.of("--skip-entry has no effect with --metadata: pass it to `mfsha restore`")
+                .filter(_ -> metadata.isPresent() && !skipped.isEmpty());
+    }
+
+    /** Fails if the options ask for a master that the interrupted run, which has committed, has not prepared. */
+    void checkResumption(boolean committedAsMaster) throws IOException {
+        if (master && !committedAsMaster) {
+            throw new IOException("an interrupted run without --master has already removed this node, so no mfsmaster"
+                    + " can be started: run `mfsha leave` without options to complete it");
+        }
+    }
+
+    /**
+     * Fails unless this node may leave now.
+     *
+     * @param status empty if the agent is not running
+     * @param lastLeader whether an earlier run has kept the other nodes from taking over, in the latest known epoch
+     * @param virtualIpServed called only if the result matters, because it can take a second
+     */
+    public void checkNode(NodeKind kind, Optional<Status> status, boolean lastLeader, BooleanSupplier virtualIpServed)
+            throws IOException {
+        boolean leader = status.filter(own -> own.leader().equals(Optional.of(own.node())))
+                .isPresent();
+        if (!master) {
+            if (leader || (lastLeader && !virtualIpServed.getAsBoolean())) {
+                throw new IOException("this node has the newest metadata: add --master to serve it with plain MooseFS,"
+                        + " or run `mfsha switchover` first");
+            }
+        } else if (!kind.hasReplica()) {
+            throw new IOException("a witness has no metadata: use --master on the leader");
+        } else if (force) {
+            if (status.isPresent()) {
+                throw new IOException(
+                        "--force requires that the agents of all nodes are stopped, but this one is running");
+            }
+        } else if (!(status.isPresent() ? leader : lastLeader)) {
+            throw new IOException("this node is not the leader, so another node may have newer metadata: run this"
+                    + " command on the leader; if no node can become the leader, see --force");
+        } else if (status.isPresent()) {
+            for (NodeStatus node : otherCandidates(status.get())) {
+                if (!node.reachable()) {
+                    throw new IOException(node.name() + " is unreachable and could take over later: start it, or"
+                            + " remove it with `mfsha member remove`");
+                }
+            }
+        }
+    }
+
+    /** Returns the nodes that need maintenance mode, so that they cannot take over from the plain mfsmaster. */
+    public static List<NodeStatus> otherCandidates(Status status) {
+        return status.nodes().stream()
+                .filter(node -> node.kind().equals(NodeKind.CANDIDATE.label())
+                        && !node.name().equals(status.node()))
+                .toList();
+    }
+
+    /** Selects the newest version that can be restored. Only with {@code force} may later entries be left out. */
+    Source source(Catalogue catalogue) throws IOException {
+        Timeline timeline = catalogue.timelineEndingAt(Optional.empty());
+        if (timeline.checkpoints().isEmpty()) {
+            throw timeline.notRestorable("the metadata");
+        }
+        var source = new Source(timeline, timeline.restorableEnd());
+        String remedy = "add --force to use the position " + source.position();
+        if (!force && !catalogue.problems().isEmpty()) {
+            throw new IOException("the newest metadata may be unreadable: " + catalogue.problems()
+                    + "; move these files away if they are old, or " + remedy);
+        }
+        if (!force && source.version() < timeline.end()) {
+            throw new IOException("changelog entry " + source.version() + " is missing on this node: use another"
+                    + " candidate, or " + remedy);
+        }
+        return source;
+    }
+
+    /**
+     * Decides about MASTER_DATA_PATH after the agent has stopped.
+     *
+     * @param unmanaged whether an mfsmaster is running in it
+     * @param outdated whether a cluster has served since its metadata was written
+     */
+    Installation installation(boolean unmanaged, boolean outdated, BooleanSupplier virtualIpServed) throws IOException {
+        if (!master) {
+            return !unmanaged && outdated ? Installation.ARCHIVE : Installation.KEEP;
+        }
+        if (unmanaged || virtualIpServed.getAsBoolean()) {
+            throw new IOException("an mfsmaster is already running in MASTER_DATA_PATH or serving at the virtual IP,"
+                    + " and may have newer metadata: omit --master on this host");
+        }
+        return Installation.EXPORT;
+    }
+
+    /**
+     * Returns whether the exported metadata may be served. Since an interrupted run, the operator may have let another
+     * node take over, or that run may have started the plain mfsmaster.
+     */
+    static boolean mayStartMaster(boolean virtualIpServed, boolean masterRunsHere) {
+        return !virtualIpServed || masterRunsHere;
+    }
+}

@@ -1,0 +1,175 @@
+package org.mfsha.agent.cli.setup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.mfsha.agent.backup.archive.ArchiveFixtures.catalogue;
+import static org.mfsha.agent.backup.archive.ArchiveFixtures.lineage;
+import static org.mfsha.agent.backup.archive.ArchiveFixtures.segment;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.mfsha.agent.backup.archive.Catalogue;
+import org.mfsha.agent.cluster.status.NodeStatus;
+import org.mfsha.agent.cluster.status.Role;
+import org.mfsha.agent.cluster.status.Status;
+import org.mfsha.agent.cluster.status.StatusExamples;
+import org.mfsha.core.NodeKind;
+
+/** The operator runs {@code mfsha leave} on m1. */
+final class LeaveRulesTest {
+    private static final LeaveRules MASTER = rules("--master");
+    private static final LeaveRules FORCED = rules("--master --force");
+
+    private static LeaveRules rules(String options) {
+        return new LeaveRules(options.contains("--master"), options.contains("--force"), Optional.empty(), Set.of());
+    }
+
+    private static Status status(String leader, NodeStatus... nodes) {
+        return StatusExamples.of(
+                "m1", Optional.of(leader).filter(name -> !name.equals("none")), "", 2, List.of(nodes), List.of());
+    }
+
+    private static NodeStatus node(String name, NodeKind kind, boolean reachable) {
+        Optional<Long> none = Optional.empty();
+        return new NodeStatus(
+                name,
+                kind.label(),
+                Role.STANDBY,
+                reachable,
+                false,
+                Optional.empty(),
+                2,
+                Optional.empty(),
+                none,
+                Optional.empty(),
+                none,
+                none,
+                List.of(),
+                Optional.empty());
+    }
+
+    /** Returns the reason for the refusal, or "allowed". */
+    private static String verdict(LeaveRules rules, Optional<Status> status, boolean lastLeader, boolean served) {
+        try {
+            rules.checkNode(NodeKind.CANDIDATE, status, lastLeader, () -> served);
+            return "allowed";
+        } catch (IOException e) {
+            return String.valueOf(e.getMessage());
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # options,        leader,  last leader, virtual IP served, verdict
+            '',               m1,      false, true,  has the newest metadata
+            '',               m2,      false, true,  allowed
+            '',               none,    false, false, allowed
+            '',               stopped, false, false, allowed
+            '',               stopped, true,  false, has the newest metadata
+            '',               stopped, true,  true,  allowed
+            --master,         m1,      false, true,  allowed
+            --master,         m2,      true,  true,  is not the leader
+            --master,         none,    true,  false, is not the leader
+            --master,         stopped, false, false, is not the leader
+            --master,         stopped, true,  false, allowed
+            --master --force, stopped, false, false, allowed
+            --master --force, none,    false, false, this one is running
+            --master --force, m1,      false, true,  this one is running
+            """)
+    void keepsTheNewestMetadataInService(
+            String options, String leader, boolean lastLeader, boolean served, String expected) {
+        Optional<Status> status = Optional.of(status(leader)).filter(_ -> !leader.equals("stopped"));
+
+        assertThat(verdict(rules(options), status, lastLeader, served)).contains(expected);
+    }
+
+    @Test
+    void refusesMasterWhileUnreachableCandidateCouldTakeOver() {
+        Status status = status("m1", node("m2", NodeKind.CANDIDATE, false));
+
+        assertThat(verdict(MASTER, Optional.of(status), false, true)).startsWith("m2 is unreachable");
+    }
+
+    @Test
+    void onlyOtherCandidatesNeedMaintenanceMode() {
+        Status status = status(
+                "m1",
+                node("m1", NodeKind.CANDIDATE, true),
+                node("m2", NodeKind.CANDIDATE, true),
+                node("w1", NodeKind.WITNESS, false),
+                node("r1", NodeKind.REMOTE, false));
+
+        assertThat(verdict(MASTER, Optional.of(status), false, true)).isEqualTo("allowed");
+        assertThat(LeaveRules.otherCandidates(status)).map(NodeStatus::name).containsExactly("m2");
+    }
+
+    @Test
+    void servesTheEndOfTheLatestEpochAndNotALongerLostLog() throws IOException {
+        Catalogue files = catalogue(lineage(10, 20), segment(1, 10, 10), segment(1, 10, 40), segment(2, 20, 30));
+
+        assertThat(MASTER.source(files).position()).isEqualTo("2:30");
+    }
+
+    @Test
+    void onlyForceIgnoresUnreadableFiles() throws IOException {
+        Catalogue intact = catalogue(lineage(10), segment(1, 10, 10), segment(1, 10, 20));
+        var damaged = new Catalogue(intact.root(), intact.segments(), intact.branches(), List.of("replica 7"));
+
+        assertThatThrownBy(() -> MASTER.source(damaged)).hasMessageContainingAll("replica 7", "position 1:20");
+        assertThat(FORCED.source(damaged).version()).isEqualTo(20);
+    }
+
+    @Test
+    void onlyForceEndsBeforeAGap() throws IOException {
+        Catalogue gap = catalogue(lineage(10), segment(1, 10, 10), segment(1, 10, 15), segment(1, 20, 30));
+
+        assertThatThrownBy(() -> MASTER.source(gap)).hasMessageContaining("entry 15 is missing");
+        assertThat(FORCED.source(gap).version()).isEqualTo(15);
+    }
+
+    /** Otherwise the operator would prefer this node to one that has the whole first epoch. */
+    @Test
+    void positionOmitsEpochThatTheEntriesDoNotReach() throws IOException {
+        Catalogue truncated = catalogue(lineage(10, 9000), segment(1, 10, 10), segment(1, 10, 15));
+
+        assertThat(FORCED.source(truncated).position()).isEqualTo("1:15");
+    }
+
+    @Test
+    void evenForceNeedsACheckpoint() {
+        assertThatThrownBy(() -> FORCED.source(catalogue(lineage(10), segment(1, 10, 15))))
+                .hasMessageContaining("no checkpoint is available");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, false", "false, true"})
+    void evenForceStartsNoSecondMaster(boolean unmanaged, boolean served) {
+        assertThatThrownBy(() -> FORCED.installation(unmanaged, true, () -> served))
+                .hasMessageContaining("omit --master");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "'', false, true, ARCHIVE",
+        "'', true, true, KEEP",
+        "'', false, false, KEEP",
+        "--master, false, true, EXPORT"
+    })
+    void movesOnlyOutdatedMetadataThatNoMasterUses(
+            String options, boolean unmanaged, boolean outdated, LeaveRules.Installation expected) throws IOException {
+        assertThat(rules(options).installation(unmanaged, outdated, () -> false))
+                .isEqualTo(expected);
+    }
+
+    @Test
+    void resumedRunStartsNoMasterIfAnotherHostServes() {
+        assertThat(LeaveRules.mayStartMaster(false, false)).isTrue();
+        assertThat(LeaveRules.mayStartMaster(true, true)).isTrue();
+        assertThat(LeaveRules.mayStartMaster(true, false)).isFalse();
+    }
+}
