@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
+import org.mfsha.agent.master.standby.LogPosition;
 import org.mfsha.agent.master.standby.ReplicaLog;
 import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.storage.ReplicaContents;
@@ -29,20 +30,16 @@ import org.mfsha.moosefs.files.ReplicaDirSource;
 final class ReceivedLog implements ReplicaLog {
     private static final String PREFIX = "changelog_ml.";
 
-    private final ReplicaDirStore store;
     private final DiskData base;
     private final ReplicaDirSource source;
     private final ChangelogFile tail;
-    private volatile Lineage lineage;
-    private volatile Position position;
+    private final LogPosition position;
 
     private ReceivedLog(ReplicaDirStore store, DiskData base, ReplicaDirSource source, ChangelogFile tail) {
-        this.store = store;
         this.base = base;
         this.source = source.plus(tail.file());
         this.tail = tail;
-        this.lineage = base.lineage();
-        this.position = base.position();
+        this.position = new LogPosition(store, base.directory(), tail, base.lineage());
     }
 
     /**
@@ -123,36 +120,29 @@ final class ReceivedLog implements ReplicaLog {
     @Override
     public synchronized ChangelogFile.AppendResult append(ChangelogEntry line) throws IOException {
         ChangelogFile.AppendResult result = tail.append(line);
-        updatePosition();
+        position.update();
         return result;
     }
 
     @Override
     public synchronized void appendNext(List<ChangelogEntry> lines) throws IOException {
         tail.appendAll(lines);
-        updatePosition();
-    }
-
-    private void updatePosition() {
-        position = new Position(lineage.epoch(), tail.nextVersion());
+        position.update();
     }
 
     @Override
     public Position position() {
-        return position;
+        return position.get();
     }
 
     @Override
     public Lineage lineage() {
-        return lineage;
+        return position.lineage();
     }
 
     @Override
     public synchronized void enterEpoch(Lineage newLineage) throws IOException {
-        tail.force();
-        store.saveLineage(base.directory(), newLineage);
-        lineage = newLineage;
-        updatePosition();
+        position.enterEpoch(newLineage);
     }
 
     @Override
@@ -188,12 +178,12 @@ final class ReceivedLog implements ReplicaLog {
 
     /** Returns the data up to the current position. It shares the open files with this log. Does not block. */
     DiskData snapshot() {
-        long next =
-                position.version(); // Read first: a lineage covers all entries that were appended before it was read.
+        // Read first: a lineage covers all entries that were appended before it was read.
+        long next = position.get().version();
         return new DiskData(
                 base.directory(),
                 List.of(),
-                lineage,
+                position.lineage(),
                 OptionalLong.empty(),
                 metadataId(),
                 next,

@@ -58,8 +58,7 @@ public final class Standby implements ReplicaLog, AutoCloseable {
     private final Duration loadTime;
     private final long loadedAtNanos = System.nanoTime();
     private final Map<Long, Filtered> unwritten = new HashMap<>();
-    private Lineage lineage;
-    private volatile Position position;
+    private final LogPosition position;
     private volatile boolean gateOpened;
     private volatile boolean superseded;
 
@@ -77,14 +76,13 @@ public final class Standby implements ReplicaLog, AutoCloseable {
         this.loadTime = Duration.ofNanos(loadedAtNanos - startedAtNanos);
         this.replica = replica;
         this.store = store;
-        this.lineage = lineage;
         this.changelog = changelog;
         this.filter = filter;
         this.takeoverEntries = takeoverEntries;
         this.gate = gate;
         this.master = master;
         this.pid = pid;
-        this.position = new Position(lineage.epoch(), changelog.nextVersion());
+        this.position = new LogPosition(store, replica.directory(), changelog, lineage);
     }
 
     /**
@@ -203,7 +201,7 @@ public final class Standby implements ReplicaLog, AutoCloseable {
     @Override
     public synchronized void appendNext(List<ChangelogEntry> lines) throws IOException {
         write(lines);
-        position = new Position(lineage.epoch(), changelog.nextVersion());
+        position.update();
     }
 
     /** A write that failed may be repeated, for example when the disk has space again. The filter sees each entry only once. */
@@ -282,7 +280,7 @@ public final class Standby implements ReplicaLog, AutoCloseable {
     /** Excludes the takeover entries, which are removed again if the takeover fails. */
     @Override
     public Position position() {
-        return position;
+        return position.get();
     }
 
     /** Returns the version of the first entry that mfsmaster is not known to have replayed. Does not block. */
@@ -318,22 +316,18 @@ public final class Standby implements ReplicaLog, AutoCloseable {
 
     @Override
     public synchronized Lineage lineage() {
-        return lineage;
+        return position.lineage();
     }
 
     @Override
     public synchronized void enterEpoch(Lineage newLineage) throws IOException {
-        changelog.force();
-        store.saveLineage(replica.directory(), newLineage);
-        lineage = newLineage;
-        position = new Position(newLineage.epoch(), changelog.nextVersion());
+        position.enterEpoch(newLineage);
     }
 
     /** Moves a standby whose replica is not valid yet to a lineage if that is later. Writes nothing. */
     public synchronized void adoptLineage(Lineage newLineage) {
-        if (newLineage.epoch() > lineage.epoch()) {
-            lineage = newLineage;
-            position = new Position(newLineage.epoch(), changelog.nextVersion());
+        if (newLineage.epoch() > position.lineage().epoch()) {
+            position.adopt(newLineage);
         }
     }
 

@@ -1,0 +1,57 @@
+package org.mfsha.agent.master.standby;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.core.history.Lineage;
+import org.mfsha.core.history.Position;
+import org.mfsha.moosefs.files.ChangelogFile;
+
+/**
+ * Holds the lineage and the reported position of a {@link ReplicaLog}. Any thread may read them without blocking; the
+ * log must serialize the other calls with its appends.
+ */
+public final class LogPosition {
+    private final ReplicaDirStore store;
+    private final Path directory;
+    private final ChangelogFile changelog;
+    private volatile Lineage lineage;
+    private volatile Position position;
+
+    /** @param changelog the file in the replica's directory to which entries are appended */
+    public LogPosition(ReplicaDirStore store, Path directory, ChangelogFile changelog, Lineage lineage) {
+        this.store = store;
+        this.directory = directory;
+        this.changelog = changelog;
+        this.lineage = lineage;
+        this.position = new Position(lineage.epoch(), changelog.nextVersion());
+    }
+
+    /** Returns the position as of the last update. */
+    public Position get() {
+        return position;
+    }
+
+    /** Returns the epochs that the entries belong to. */
+    public Lineage lineage() {
+        return lineage;
+    }
+
+    /** Moves the position to the end of the changelog. */
+    public void update() {
+        position = new Position(lineage.epoch(), changelog.nextVersion());
+    }
+
+    /** Implements {@link ReplicaLog#enterEpoch}. The entries come first, so that a saved epoch never lacks them. */
+    public void enterEpoch(Lineage newLineage) throws IOException {
+        changelog.force();
+        store.saveLineage(directory, newLineage);
+        adopt(newLineage);
+    }
+
+    /** Changes the lineage without writing it. */
+    void adopt(Lineage newLineage) {
+        lineage = newLineage;
+        update();
+    }
+}
