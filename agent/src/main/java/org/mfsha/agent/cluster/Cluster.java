@@ -33,30 +33,6 @@ public record Cluster(
         DeletionRecord deletions,
         StepDown stepDown,
         CountDownLatch failed) {
-    /** Creates the {@link StepDown} from the other components. */
-    public Cluster(
-            Members members,
-            Network network,
-            PeerTable peers,
-            HealthTable health,
-            EventQueue events,
-            CurrentView view,
-            TakeoverHistory history,
-            DeletionRecord deletions,
-            CountDownLatch failed) {
-        this(
-                members,
-                network,
-                peers,
-                health,
-                events,
-                view,
-                history,
-                deletions,
-                new StepDown(members, network, peers, events, view),
-                failed);
-    }
-
     /** Returns a client that submits commands to this node's core and waits for their effect. */
     public CoreClient core() {
         return new CoreClient(events, view);

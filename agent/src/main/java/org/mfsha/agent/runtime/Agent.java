@@ -27,6 +27,7 @@ import org.mfsha.agent.cluster.PauseTracker;
 import org.mfsha.agent.cluster.PeerFilter;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.RecoveryTracker;
+import org.mfsha.agent.cluster.StepDown;
 import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.VoterTable;
 import org.mfsha.agent.cluster.crypto.KeyException;
@@ -122,15 +123,17 @@ public final class Agent implements AutoCloseable {
                 Duration.ofMillis(config.timing().leaseMillis()),
                 BootClock.nanos());
         dispatcher.setDeletionRecord(deletions);
+        var events = new EventQueue();
         this.cluster = new Cluster(
                 members,
                 network,
                 peers,
                 dispatcher.health(),
-                new EventQueue(),
+                events,
                 view,
                 TakeoverHistory.open(dataPath),
                 deletions,
+                new StepDown(members, network, peers, events, view),
                 failed);
 
         this.readiness =

@@ -37,6 +37,7 @@ import org.mfsha.agent.cluster.PauseTracker;
 import org.mfsha.agent.cluster.PeerFilter;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.RecoveryTracker;
+import org.mfsha.agent.cluster.StepDown;
 import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.Views;
 import org.mfsha.agent.cluster.crypto.ClusterKey;
@@ -389,15 +390,17 @@ final class CandidateFixture implements AutoCloseable {
         var network =
                 new Network(members, filter, KeyRing.of(new ClusterKey(new byte[ClusterKey.BYTES])), 1, dispatcher);
         var view = new CurrentView(Views.idle(ReplicaStatus.EMPTY));
+        var events = new EventQueue();
         return new Cluster(
                 members,
                 network,
                 peers,
                 dispatcher.health(),
-                new EventQueue(),
+                events,
                 view,
                 TakeoverHistory.open(root),
                 new DeletionRecord(new DeletionEnvironment(members, view, network), Duration.ofMillis(500), 0),
+                new StepDown(members, network, peers, events, view),
                 new CountDownLatch(1));
     }
 
