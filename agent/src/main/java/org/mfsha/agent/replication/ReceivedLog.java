@@ -17,6 +17,7 @@ import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.replica.LocalData;
+import org.mfsha.linux.Resources;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.ChangelogFollower;
@@ -81,9 +82,7 @@ final class ReceivedLog implements ReplicaLog {
         try {
             tail.force(); // Also fsyncs the directory.
         } catch (IOException e) {
-            try (tail) {
-                throw e;
-            }
+            throw Resources.closeAfter(e, tail::close);
         }
         return Optional.of(new ReceivedLog(store, data, source, tail));
     }

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.linux.BootClock;
+import org.mfsha.linux.Resources;
 
 /**
  * Holds the TCP segments of a port until they are released, in any order (linux/netfilter/nfnetlink_queue.h).
@@ -144,9 +145,7 @@ public final class SegmentQueue implements AutoCloseable {
             heartbeat.connect(heartbeat.getLocalAddress());
             opened = new SegmentQueue(table, name, chains, copiedBytes, heartbeat);
         } catch (IOException e) {
-            try (heartbeat) {
-                throw e;
-            }
+            throw Resources.closeAfter(e, heartbeat);
         }
         try {
             var script = new StringBuilder("add chain inet " + table + " " + name + "_queue\n");
@@ -173,9 +172,7 @@ public final class SegmentQueue implements AutoCloseable {
             Nft.queue(table, name + "_queue", opened.queue.number(), true);
             return opened;
         } catch (IOException e) {
-            try (opened) {
-                throw e;
-            }
+            throw Resources.closeAfter(e, opened::close);
         }
     }
 
