@@ -199,10 +199,8 @@ public final class ReplicaDirStore {
     public Path archive(Path source, String label) throws IOException {
         String name = source.getFileName() + "-" + TIMESTAMP_FORMAT.format(Instant.now()) + "-" + label;
         Path target = root.resolve("archive").resolve(name);
-        Files.move(source, target);
-        // Otherwise a discarded replica could be the newest one again after a power failure.
-        DurableFile.fsyncParent(target);
-        DurableFile.fsyncParent(source);
+        // After a power failure, a discarded replica must not be the newest one again.
+        DurableFile.move(source, target);
         return target;
     }
 
