@@ -9,6 +9,7 @@ import org.mfsha.agent.cluster.codec.PeerMessage.VoterReport;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.config.Node;
 import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.linux.BootClock;
@@ -18,8 +19,7 @@ import org.mfsha.linux.BootClock;
  * new or its own disk was lost. Thread-safe.
  */
 public final class VoterTable {
-    private static final String GUIDE =
-            "\"A node with a lost disk\" in /usr/share/doc/mfsha/docs/how-to/troubleshooting.md";
+    private static final String GUIDE = Guide.TROUBLESHOOTING.section("A node with a lost disk");
 
     private record Received(VoterReport report, long atNanos) {}
 

@@ -117,8 +117,7 @@ public final class ConfigReader {
                     Key.MASTER_CFG,
                     "the ports in " + reloaded.master().cfg()
                             + " have changed, but they cannot be changed while the agent is running",
-                    "revert the change (" + ports
-                            + "), or see \"Use other ports\" in /usr/share/doc/mfsha/docs/how-to/operations.md"));
+                    "revert the change (" + ports + "), or see " + Guide.OPERATIONS.section("Use other ports")));
         }
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);

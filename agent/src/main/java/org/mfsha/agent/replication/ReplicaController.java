@@ -29,6 +29,7 @@ import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.MasterVersions;
 import org.mfsha.agent.master.MemoryRequirement;
@@ -329,8 +330,8 @@ public final class ReplicaController
                 + builder.progress().map(progress -> " (" + progress + ")").orElse("")
                 + shared.scanFailure
                         .filter(_ -> shared.state instanceof ReplicaState.NoData && shared.followedLeader.isEmpty())
-                        .map(reason -> "; " + reason + "; if no other candidate has the metadata, see \"Serve without"
-                                + " mfsha\" in /usr/share/doc/mfsha/docs/how-to/troubleshooting.md")
+                        .map(reason -> "; " + reason + "; if no other candidate has the metadata, see "
+                                + Guide.TROUBLESHOOTING.section("Serve without mfsha"))
                         .orElse("");
     }
 

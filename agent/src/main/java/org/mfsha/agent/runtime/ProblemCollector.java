@@ -29,6 +29,7 @@ import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigProblem;
 import org.mfsha.agent.config.ConfigReader;
+import org.mfsha.agent.config.Guide;
 import org.mfsha.core.replica.Eligibility.Reason;
 
 /** Collects the problems that need the operator's attention and that no single component reports. */
@@ -161,7 +162,9 @@ final class ProblemCollector {
             return new Problem(
                     ProblemId.STALE_PEER,
                     "ignoring messages from " + source + " (" + peer.count()
-                            + " so far): its agent was started from an empty disk or an old copy of DATA_PATH and has lost its promises, or another agent uses the same node name. See \"A node with a lost disk\" in /usr/share/doc/mfsha/docs/how-to/troubleshooting.md");
+                            + " so far): its agent was started from an empty disk or an old copy of DATA_PATH and"
+                            + " has lost its promises, or another agent uses the same node name. See "
+                            + Guide.TROUBLESHOOTING.section("A node with a lost disk"));
         }
         if (cluster.hasNodeAt(peer.source())) {
             return new Problem(
@@ -184,11 +187,11 @@ final class ProblemCollector {
                                     + " is not reachable: check that its agent is running (`systemctl status mfsha` on that node), that its network is up, and that AGENT_PORT is open in all firewalls"));
         }
         if (node.role() == Role.SUPERSEDED) {
-            problems.add(
-                    new Problem(
-                            ProblemId.NODE_SUPERSEDED,
-                            node.name()
-                                    + " can no longer vote or serve, because a new cluster was forced without it: see \"When the old site returns\" in /usr/share/doc/mfsha/docs/how-to/second-site.md"));
+            problems.add(new Problem(
+                    ProblemId.NODE_SUPERSEDED,
+                    node.name()
+                            + " can no longer vote or serve, because a new cluster was forced without it:"
+                            + " see " + Guide.SECOND_SITE.section("When the old site returns")));
         }
         for (Degradation degradation : node.degradations()) {
             problems.add(new Problem(degradation.cause(), node.name() + " is degraded: " + degradation.message()));

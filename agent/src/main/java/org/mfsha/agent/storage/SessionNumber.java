@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.mfsha.agent.config.Guide;
 
 /** Allocates the session number, a persistent counter that increases with every start of the agent. */
 public final class SessionNumber {
@@ -24,9 +25,7 @@ public final class SessionNumber {
             next = read(file) + 1;
         } catch (IOException e) {
             throw new IOException(
-                    e.getMessage() + "; see \"A node with a lost disk\" in"
-                            + " /usr/share/doc/mfsha/docs/how-to/troubleshooting.md",
-                    e);
+                    e.getMessage() + "; see " + Guide.TROUBLESHOOTING.section("A node with a lost disk"), e);
         }
         DurableFile.rewrite(file, List.of(Long.toString(next)));
         return next;

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.mfsha.agent.config.Guide;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.MemberSet.Member;
 import org.mfsha.core.NodeId;
@@ -81,8 +82,8 @@ public final class VoterStateFile {
         if (lines.isEmpty()) {
             throw new IOException(
                     file + ": the voter state file is missing, although this node has run before. The node may have"
-                            + " lost a promise and must not vote again under the same name; see \"A node with a lost disk\""
-                            + " in /usr/share/doc/mfsha/docs/how-to/troubleshooting.md");
+                            + " lost a promise and must not vote again under the same name; see "
+                            + Guide.TROUBLESHOOTING.section("A node with a lost disk"));
         }
         List<String> text = lines.get();
         if (text.size() < 2 || !text.get(0).equals(HEADER) || !text.get(1).startsWith(PROMISED)) {

@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.mfsha.agent.config.Guide;
 
 /** Checks that the commands, options and links in the documentation exist. */
 final class DocumentsTest {
@@ -30,7 +31,7 @@ final class DocumentsTest {
             Pattern.compile("(?m)(?:`|^ *|# |\\$ |\\| |&& |root@\\S+ )mfsha ([a-z][^`|&;#()\n]*)");
 
     private static final Pattern SECTION_REFERENCE =
-            Pattern.compile("\\\\\"([^\"\\\\]+)\\\\\" in /usr/share/doc/mfsha/(docs/[a-z/-]+\\.md)");
+            Pattern.compile("Guide\\.([A-Z_]+)\\s*\\.section\\(\\s*\"([^\"]+)\"");
 
     private static final Pattern LINK = Pattern.compile("\\]\\(([^)\\s]+)\\)");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
@@ -123,10 +124,12 @@ final class DocumentsTest {
         int references = 0;
         try (Stream<Path> sources = Files.walk(ROOT.resolve("agent/src/main/java"))) {
             for (Path source : sources.filter(Files::isRegularFile).toList()) {
-                String text = Files.readString(source).replaceAll("\"\\s*\\+\\s*\"", "");
+                String text = Files.readString(source);
                 for (MatchResult match : matches(SECTION_REFERENCE, text).toList()) {
                     references++;
-                    if (!text(Path.of(match.group(2))).contains("\n## " + match.group(1) + "\n")) {
+                    Path guide = Path.of("/usr/share/doc/mfsha")
+                            .relativize(Path.of(Guide.valueOf(match.group(1)).path()));
+                    if (!text(guide).contains("\n## " + match.group(2) + "\n")) {
                         missing.add(match.group());
                     }
                 }

@@ -9,6 +9,7 @@ import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
+import org.mfsha.agent.config.Guide;
 
 /**
  * Checks that the local agent responds, and reports a missing leader and the problems listed in the agent's status.
@@ -57,7 +58,7 @@ public record AgentCheck(Optional<Status> status, String error, boolean hasRunBe
                         "the cluster started after a power failure or crash, at " + takeover.startedAt(),
                         "the last changes may be lost, and so may 30 s of file contents if chunkservers without"
                                 + " HDD_FSYNC_BEFORE_CLOSE = 1 lost power too",
-                        "see \"After a power failure\" in /usr/share/doc/mfsha/docs/how-to/troubleshooting.md")));
+                        "see " + Guide.TROUBLESHOOTING.section("After a power failure"))));
         for (Problem problem : status.problems()) {
             Severity severity = problem.id() == ProblemId.NO_HOT_STANDBY ? Severity.CRITICAL : Severity.WARNING;
             findings.add(new Finding(severity, problem.message(), "", "", Optional.of(problem.id())));

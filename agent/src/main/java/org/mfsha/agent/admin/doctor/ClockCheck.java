@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.mfsha.agent.config.Guide;
 
 /**
  * Checks that the clock keeps advancing while a hypervisor has paused this virtual machine. Otherwise a lease does not
@@ -39,11 +40,12 @@ public record ClockCheck(String source) implements Check {
         if (!source.equals(STOPPABLE)) {
             return List.of();
         }
-        return List.of(
-                Finding.note(
-                        "the clock of this virtual machine does not advance while the hypervisor has paused it ("
-                                + STOPPABLE + ")",
-                        "if it is paused as the leader, it briefly answers clients after it resumes, even though another node has taken over",
-                        "run `mfsha step-down` on this node before the virtual machine is paused, including for a snapshot or backup; see /usr/share/doc/mfsha/docs/how-to/proxmox.md"));
+        return List.of(Finding.note(
+                "the clock of this virtual machine does not advance while the hypervisor has paused it (" + STOPPABLE
+                        + ")",
+                "if it is paused as the leader, it briefly answers clients after it resumes, even though"
+                        + " another node has taken over",
+                "run `mfsha step-down` on this node before the virtual machine is paused, including for a"
+                        + " snapshot or backup; see " + Guide.PROXMOX.path()));
     }
 }

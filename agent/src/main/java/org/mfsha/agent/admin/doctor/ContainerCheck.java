@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.mfsha.agent.config.Guide;
 
 /**
  * Checks for the two ways in which the kernel can stall the guard together with mfsmaster: a pause of the container and
@@ -58,7 +59,7 @@ record ContainerCheck(Optional<Path> quota, boolean synchronous) implements Chec
             findings.add(Finding.note(
                     "this candidate runs in a container, and SYNCHRONOUS is off",
                     "if the container is paused as the leader, it can acknowledge changes after another node has taken over, and these changes are lost",
-                    "set SYNCHRONOUS = on on every candidate; see /usr/share/doc/mfsha/docs/how-to/containers.md"));
+                    "set SYNCHRONOUS = on on every candidate; see " + Guide.CONTAINERS.path()));
         }
         return List.copyOf(findings);
     }

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.moosefs.config.MasterConfigFile;
@@ -59,7 +60,7 @@ public record MasterConfigCheck(
             findings.add(Finding.warning(
                     "the ports in " + cfg + " have changed since the agent on this node was started",
                     "the agent continues to use " + ports,
-                    "revert the change, or see \"Use other ports\" in /usr/share/doc/mfsha/docs/how-to/operations.md"));
+                    "revert the change, or see " + Guide.OPERATIONS.section("Use other ports")));
         }
         MetaloggerListenHost metaloggers = MetaloggerListenHost.of(file.get(), nodeAddress);
         if (!metaloggers.allowsReplication()) {

@@ -17,6 +17,7 @@ import org.mfsha.agent.cluster.rpc.Operation;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.replication.OutdatedFilesMonitor;
 import org.mfsha.agent.replication.UnmanagedMaster;
@@ -96,8 +97,7 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
                     + (outdatedFiles.awaitRenamed()
                             ? "were renamed to outdated-*."
                             : "could not be renamed yet; see `mfsha status`.")
-                    + "\nChange your backup jobs: see \"Back up the metadata\" in"
-                    + " /usr/share/doc/mfsha/docs/how-to/operations.md";
+                    + "\nChange your backup jobs: see " + Guide.OPERATIONS.section("Back up the metadata");
         } catch (InterruptedException e) {
             throw CoreClient.interrupted();
         }

@@ -11,6 +11,7 @@ import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.Operation;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.status.FailoverPreview;
+import org.mfsha.agent.config.Guide;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator.View;
 import org.mfsha.core.election.LogComparison.Verdict.Ineligible;
@@ -65,8 +66,8 @@ public final class FailoverOperation implements Operation<Api.Failover, String> 
         long end = ineligible.get().truncation().map(TruncateLog::fromVersion).orElse(Long.MAX_VALUE);
         if (end < replica.checkpointVersion()) {
             throw new OperationException(ERROR_PREFIX + ineligible.get().reason()
-                    + ", and its checkpoint contains the diverged entries: use another candidate, or see"
-                    + " \"Serve without mfsha\" in /usr/share/doc/mfsha/docs/how-to/troubleshooting.md");
+                    + ", and its checkpoint contains the diverged entries: use another candidate, or see "
+                    + Guide.TROUBLESHOOTING.section("Serve without mfsha"));
         }
         Optional<Instant> lastChange = replica.lastEntryTimeSeconds(end).stream()
                 .mapToObj(Instant::ofEpochSecond)
