@@ -18,21 +18,32 @@ import org.mfsha.moosefs.files.ChangelogFile;
 final class BackgroundSync {
     private final AtomicBoolean busy = new AtomicBoolean();
     private volatile Optional<ChangelogFile> failedChangelog = Optional.empty();
+    private volatile Optional<Extent> synced = Optional.empty();
+
+    /** The entries of a file before a version. */
+    private record Extent(ChangelogFile changelog, long nextVersion) {}
 
     /**
-     * Starts an fsync, unless the previous one is still running or an fsync of the same file has already failed.
+     * Starts an fsync, unless the previous one is still running or has covered all entries, or a failure of the same
+     * file has already been reported.
      *
      * @param onFailure receives the error message if the fsync fails; called at most once per file, on another thread
+     * @return the thread that was started, if any
      */
-    void fsync(ChangelogFile changelog, Consumer<String> onFailure) {
+    Optional<Thread> fsync(ChangelogFile changelog, Consumer<String> onFailure) {
         if (failedChangelog.filter(changelog::equals).isEmpty() && busy.compareAndSet(false, true)) {
-            Workers.startVirtual("fsync", () -> runFsync(changelog, onFailure));
+            return Optional.of(Workers.startVirtual("fsync", () -> runFsync(changelog, onFailure)));
         }
+        return Optional.empty();
     }
 
     private void runFsync(ChangelogFile changelog, Consumer<String> onFailure) {
         try {
-            changelog.force();
+            var extent = Optional.of(new Extent(changelog, changelog.nextVersion()));
+            if (!extent.equals(synced) || changelog.hasFsyncFailed()) { // Another thread may have seen the failure.
+                changelog.force();
+                synced = extent;
+            }
         } catch (ClosedChannelException _) {
             // The file is no longer in use. The next call syncs its replacement.
         } catch (IOException e) {

@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.storage.DiskTrace;
+import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
 
 final class BackgroundSyncTest {
@@ -41,6 +44,23 @@ final class BackgroundSyncTest {
             assertThat(failureOf(failing)).contains("/dev/null");
         }
         assertThat(failures).isEmpty();
+    }
+
+    @Test
+    void fsyncsOnlyAfterNewEntries() throws Exception {
+        try (ChangelogFile changelog = ChangelogFile.open(directory.resolve("changelog"), 1)) {
+            assertThat(fsyncsOf(changelog)).contains(changelog.file());
+            assertThat(fsyncsOf(changelog)).isEmpty();
+
+            changelog.append(new ChangelogEntry(1, "5|ACCESS(1)"));
+            assertThat(fsyncsOf(changelog)).containsExactly(changelog.file());
+        }
+    }
+
+    private List<Path> fsyncsOf(ChangelogFile changelog) throws Exception {
+        return DiskTrace.of(
+                        () -> disk.fsync(changelog, failures::add).orElseThrow().join())
+                .synced();
     }
 
     /**
