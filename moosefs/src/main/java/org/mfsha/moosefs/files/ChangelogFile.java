@@ -277,7 +277,7 @@ public final class ChangelogFile implements AutoCloseable {
     private void index() throws IOException {
         offsetIndex[0] = 0;
         try (ChangelogReader reader = ChangelogReader.open(file)) {
-            while (reader.next().isPresent()) {
+            while (reader.skip() || reader.next().isPresent()) {
                 advance(reader.nextOffset() - sizeBytes);
             }
         }

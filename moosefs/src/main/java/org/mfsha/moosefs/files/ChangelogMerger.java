@@ -17,6 +17,10 @@ final class ChangelogMerger implements AutoCloseable {
     private final PriorityQueue<Cursor> cursors = new PriorityQueue<>(
             Comparator.comparingLong(cursor -> cursor.entry().version()));
     private final List<ChangelogReader> readers = new ArrayList<>();
+
+    /** The readers that contain the latest entry. */
+    private final List<ChangelogReader> current = new ArrayList<>();
+
     private long nextVersion;
 
     private record Cursor(ChangelogReader reader, ChangelogEntry entry) {}
@@ -44,6 +48,18 @@ final class ChangelogMerger implements AutoCloseable {
 
     /** Returns the entry with the next version, or empty if all files are exhausted. */
     Optional<ChangelogEntry> next() throws IOException {
+        return next(false);
+    }
+
+    /** Has the effect of calling {@link #next} until all files are exhausted, but is several times faster. */
+    void skipToEnd() throws IOException {
+        while (next(true).isPresent()) {
+            // Only the end is needed.
+        }
+    }
+
+    /** @param skipsAhead whether also to pass the following entries for as long as the same files agree on them */
+    private Optional<ChangelogEntry> next(boolean skipsAhead) throws IOException {
         Cursor first = cursors.poll();
         if (first == null) {
             return Optional.empty();
@@ -53,6 +69,8 @@ final class ChangelogMerger implements AutoCloseable {
             throw new GapException(
                     nextVersion, entry.version(), first.reader().file().toString());
         }
+        current.clear();
+        current.add(first.reader());
         while (!cursors.isEmpty() && cursors.peek().entry().version() == entry.version()) {
             Cursor duplicate = cursors.remove();
             if (!duplicate.entry().equals(entry)) {
@@ -63,10 +81,17 @@ final class ChangelogMerger implements AutoCloseable {
                                 + entry.text() + ") and " + duplicate.reader().file() + " ("
                                 + duplicate.entry().text() + ")");
             }
-            refill(duplicate.reader());
+            current.add(duplicate.reader());
         }
-        refill(first.reader());
         nextVersion = entry.version() + 1;
+        long startOfOthers =
+                cursors.isEmpty() ? Long.MAX_VALUE : cursors.peek().entry().version();
+        while (skipsAhead && nextVersion < startOfOthers && ChangelogReader.skipInAll(current)) {
+            nextVersion++;
+        }
+        for (ChangelogReader reader : current) {
+            refill(reader);
+        }
         return Optional.of(entry);
     }
 

@@ -6,6 +6,8 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -21,6 +23,9 @@ import java.util.Optional;
 public final class ChangelogReader implements AutoCloseable {
     private static final int BUFFER_BYTES = 128 * 1024;
     private static final int MAX_LINE_BYTES = ChangelogEntry.MAX_TEXT_CHARS + 40;
+
+    /** More digits could overflow a long. */
+    private static final int MAX_VERSION_DIGITS = 18;
 
     /** More than mfsmaster writes before the kernel's write-back. Reading a huge sparse file would take hours. */
     private static final long MAX_SKIPPED_BYTES = 256L << 20;
@@ -109,6 +114,87 @@ public final class ChangelogReader implements AutoCloseable {
             }
         }
         return Optional.empty();
+    }
+
+    /**
+     * Skips the next entry if it is certain that {@link #next} would return it, with the following version. This is
+     * several times faster, because it creates no objects.
+     *
+     * @return false if nothing was skipped; the caller must then call {@link #next}
+     */
+    boolean skip() {
+        int length = plainLineLength();
+        if (length > 0) {
+            consume(length);
+        }
+        return length > 0;
+    }
+
+    /** Like {@link #skip}, for readers at the same version. Skips in none unless all their lines are equal. */
+    static boolean skipInAll(List<ChangelogReader> readers) {
+        ChangelogReader first = readers.getFirst();
+        int length = first.plainLineLength();
+        boolean equal = length > 0;
+        for (int i = 1; equal && i < readers.size(); i++) {
+            ChangelogReader other = readers.get(i);
+            equal = other.position + length <= other.limit
+                    && Arrays.equals(
+                            first.buffer,
+                            first.position,
+                            first.position + length,
+                            other.buffer,
+                            other.position,
+                            other.position + length);
+        }
+        for (int i = 0; equal && i < readers.size(); i++) {
+            readers.get(i).consume(length);
+        }
+        return equal;
+    }
+
+    private void consume(int length) {
+        position += length;
+        nextOffset += length;
+        lastVersion++;
+    }
+
+    /**
+     * Returns the length of the next line with its terminator, or 0 unless it is in the buffer and has the form
+     * {@code VERSION: SECONDS|TEXT} with the following version. A further bar could belong to a second entry.
+     */
+    private int plainLineLength() {
+        byte[] bytes = buffer;
+        int end = Math.min(limit, position + ChangelogEntry.MAX_TEXT_CHARS);
+        int at = position;
+        long version = 0;
+        for (; at < end && at - position < MAX_VERSION_DIGITS && isDigit(bytes[at]); at++) {
+            version = version * 10 + (bytes[at] - '0');
+        }
+        if (lastVersion == 0
+                || version != lastVersion + 1
+                || at + 1 >= end
+                || bytes[at] != ':'
+                || bytes[at + 1] != ' ') {
+            return 0;
+        }
+        at += 2;
+        while (at < end && isDigit(bytes[at])) {
+            at++;
+        }
+        if (at == end || bytes[at] != '|') {
+            return 0;
+        }
+        for (at++; at < end; at++) {
+            byte next = bytes[at];
+            if (next == '|' || (next & 0xff) <= '\r') {
+                return next == '\n' ? at + 1 - position : 0;
+            }
+        }
+        return 0;
+    }
+
+    private static boolean isDigit(byte character) {
+        return character >= '0' && character <= '9';
     }
 
     /**

@@ -41,9 +41,7 @@ public final class ReplicaDirAssembler {
         try (ChangelogMerger merger =
                 ChangelogMerger.open(source.changelogs(), source.checkpoint().version())) {
             try {
-                while (merger.next().isPresent()) {
-                    // Only the end is needed.
-                }
+                merger.skipToEnd();
                 return new Extent(merger.nextVersion(), merger.malformedLine().map(Exception::getMessage));
             } catch (GapException | DivergedException e) {
                 return new Extent(merger.nextVersion(), Optional.of(String.valueOf(e.getMessage())));
