@@ -1,6 +1,7 @@
 package org.mfsha.agent.master.standby;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -63,6 +64,7 @@ public final class PrivateHost implements AutoCloseable {
     private final ReplicaDirStore store;
     private final MasterLauncher launcher;
     private Optional<Path> checkpointDirectory = Optional.empty();
+    private boolean closed;
 
     /** Test code that runs on the host. */
     public interface HostAction {
@@ -73,8 +75,8 @@ public final class PrivateHost implements AutoCloseable {
         startCarrierThreads();
         root = Files.createTempDirectory("mfsha-agent-");
         try {
+            createNamespace();
             execute("chmod", "755", root.toString());
-            execute("ip", "netns", "add", tag);
             execute("ip", "-n", tag, "link", "set", "lo", "up");
             execute("ip", "-n", tag, "link", "add", tag, "type", "veth", "peer", "name", "peer");
             execute("ip", "-n", tag, "addr", "add", "10.0.0.1/24", "dev", tag);
@@ -91,6 +93,18 @@ public final class PrivateHost implements AutoCloseable {
             close();
             throw e;
         }
+    }
+
+    /** The namespace would outlive a JVM that is terminated, so a shutdown hook removes it. */
+    private synchronized void createNamespace() throws IOException {
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> {
+            try {
+                close();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }));
+        execute("ip", "netns", "add", tag);
     }
 
     /**
@@ -296,7 +310,11 @@ public final class PrivateHost implements AutoCloseable {
 
     /** Kills any processes that a failed test left in the namespace, and removes the namespace and the directory. */
     @Override
-    public void close() throws IOException {
+    public synchronized void close() throws IOException {
+        if (closed) {
+            return;
+        }
+        closed = true;
         try (Stream<String> pids = Files.exists(Path.of("/run/netns", tag))
                 ? execute("ip", "netns", "pids", tag).lines()
                 : Stream.empty()) {
