@@ -263,6 +263,7 @@
           <systemPropertyVariables>
             <mfsha.root>${mfsha.root}</mfsha.root>
             <mfsha.test.stallSeconds>15</mfsha.test.stallSeconds>
+            <mfsha.test.temporaryLabs>true</mfsha.test.temporaryLabs>
             <mfsha.synchronous>${mfsha.root}/build/native/libmfsha-synchronous.so</mfsha.synchronous>
           </systemPropertyVariables>
         </configuration>

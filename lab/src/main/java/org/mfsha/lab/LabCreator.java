@@ -1,6 +1,7 @@
 package org.mfsha.lab;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
@@ -13,6 +14,9 @@ import org.mfsha.lab.system.NetworkNamespace;
  */
 final class LabCreator {
     private static final Duration ROLLBACK_TIMEOUT = Duration.ofSeconds(30);
+
+    /** If this system property is true, as it is in tests, no lab outlives the JVM that has created it. */
+    private static final String TEMPORARY_PROPERTY = "mfsha.test.temporaryLabs";
 
     private final LabSpec spec;
 
@@ -27,20 +31,34 @@ final class LabCreator {
             throw new LabException(
                     spec.agentProgram() + " is missing or not executable; run `make build` or use a bare lab");
         }
-        reserveName();
         Thread hook = rollbackHook(Thread.currentThread());
-        Runtime.getRuntime().addShutdownHook(hook);
-        boolean done = false;
+        Runtime.getRuntime().addShutdownHook(hook); // Fails during a shutdown, before anything is created.
+        boolean incomplete = false;
         try {
+            reserveName();
+            incomplete = true;
             Lab lab = build();
             initializer.apply(lab);
-            done = true;
+            if (Boolean.getBoolean(TEMPORARY_PROPERTY)) {
+                Runtime.getRuntime().addShutdownHook(new Thread(() -> removeIfPresent(lab)));
+            }
+            incomplete = false;
             return lab;
         } finally {
-            if (!done) {
-                rollBack();
+            if (incomplete) {
+                new Teardown(spec.home(), spec.name()).run();
             }
             removeHook(hook);
+        }
+    }
+
+    private void removeIfPresent(Lab lab) {
+        try {
+            if (Files.exists(spec.directory())) {
+                lab.close();
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException("could not remove the lab " + spec.name(), e);
         }
     }
 
@@ -72,14 +90,6 @@ final class LabCreator {
             network.attachNew(host);
         }
         return lab;
-    }
-
-    private void rollBack() throws IOException, InterruptedException {
-        boolean interrupted = Thread.interrupted(); // Clear the flag, or the teardown would abort at its first wait.
-        new Teardown(spec.home(), spec.name()).run();
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
     }
 
     /**

@@ -14,6 +14,9 @@ import org.mfsha.lab.system.NetworkNamespace;
  * anything is mounted below the lab's directory.
  */
 final class Teardown {
+    /** A shutdown hook and the lab's user may remove the same lab at the same time. */
+    private static final Object LOCK = new Object();
+
     private final Path directory;
     private final String lab;
 
@@ -24,6 +27,19 @@ final class Teardown {
 
     /** Removes the lab's mounts, processes, namespaces, files and loop devices, if there are any. */
     void run() throws IOException, InterruptedException {
+        boolean interrupted = Thread.interrupted(); // A test's timeout or Ctrl-C must not abort the first wait.
+        try {
+            synchronized (LOCK) {
+                remove();
+            }
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    private void remove() throws IOException, InterruptedException {
         List<NetworkNamespace> namespaces = NetworkNamespace.startingWith(LabNames.namespacePrefix(lab));
         for (Path mount : Mounts.under(directory)) {
             HostDisk.thawIfDisk(mount);

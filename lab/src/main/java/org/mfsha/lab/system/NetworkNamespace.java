@@ -111,10 +111,10 @@ public record NetworkNamespace(String name) {
      * exist.
      */
     public List<Long> pids() throws IOException {
-        if (!exists()) {
-            return List.of();
-        }
-        String link = link();
+        return exists() ? pids(link()) : List.of();
+    }
+
+    private static List<Long> pids(String link) throws IOException {
         List<Long> pids = new ArrayList<>();
         for (long pid : ProcFs.pids()) {
             if (hasLink(pid, link)) {
@@ -126,24 +126,32 @@ public record NetworkNamespace(String name) {
 
     /** Kills all processes in the namespace. Repeats until none is left, because a process may fork in the meantime. */
     public void killAll() throws IOException, InterruptedException {
+        if (exists()) {
+            killAll(link());
+        }
+    }
+
+    private void killAll(String link) throws IOException, InterruptedException {
         try {
             Await.until("processes in " + name + " to exit", KILL_TIMEOUT, () -> {
-                List<Long> pids = pids();
+                List<Long> pids = pids(link);
                 Signals.KILL.send(pids);
                 return pids.isEmpty();
             });
         } catch (TimeoutException stuck) {
-            throw new IOException("processes " + pids() + " in " + name + " did not exit after SIGKILL", stuck);
+            throw new IOException("processes " + pids(link) + " in " + name + " did not exit after SIGKILL", stuck);
         }
     }
 
-    /**
-     * Deletes the namespace and its network devices. Any remaining process would keep the namespace alive without a
-     * name.
-     */
+    /** Deletes the namespace and its network devices, and kills any process that would keep it alive. */
     public void delete() throws IOException, InterruptedException {
         if (exists()) {
-            Commands.run("ip", "netns", "delete", name);
+            // While the namespace is open, no other one can get its inode number.
+            try (var _ = Files.newInputStream(path())) {
+                String link = link();
+                Commands.run("ip", "netns", "delete", name);
+                killAll(link); // Another thread may have started a process, which nothing could find later.
+            }
         }
     }
 }
