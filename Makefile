@@ -72,12 +72,14 @@ fuzz: build ## Fuzz all parsers briefly, or for longer with FUZZ_ARGS='--seconds
 	    || { grep ERROR build/fuzzers/build.log | head -40 >&2; exit 1; }
 	@scripts/fuzz $(FUZZ_ARGS)
 
-simulate: setup ## Simulate clusters under faults with new seeds (SECONDS=600), or replay one seed (SEED=n)
+SIMULATED = $(if $(filter recovery,$(MODEL)),moosefs,core)
+simulate: setup ## Simulate elections, or MODEL=recovery, with new seeds (SECONDS=600), or replay one seed (SEED=n)
 	@mkdir -p build
-	@$(JAVA_ENV) $(MVN) -pl core test-compile \
+	@$(JAVA_ENV) $(MVN) -pl $(SIMULATED) -am test-compile \
 	    >build/simulate.log 2>&1 || { grep -E 'ERROR' build/simulate.log | head -40 >&2; exit 1; }
-	@$(JAVA_ENV) exec "$$JAVA_HOME/bin/java" -Xmx1g -Dmfsha.trace=$(or $(TRACE),100) \
-	    -cp core/target/classes:core/target/test-classes org.mfsha.core.simulation.Simulate $(or $(ELECTION),internal) \
+	@$(JAVA_ENV) exec "$$JAVA_HOME/bin/java" -Xmx1g -Dmfsha.trace=$(or $(TRACE),40) \
+	    -cp $(SIMULATED)/target/classes:$(SIMULATED)/target/test-classes \
+	    org.mfsha.$(SIMULATED).simulation.Simulate $(or $(ELECTION),internal) \
 	    $(if $(SEED),seed $(SEED),seconds $(or $(SECONDS),600))
 
 search: build ## Explore all states of a three-node cluster, much deeper than the tests do (a few minutes)

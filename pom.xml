@@ -189,7 +189,7 @@
           <version>1.30.2</version>
           <configuration>
             <targetClasses>org.mfsha.*</targetClasses>
-            <excludedTestClasses>*IT,*.ArchitectureTest,*.RandomTrafficTest,*.simulation.*,*.search.*</excludedTestClasses>
+            <excludedTestClasses>*IT,*.ArchitectureTest,*.simulation.*,*.search.*</excludedTestClasses>
             <jvmArgs>--enable-native-access=ALL-UNNAMED,-Xmx512m,-XX:+UseSerialGC,-XX:TieredStopAtLevel=1,-Dmfsha.root=${mfsha.root}</jvmArgs>
             <parseSurefireArgLine>false</parseSurefireArgLine>
             <outputFormats>HTML,CSV</outputFormats>

@@ -18,6 +18,7 @@ import org.mfsha.agent.serving.proxy.Recovery;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.core.replica.StepDownPolicy.Cause;
 import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.wire.MooseConstants;
 
 /**
  * Monitors the leader's connectivity to its clients: broadcasts their connections, which the next leader must reset,
@@ -35,7 +36,7 @@ final class ConnectionMonitor {
     private static final long RECOVERY_BROADCAST_INTERVAL_MILLIS = 100;
 
     /** Covers a mount whose first attempt to reconnect has failed. */
-    private static final long RECONNECTION_MILLIS = 2_500;
+    private static final long RECONNECTION_MILLIS = MooseConstants.RECONNECT_INTERVAL.toMillis() + 500;
 
     private static final Duration MIN_REPORTED_ISOLATION = Duration.ofSeconds(2);
 

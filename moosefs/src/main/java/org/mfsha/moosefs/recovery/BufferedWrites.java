@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.takeover.InheritedState;
+import org.mfsha.moosefs.wire.MooseConstants;
 
 /**
  * Tracks the writes that may carry data which a client had buffered before the takeover.
@@ -27,8 +28,9 @@ import org.mfsha.moosefs.takeover.InheritedState;
  * follows a tracked one.
  */
 final class BufferedWrites {
-    /** How long after a write its successor may start: 1 ms after the first failure at a chunkserver, 301 ms after the second. */
-    static final long FOLLOW_UP_WINDOW = Duration.ofMillis(500).toNanos();
+    /** How long after a write its successor may start, even if the client has failed twice. */
+    static final long FOLLOW_UP_WINDOW =
+            MooseConstants.RETRY_STEP.plusMillis(200).toNanos();
 
     /**
      * Limits the chain of follow-up writes for a client that never stops writing. Sixteen chunks hold four times
@@ -36,8 +38,7 @@ final class BufferedWrites {
      */
     static final int MAX_FOLLOW_UPS = 16;
 
-    /** A client that was refused a chunk retries after up to 10 s (writedata.c, write_worker). */
-    private static final long RETRY_WINDOW = Duration.ofSeconds(10).toNanos() + FOLLOW_UP_WINDOW;
+    private static final long RETRY_WINDOW = MooseConstants.MAX_RETRY_SLEEP.toNanos() + FOLLOW_UP_WINDOW;
 
     private static final long WRITE_TIMEOUT =
             Duration.ofSeconds(InheritedState.MAX_WRITE_SECONDS).toNanos();
@@ -48,6 +49,11 @@ final class BufferedWrites {
         final int followUps;
         /** How long the writes before this one held their locks. */
         final long earlierNanos;
+
+        /** How much longer than after a second failure the client may sleep if this write fails. */
+        long backoff;
+
+        long answeredAt;
 
         boolean requested = true;
         boolean refused;
@@ -68,17 +74,20 @@ final class BufferedWrites {
     private final Set<Long> timedOut = new HashSet<>();
 
     /** @param resent whether the request may be the first for data from before the takeover */
-    void requested(long session, Slot slot, boolean resent) {
+    void requested(long session, Slot slot, boolean resent, long now) {
         Optional<Write> previous = byInode.getOrDefault(slot.inode(), List.of()).stream()
                 .filter(write -> write.session == session)
                 .max(Comparator.comparingInt(write -> write.followUps));
         if (resent) {
-            track(slot, new Write(session, slot.index(), 0, 0));
+            track(slot, new Write(session, slot.index(), 0, 0), now);
         } else if (previous.isPresent()) {
             Write last = previous.get();
             long earlierNanos = last.earlierNanos + last.lockedNanos;
             if (last.followUps < MAX_FOLLOW_UPS && earlierNanos < WRITE_TIMEOUT) {
-                track(slot, new Write(session, slot.index(), last.followUps + (last.refused ? 0 : 1), earlierNanos));
+                track(
+                        slot,
+                        new Write(session, slot.index(), last.followUps + (last.refused ? 0 : 1), earlierNanos),
+                        now);
             } else {
                 find(session, slot).ifPresent(requireNonNull(byInode.get(slot.inode()))::remove);
             }
@@ -93,15 +102,14 @@ final class BufferedWrites {
         });
     }
 
-    /**
-     * Records that the master has refused the request with an error after which the client keeps its data and retries.
-     */
+    /** Records that the master has refused the request, or that the write has failed, and that the client retries. */
     void refused(long session, Slot slot, long now) {
         find(session, slot).ifPresent(write -> {
             write.lockedNanos =
                     FOLLOW_UP_WINDOW; // The client's shortest steady interval; it bounds the number of retries.
             write.requested = false;
             write.refused = true;
+            write.answeredAt = now;
             write.expiresAt = now + RETRY_WINDOW;
         });
     }
@@ -114,6 +122,21 @@ final class BufferedWrites {
             write.ended = true;
             write.expiresAt = now + FOLLOW_UP_WINDOW;
         });
+    }
+
+    /** Records the client's end of a write. Each failure makes it sleep for another step before it retries. */
+    void ended(Request end, Slot slot, long now) {
+        Messages.WriteResult result = Messages.writeResult(end.packet);
+        if (result == Messages.WriteResult.FAILED) {
+            refused(end.session(), slot, now);
+            return;
+        }
+        ended(end.session(), slot, now);
+        if (result == Messages.WriteResult.UNKNOWN) {
+            find(end.session(), slot)
+                    .ifPresent(
+                            write -> write.expiresAt = now + Math.min(RETRY_WINDOW, FOLLOW_UP_WINDOW + write.backoff));
+        }
     }
 
     /** Returns whether a write to the file was neither ended nor retried in time. */
@@ -151,9 +174,14 @@ final class BufferedWrites {
         return byInode.isEmpty();
     }
 
-    private void track(Slot slot, Write write) {
+    private void track(Slot slot, Write write, long now) {
         List<Write> writes = byInode.computeIfAbsent(slot.inode(), _ -> new ArrayList<>());
-        find(write.session, slot).ifPresent(writes::remove);
+        find(write.session, slot).ifPresent(previous -> {
+            writes.remove(previous);
+            // The pause before a retry also reveals the failures from before the takeover.
+            long pause = previous.refused ? now - previous.answeredAt : 0;
+            write.backoff = Math.max(pause, previous.backoff + MooseConstants.RETRY_STEP.toNanos());
+        });
         writes.add(write);
     }
 

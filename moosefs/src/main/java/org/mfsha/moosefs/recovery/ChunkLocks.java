@@ -1,12 +1,12 @@
 package org.mfsha.moosefs.recovery;
 
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.mfsha.moosefs.recovery.Messages.Slot;
+import org.mfsha.moosefs.wire.MooseConstants;
 
 /**
  * Mirrors the chunk locks that the master grants, so that requests wait for them in the proxy and never in the master.
@@ -15,8 +15,7 @@ import org.mfsha.moosefs.recovery.Messages.Slot;
  * chunk when it is unlocked (chunks.c, chunk_unlock). They would wait for 30 s (matoclserv.c, CHUNK_WAIT_TIMEOUT).
  */
 final class ChunkLocks {
-    /** The time after which the master expires a chunk lock (chunks.c, LOCKTIMEOUT). */
-    static final long LOCK_TIMEOUT = Duration.ofMinutes(2).toNanos();
+    static final long LOCK_TIMEOUT = MooseConstants.CHUNK_LOCK_TIMEOUT.toNanos();
 
     /** Covers two handover attempts of the other clients. */
     static final long HANDOVER_GRACE = Client.DRAIN_INTERVAL + 3 * Client.DRAIN_TIMEOUT;

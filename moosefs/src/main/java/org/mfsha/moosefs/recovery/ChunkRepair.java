@@ -15,6 +15,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.takeover.InheritedState;
+import org.mfsha.moosefs.wire.MooseConstants;
 import org.mfsha.moosefs.wire.Packet;
 
 /**
@@ -38,8 +39,8 @@ import org.mfsha.moosefs.wire.Packet;
  * <p>The queries use the connection and the message id of the refused request.
  */
 final class ChunkRepair {
-    /** One pass of the chunk loop with the default CHUNKS_LOOP_MIN_TIME of 300 s, and a margin. */
-    static final long TIMEOUT = Duration.ofMinutes(6).toNanos();
+    /** One pass of the chunk loop and a margin. */
+    static final long TIMEOUT = MooseConstants.CHUNK_LOOP_TIME.plusMinutes(1).toNanos();
 
     /** Queries that took longer are repeated: a master that was suspended may have lost all chunkservers since. */
     static final long QUERY_LIFETIME = Duration.ofMillis(500).toNanos();
@@ -124,7 +125,9 @@ final class ChunkRepair {
             return false;
         }
         Diagnosis diagnosis = refused.computeIfAbsent(request, _ -> new Diagnosis());
-        if (!request.finalAttempt || diagnosis.step == Step.RULED_OUT || now - firstQueryAt.orElse(now) >= TIMEOUT) {
+        if (!request.attempts.isFinal()
+                || diagnosis.step == Step.RULED_OUT
+                || now - firstQueryAt.orElse(now) >= TIMEOUT) {
             return false;
         }
         firstQueryAt = firstQueryAt.or(() -> Optional.of(now));
@@ -189,12 +192,15 @@ final class ChunkRepair {
             eraseIfSafe(request, diagnosis, now);
         } else if (copies == 0) {
             diagnosis.step = Step.RULED_OUT;
-        } else if (copies >= 2
-                && diagnosis.allChunkservers
+        } else if (hasSeenBestVersion(diagnosis, copies)
                 && diagnosis.majorVersion == 4
                 && othersAreIntact(diagnosis, now)) {
             repair(request, false);
         }
+    }
+
+    private static boolean hasSeenBestVersion(Diagnosis diagnosis, int copies) {
+        return copies >= 2 && diagnosis.allChunkservers;
     }
 
     private boolean wasNeverCreated(Slot slot, Packet reply) {
@@ -255,8 +261,7 @@ final class ChunkRepair {
 
     private void send(Request request, Step step, Packet query) {
         requireNonNull(refused.get(request)).step = step;
-        request.inFlight = true;
-        request.client.endpoint.toMaster(query);
+        request.send(query);
     }
 
     /** Forgets a request that has been answered or abandoned. */
@@ -267,7 +272,7 @@ final class ChunkRepair {
     /** Records that the chunk has a valid copy. Requests that were refused earlier now wait only for its lock. */
     void granted(Slot slot) {
         emptyChunks.remove(slot);
-        refused.keySet().removeIf(request -> !request.inFlight && request.slot.equals(Optional.of(slot)));
+        refused.keySet().removeIf(request -> !request.isInFlight() && request.slot.equals(Optional.of(slot)));
     }
 
     /** Returns whether no request depends on this class. After the handover, such a request would fail. */

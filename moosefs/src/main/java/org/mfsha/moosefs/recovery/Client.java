@@ -4,11 +4,13 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.wire.MooseVersion;
@@ -88,6 +90,7 @@ public final class Client {
     private final long openedAt;
     private final Map<Integer, Request> requests = new HashMap<>();
     private final LinkedHashMap<Slot, Packet> notifications = new LinkedHashMap<>();
+    private final Set<Request> interrupted = new HashSet<>();
     private Optional<Packet> registration = Optional.empty();
     private boolean registered;
     private boolean awaitsReply;
@@ -214,7 +217,7 @@ public final class Client {
 
     Stream<String> describeInFlight(long now) {
         return requests.values().stream()
-                .filter(request -> request.inFlight)
+                .filter(request -> request.isInFlight())
                 .map(request -> "the reply to a request of session " + session + " (type " + request.packet.type()
                         + request.slot.map(slot -> ", inode " + slot.inode()).orElse("") + ", sent "
                         + Duration.ofNanos(now - request.arrivedAt).toMillis() + " ms ago)");
@@ -230,6 +233,7 @@ public final class Client {
     }
 
     void remove(Request request) {
+        interrupted.remove(request);
         if (requests.remove(request.id, request)) {
             requestBytes -= size(request);
         }
@@ -265,6 +269,11 @@ public final class Client {
         notifications.keySet().removeIf(slot -> slot.inode() == inode);
     }
 
+    /** Returns whether the proxy has interrupted this lock request, and forgets that. */
+    boolean takeInterruption(Request lock) {
+        return interrupted.remove(lock);
+    }
+
     void interruptAnswered() {
         interruptsInFlight--;
     }
@@ -295,7 +304,8 @@ public final class Client {
         }
         boolean overdue = now - handoverDueAt.orElseThrow() >= HANDOVER_TIMEOUT;
         List<Request> inFlight = requests.values().stream()
-                .filter(request -> request.inFlight && (isKnown(request) || now - request.arrivedAt < REPLY_TIMEOUT))
+                .filter(request ->
+                        request.isInFlight() && (isKnown(request) || now - request.arrivedAt < REPLY_TIMEOUT))
                 .filter(request -> !(overdue && request.slot.isPresent() && now - request.arrivedAt >= DRAIN_INTERVAL))
                 .toList();
         if (inFlight.isEmpty() && interruptsInFlight <= 0) {
@@ -317,7 +327,7 @@ public final class Client {
      */
     private boolean isLastDrainStillBlocked() {
         return requests.values().stream()
-                .anyMatch(request -> request.inFlight && request.arrivedAt - drainStartedAt <= 0);
+                .anyMatch(request -> request.isInFlight() && request.arrivedAt - drainStartedAt <= 0);
     }
 
     private static boolean isKnown(Request request) {
@@ -326,8 +336,7 @@ public final class Client {
 
     /** MooseFS 3 keeps a waiting lock request after a disconnection, and would answer both it and the resent one. */
     private void interrupt(Request lock) {
-        if (!lock.interrupted) {
-            lock.interrupted = true;
+        if (interrupted.add(lock)) {
             interruptsInFlight++;
             endpoint.toMaster(Messages.interruptOf(lock.packet, INTERRUPT_ID));
         }

@@ -12,6 +12,8 @@ import java.util.stream.Stream;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.takeover.InheritedState;
 import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
+import org.mfsha.moosefs.wire.MooseConstants;
+import org.mfsha.moosefs.wire.Packet;
 
 /**
  * Resolves the chunk locks that the previous master granted and that were still held at the takeover.
@@ -31,27 +33,31 @@ import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
  *       the chunk, which shows that it is not writing to it (chunkrwlock.c), or when it is presumed dead.
  * </ol>
  *
- * <p>The timeouts for an owner assume that its chunkservers respond. {@link StalledWriters} covers the other case.
+ * <p>A client that may be the owner is awaited until it has certainly aborted its write. That is shortened if it has
+ * been fenced or could not write, or if the end of its write may be missing from the changelog, but never while a
+ * chunkserver is absent: if a chunkserver other than the first of a chain stops responding, the first keeps the
+ * connection alive (mainserv.c, mainserv_write_middle, 4.59.2), and the write can resume at any time.
  */
 final class InheritedLocks {
     /** Time for the owner to reconnect and end its write before another writer may fence it. */
     static final long FENCE_DELAY = Duration.ofSeconds(1).toNanos();
 
-    /** A writer whose chunkserver was lost with the leader notices that after 5 s (writedata.c, CHUNKSERVER_ACTIVITY_TIMEOUT). */
-    static final long STALLED_WRITER_TIMEOUT = Duration.ofSeconds(6).toNanos();
+    /** Time for an owner to notice that its first chunkserver was lost with the leader. */
+    static final long STALLED_WRITER_TIMEOUT =
+            MooseConstants.CHUNKSERVER_TIMEOUT.plusSeconds(1).toNanos();
 
-    /**
-     * How long to wait for an owner if the entry that ended its write may have been lost with the tail of the
-     * changelog: 5 s of sending and 15 s of waiting for chunkservers (writedata.c, WORKER_BUSY_*).
-     */
-    static final long UNCERTAIN_WRITER_TIMEOUT = Duration.ofSeconds(20).toNanos();
+    /** How long to wait for an owner if the entry that ended its write may have been lost. */
+    static final long UNCERTAIN_WRITER_TIMEOUT = MooseConstants.LOADED_WRITE_TIME.toNanos();
+
+    /** Time for a client to end its write after the last absent chunkserver has reconnected. */
+    static final long RESUME_TIMEOUT = Duration.ofSeconds(2).toNanos();
 
     private enum State {
         HELD,
         /** A request that takes the lock over is in flight. */
         TAKING_OVER,
-        /** The lock has been taken over. The former owner, if there is one, has not noticed yet. */
-        FENCED
+        /** The lock has been taken over or unlocked. The former owner, if there is one, has not noticed yet. */
+        RELEASED
     }
 
     /** One inherited lock. */
@@ -63,6 +69,7 @@ final class InheritedLocks {
         private long writerGoneAt;
         private boolean shared;
         private boolean blocksReader;
+        private boolean blocksRepair;
         private boolean ending;
         private State state = State.HELD;
 
@@ -84,12 +91,16 @@ final class InheritedLocks {
     private final Map<Long, Lock> byChunk = new HashMap<>();
     private final Map<Slot, Lock> bySlot = new HashMap<>();
     private final Set<Request> takeoversInFlight = new HashSet<>();
-    private final StalledWriters stalled;
+
+    /** The locks whose owners are no longer awaited, although they have not certainly aborted their writes. */
+    private final List<Lock> timedOut = new ArrayList<>();
+
+    private long stallPossibleUntil;
 
     /** @param changelogComplete whether the changelog contains every entry that the previous master acknowledged */
     InheritedLocks(InheritedState inherited, boolean changelogComplete, long now) {
         this.startedAt = now;
-        this.stalled = new StalledWriters(now);
+        this.stallPossibleUntil = now;
         long[] sessions =
                 inherited.sessions().stream().mapToLong(id -> id).sorted().toArray();
         for (OpenWrite write : inherited.writes()) {
@@ -107,13 +118,13 @@ final class InheritedLocks {
     }
 
     /** Records the arrival of a request for a chunk, and returns whether it may continue an inherited write. */
-    boolean requested(Request request, Slot slot) {
+    boolean requested(long session, Packet request, Slot slot) {
         Lock lock = bySlot.get(slot);
-        if (lock != null && !request.continuesWrite()) {
-            lock.possibleOwners.remove(request.session());
-            lock.blocksReader |= request.type != Messages.WRITE_CHUNK;
+        if (lock == null || Messages.continuesWrite(request)) {
+            return lock != null;
         }
-        return stalled.requested(request.session(), slot) || lock != null;
+        lock.blocksReader |= request.type() != Messages.WRITE_CHUNK;
+        return lock.possibleOwners.remove(session) || lock.state != State.RELEASED;
     }
 
     Optional<Slot> slotOf(long chunkId) {
@@ -124,14 +135,14 @@ final class InheritedLocks {
 
     boolean admits(Request request, Slot slot, long now) {
         Lock lock = bySlot.get(slot);
-        if (lock == null || lock.state == State.FENCED || request.type == Messages.WRITE_CHUNK_END) {
+        if (lock == null || lock.state == State.RELEASED || request.type == Messages.WRITE_CHUNK_END) {
             return true;
         }
         if (lock.state == State.TAKING_OVER || lock.ending || request.type != Messages.WRITE_CHUNK) {
             return false;
         }
         return request.continuesWrite()
-                || (!lock.shared && (lock.possibleOwners.isEmpty() || now - startedAt >= FENCE_DELAY));
+                || (canBeFenced(lock) && (lock.possibleOwners.isEmpty() || now - startedAt >= FENCE_DELAY));
     }
 
     /** Records that an admitted request is being forwarded, and returns whether it takes over an inherited lock. */
@@ -152,15 +163,15 @@ final class InheritedLocks {
         }
         if (!granted) {
             lock.state = State.HELD;
-            if (request.finalAttempt) {
+            if (request.attempts.isFinal()) {
                 // A copy is missing or outdated, which the master repairs only in an unlocked chunk.
-                // An owner could not write either.
+                lock.blocksRepair = true;
                 lock.writerGoneAt = Math.min(lock.writerGoneAt, startedAt + STALLED_WRITER_TIMEOUT);
             }
         } else if (request.continuesWrite()) {
             remove(lock);
         } else {
-            lock.state = State.FENCED;
+            lock.state = State.RELEASED;
             lock.writerGoneAt =
                     Math.min(lock.writerGoneAt, Math.max(startedAt + STALLED_WRITER_TIMEOUT, now + FENCE_DELAY));
         }
@@ -184,69 +195,117 @@ final class InheritedLocks {
         }
     }
 
-    /** Records that the owner has ended its write. */
-    void ended(long chunkId) {
-        unlocked(chunkId);
-        stalled.ended(chunkId);
+    /**
+     * Records that the master has ended a write that was not granted through the proxy. If the previous master had
+     * ended it already, it has released the lock of the next writer instead, which is still awaited.
+     */
+    void ended(Request end) {
+        long chunkId = Messages.endedChunk(end.packet);
+        Lock lock = byChunk.get(chunkId);
+        if (lock != null && isRepeated(end.packet, lock)) {
+            lock.possibleOwners.remove(end.session());
+            unlocked(chunkId);
+        } else {
+            Optional.ofNullable(lock).ifPresent(this::remove);
+            timedOut.removeIf(other -> other.write.chunkId() == chunkId);
+        }
     }
 
-    /** Records that the chunk has been unlocked. */
+    private static boolean isRepeated(Packet end, Lock lock) {
+        return Messages.writeResult(end) == Messages.WriteResult.APPENDED
+                && Messages.endedLength(end) == lock.write.previousLength();
+    }
+
+    /** Records that someone other than its owner has unlocked the chunk. */
     void unlocked(long chunkId) {
-        Optional.ofNullable(byChunk.get(chunkId)).ifPresent(this::remove);
+        Lock lock = byChunk.get(chunkId);
+        if (lock != null) {
+            lock.state = State.RELEASED;
+            if (lock.possibleOwners.isEmpty()) {
+                remove(lock);
+            }
+        }
     }
 
     /**
      * Drops the possible owners and the locks that have timed out.
      *
-     * @param registration the progress of chunk registration. Until it has finished, a lock is kept unless it blocks a request:
-     *     the master deletes a new chunk that is unlocked and unregistered (chunks.c, chunk_fileloop_task), although
-     *     its owner may request it again
-     * @return the locks that have no owner and should be unlocked now
+     * @param registration the progress of chunk registration. Until it has finished, a lock is kept unless it blocks a
+     *     request: the master deletes a new chunk that is unlocked and unregistered (chunks.c, chunk_fileloop_task),
+     *     although its owner may request it again
+     * @return the locks that should be unlocked now
      */
     List<Lock> expire(Sessions sessions, Registration.Progress registration, long now) {
-        List<Lock> ownerless = new ArrayList<>();
+        if (registration.chunkserverAbsent()) {
+            stallPossibleUntil = now + RESUME_TIMEOUT;
+        }
+        List<Lock> due = new ArrayList<>();
         for (Lock lock : List.copyOf(byChunk.values())) {
-            lock.possibleOwners.removeIf(session -> sessions.isGone(session, now));
-            if (now - lock.writerGoneAt >= 0 && !lock.possibleOwners.isEmpty()) {
-                stalled.add(lock.write, lock.possibleOwners, lock.writeAbortedAt);
+            boolean mayTimeOut = mayTimeOut(lock);
+            lock.possibleOwners.removeIf(
+                    session -> sessions.isGone(session, now) && (mayTimeOut || !sessions.hasTimedOut(session, now)));
+            if (!lock.possibleOwners.isEmpty() && (now - lock.writeAbortedAt >= 0 || hasOwnerTimedOut(lock, now))) {
+                timedOut.add(lock);
                 lock.possibleOwners = SessionSet.empty();
             }
-            boolean needsUnlock = lock.state != State.FENCED && lock.write.isLocated();
+            boolean needsUnlock = lock.state != State.RELEASED && lock.write.isLocated();
             if (now - lock.expiresAt >= 0 || (lock.possibleOwners.isEmpty() && !needsUnlock)) {
                 remove(lock);
-            } else if (lock.possibleOwners.isEmpty()
-                    && lock.state == State.HELD
+            } else if (lock.state == State.HELD
                     && !lock.ending
+                    && mayUnlock(lock, now)
                     && (registration.finished() || lock.shared || lock.blocksReader)) {
-                ownerless.add(lock);
+                due.add(lock);
             }
         }
-        stalled.expire(sessions, registration.chunkserverAbsent(), now);
-        return ownerless;
+        return due;
+    }
+
+    /** Nothing would fence the owner of a shared chunk: it would change the snapshot, and lose its own data. */
+    private static boolean mayTimeOut(Lock lock) {
+        return canBeFenced(lock) || lock.state == State.RELEASED || !lock.write.isLocated();
+    }
+
+    private boolean hasOwnerTimedOut(Lock lock, long now) {
+        return mayTimeOut(lock) && now - lock.writerGoneAt >= 0 && !mayBeStalled(now);
+    }
+
+    private boolean mayBeStalled(long now) {
+        return now - stallPossibleUntil < 0;
+    }
+
+    private static boolean canBeFenced(Lock lock) {
+        return !lock.shared;
+    }
+
+    /** The write that waits for a repair fences the owner immediately afterwards. */
+    private static boolean mayUnlock(Lock lock, long now) {
+        return lock.possibleOwners.isEmpty()
+                || (lock.blocksRepair && canBeFenced(lock) && now - lock.writerGoneAt >= 0);
     }
 
     /** Returns whether a client may still be writing to the file under an inherited lock. */
     boolean affects(long inode) {
-        return stalled.affects(inode)
-                || byChunk.values().stream()
-                        .anyMatch(lock -> !lock.possibleOwners.isEmpty() && lock.write.mayAffect(inode));
+        return byChunk.values().stream()
+                .anyMatch(lock -> !lock.possibleOwners.isEmpty() && lock.write.mayAffect(inode));
     }
 
-    /** See {@link StalledWriters#hasTimedOut}. */
+    /** Returns whether a write to the file may still be in progress although it is no longer awaited. */
     boolean hasTimedOut(long inode, long now) {
-        return stalled.hasTimedOut(inode, now);
+        return timedOut.stream().anyMatch(lock -> lock.write.mayAffect(inode) && now - lock.writeAbortedAt < 0);
     }
 
-    Stream<String> describe() {
-        return Stream.concat(
-                stalled.describe(),
-                byChunk.values().stream()
-                        .map(lock -> "one of sessions " + lock.possibleOwners + " to unlock chunk "
-                                + lock.write.chunkId() + " of inode " + lock.write.inode()));
+    Stream<String> describe(long now) {
+        return byChunk.values().stream()
+                .map(lock -> "one of sessions " + lock.possibleOwners + " to end its write to chunk "
+                        + lock.write.chunkId() + " of inode " + lock.write.inode()
+                        + (mayBeStalled(now) && now - lock.writerGoneAt >= 0
+                                ? ", which may be stalled on an absent chunkserver"
+                                : ""));
     }
 
     boolean isEmpty() {
-        return byChunk.isEmpty() && stalled.isEmpty();
+        return byChunk.isEmpty();
     }
 
     private void remove(Lock lock) {

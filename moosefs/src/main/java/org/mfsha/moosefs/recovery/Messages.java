@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.Set;
+import org.mfsha.moosefs.wire.MooseConstants;
 import org.mfsha.moosefs.wire.Packet;
 
 /**
@@ -49,7 +50,6 @@ final class Messages {
 
     private static final int TRUNCATE_UPDATE = 2;
     private static final int TRUNCATE_RESERVE = 8;
-    private static final int CHUNK_BITS = 26;
     private static final int LOOKUP_HAS_CHUNK = 0x100;
     private static final int LOOKUP_DIRECT_MODE = 0x1000;
     private static final int LOOKUP_APPEND_ONLY = 0x2000;
@@ -114,9 +114,9 @@ final class Messages {
             return Optional.empty();
         }
         long length = newLength(request);
-        return Long.numberOfTrailingZeros(length) >= CHUNK_BITS
+        return length % MooseConstants.CHUNK_BYTES == 0
                 ? Optional.empty()
-                : Optional.of(new Slot(inode(request), length >>> CHUNK_BITS));
+                : Optional.of(new Slot(inode(request), Long.divideUnsigned(length, MooseConstants.CHUNK_BYTES)));
     }
 
     /** Returns whether a TRUNCATE request reserves the offset for an O_APPEND write (mfs_fuse.c, mfs_write). */
@@ -128,8 +128,12 @@ final class Messages {
         return buffer(truncate).getLong(truncate.payload().length - 8);
     }
 
-    static boolean hasWriteFlag(Packet write, int flag) {
-        return (u8(write, 12) & flag) != 0;
+    /**
+     * Returns whether the sender already holds the chunk's lock and is requesting its locations again (writedata.c,
+     * continueop).
+     */
+    static boolean continuesWrite(Packet request) {
+        return request.type() == WRITE_CHUNK && (u8(request, 12) & CONTINUE_OPERATION) != 0;
     }
 
     static Packet withWriteFlags(Packet write, int flags) {
@@ -141,6 +145,41 @@ final class Messages {
     /** Returns the chunk id in a WRITE_CHUNK_END request. */
     static long endedChunk(Packet end) {
         return buffer(end).getLong(4);
+    }
+
+    /** Returns the position in a WRITE_CHUNK_END. Before 3.0.74 it has no index, so the negated chunk id is used. */
+    static Slot endedSlot(Packet end) {
+        return new Slot(inode(end), end.payload().length >= 29 ? u32(end, 16) : -endedChunk(end));
+    }
+
+    /** What the end of a write shows about data at the end of the file. */
+    enum WriteResult {
+        /** The write has stored the file's last byte. */
+        APPENDED,
+        /** The client has data beyond the file's length left, and will retry. */
+        FAILED,
+        UNKNOWN
+    }
+
+    /**
+     * Interprets {@code id:32 chunk:64 inode:32 index:32 length:64 flags:8 [offset:32 size:32]}. The length covers the
+     * data that was stored, and is 0 if no chunkserver was reached. The range, which MooseFS 3 lacks, covers the data
+     * that was sent (writedata.c, write_worker).
+     */
+    static WriteResult writeResult(Packet end) {
+        if (end.payload().length < 37) {
+            return end.payload().length >= 29 && endedLength(end) == 0 ? WriteResult.FAILED : WriteResult.UNKNOWN;
+        }
+        long sentUpTo = u32(end, 16) * MooseConstants.CHUNK_BYTES + u32(end, 29) + u32(end, 33);
+        if (u32(end, 33) == 0 || sentUpTo > endedLength(end)) {
+            return WriteResult.FAILED;
+        }
+        return sentUpTo == endedLength(end) ? WriteResult.APPENDED : WriteResult.UNKNOWN;
+    }
+
+    /** Returns the file's length in a WRITE_CHUNK_END that has an index. */
+    static long endedLength(Packet end) {
+        return buffer(end).getLong(20);
     }
 
     /**

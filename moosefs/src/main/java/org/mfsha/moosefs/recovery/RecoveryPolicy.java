@@ -2,7 +2,6 @@ package org.mfsha.moosefs.recovery;
 
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
@@ -32,11 +31,11 @@ public final class RecoveryPolicy {
     private final MissedInvalidations missedInvalidations;
     private final RequestScheduler scheduler;
     private final ChunkRepair chunkRepair;
+    private final ResentCreates resentCreates;
     private final ChunkLocks locks = new ChunkLocks();
     private final BufferedWrites bufferedWrites = new BufferedWrites();
     private final Set<Client> clients = new LinkedHashSet<>();
     private final Map<Client, Long> unlocksInFlight = new HashMap<>();
-    private final Set<Long> resolvedCreates = new HashSet<>();
     private boolean handingOver;
     private long registeredTotal;
     private OptionalLong lastRequestAt = OptionalLong.empty();
@@ -57,6 +56,7 @@ public final class RecoveryPolicy {
         this.sessions = new Sessions(outage, now);
         this.inheritedLocks = new InheritedLocks(inherited, changelogComplete, now);
         this.chunkRepair = new ChunkRepair(inherited, inheritedLocks, changelogComplete);
+        this.resentCreates = new ResentCreates(inherited, sessions);
         this.scheduler = new RequestScheduler(inherited, sessions, inheritedLocks, locks, bufferedWrites, now);
     }
 
@@ -85,7 +85,7 @@ public final class RecoveryPolicy {
                 && sessions.isConnected(session)
                 && (sessions.isCatchingUp(session, now) || bufferedWrites.hasWritesOf(session))
                 && clients.stream().noneMatch(other -> other.session() == session)) {
-            sessions.disconnected(session, now);
+            sessions.disconnected(session, hasResentWrite(client), now);
         }
         client.requests().forEach(request -> forget(request, now));
         Optional.ofNullable(unlocksInFlight.remove(client)).ifPresent(chunk -> inheritedLocks.ending(chunk, false));
@@ -106,9 +106,9 @@ public final class RecoveryPolicy {
                 client.endpoint.toMaster(packet);
             }
         } else if (!client.isHandedOver()) {
-            // A malformed request is left to the master, which may be a later version that understands it.
-            var request = track(client, packet, Messages.isWellFormed(packet) ? packet.type() : Request.OPAQUE, now);
-            noteArrival(request, now);
+            Request request = interpret(client, packet, now);
+            track(request, now);
+            noteArrival(request);
             scheduler.submit(request, now);
         }
     }
@@ -125,7 +125,9 @@ public final class RecoveryPolicy {
             return passesUntracked(client, head);
         }
         if (!client.isHandedOver()) {
-            track(client, head, Request.OPAQUE, now).inFlight = true;
+            Request request = Request.opaque(client, head, now);
+            track(request, now);
+            request.setInFlight(true);
         }
         return !client.isHandedOver();
     }
@@ -148,7 +150,7 @@ public final class RecoveryPolicy {
 
     private void dispatch(Client client, Packet reply, long now) {
         int id = Messages.id(reply);
-        Optional<Request> request = client.request(id).filter(found -> found.inFlight);
+        Optional<Request> request = client.request(id).filter(Request::isInFlight);
         if (!client.isRegistered()) {
             onUnregisteredReply(client, reply, now);
         } else if (id == Client.INTERRUPT_ID) {
@@ -169,7 +171,7 @@ public final class RecoveryPolicy {
     /** Records that a message from the master that was too long to buffer has been forwarded completely. */
     public void onLongReply(Client client, int id, long now) {
         if (client.isRegistered()) {
-            client.request(id).filter(request -> request.inFlight).ifPresent(request -> forget(request, now));
+            client.request(id).filter(Request::isInFlight).ifPresent(request -> forget(request, now));
         } else {
             boolean _ = client.unregisteredReply(Client.headOf(Request.OPAQUE, id));
         }
@@ -179,7 +181,7 @@ public final class RecoveryPolicy {
     public void tick(Registration.Progress progress, long now) {
         scheduler.updateRegistration(progress, now);
         if (scheduler.awaitsRegistration()) {
-            fullSpeedUntil = now + RequestScheduler.MAX_RETRY_INTERVAL; // Also while its next attempt is in flight.
+            fullSpeedUntil = now + Attempts.MAX_INTERVAL; // Also while its next attempt is in flight.
         }
         if (!progress.writable() && scheduler.delayedRequests() > 0) {
             // These wait for the remaining chunkservers, of which mfsmaster accepts one in each iteration of its loop.
@@ -224,9 +226,26 @@ public final class RecoveryPolicy {
         return !inheritedLocks.isEmpty() || !bufferedWrites.isEmpty() || awaitsResends(now);
     }
 
-    /** Returns whether a session of the previous master may still be sleeping before it resends a request. */
-    public boolean awaitsResends(long now) {
+    private boolean awaitsResends(long now) {
         return inherited.sessions().stream().anyMatch(session -> sessions.isPending(session, now));
+    }
+
+    /**
+     * Returns how much a successor must add to its own outage if this master fails now. Requests that were resent
+     * before, or have yet to be resent, will sleep for longer than new ones.
+     */
+    public Duration unresolvedOutage(long now) {
+        Stream<Long> resending = Stream.concat(
+                inherited.sessions().stream().filter(session -> sessions.isPending(session, now)),
+                clients.stream().filter(RecoveryPolicy::hasResentWrite).map(Client::session));
+        return Duration.ofNanos(resending
+                .mapToLong(session -> sessions.backoff(session, now))
+                .max()
+                .orElse(0));
+    }
+
+    private static boolean hasResentWrite(Client client) {
+        return client.resumed && client.requests().stream().anyMatch(request -> request.catchingUp);
     }
 
     /** Describes the events other than chunk registration for which the proxy is still waiting. */
@@ -237,7 +256,7 @@ public final class RecoveryPolicy {
         Stream<String> absent = inherited.sessions().stream()
                 .filter(session -> sessions.isPending(session, now))
                 .map(session -> "session " + session + " to reconnect and resend its requests");
-        return Stream.of(absent, inheritedLocks.describe(), bufferedWrites.describe(), chunkRepair.describe())
+        return Stream.of(absent, inheritedLocks.describe(now), bufferedWrites.describe(), chunkRepair.describe())
                 .flatMap(events -> events);
     }
 
@@ -273,7 +292,7 @@ public final class RecoveryPolicy {
 
     /** Returns the number of resent CREATE requests whose error was replaced by the result of their first execution. */
     public int resolvedCreates() {
-        return resolvedCreates.size();
+        return resentCreates.resolved();
     }
 
     private void onUnregisteredReply(Client client, Packet reply, long now) {
@@ -290,69 +309,63 @@ public final class RecoveryPolicy {
         }
     }
 
-    private Request track(Client client, Packet packet, int type, long now) throws ProtocolException {
-        var request = new Request(client, packet, type, now);
+    private void track(Request request, long now) throws ProtocolException {
         // A mount with the option mfstimeout abandons a request that times out and reuses its id.
-        client.request(request.id).ifPresent(previous -> forget(previous, now));
-        client.add(request);
+        request.client.request(request.id).ifPresent(previous -> forget(previous, now));
+        request.client.add(request);
         lastRequestAt = OptionalLong.of(now);
-        return request;
     }
 
-    private void noteArrival(Request request, long now) {
-        chunkRepair.requested(request);
-        boolean wasLocked = request.slot
-                .filter(slot -> inheritedLocks.requested(request, slot))
-                .isPresent();
-        if (request.type == Messages.WRITE_CHUNK) {
-            request.catchingUp = wasLocked || sessions.isCatchingUp(request.session(), now);
-            trackBufferedWrite(request, request.slot.orElseThrow());
-        } else if (request.type == Messages.WRITE_CHUNK_END && isGrantedEarlier(request)) {
+    /** A malformed request is left to the master, which may be a later version that understands it. */
+    private Request interpret(Client client, Packet packet, long now) {
+        if (!Messages.isWellFormed(packet)) {
+            return Request.opaque(client, packet, now);
+        }
+        long session = client.session();
+        Optional<Slot> slot = Messages.slot(packet);
+        boolean wasLocked = slot.isPresent() && inheritedLocks.requested(session, packet, slot.get());
+        boolean catchingUp = false;
+        if (packet.type() == Messages.WRITE_CHUNK) {
+            catchingUp = wasLocked || sessions.isCatchingUp(session, now);
+        } else if (packet.type() == Messages.WRITE_CHUNK_END && !locks.isHeld(session, Messages.endedChunk(packet))) {
             // The master does not check which session ends a write, so this request must not overlap another session's
             // lock on the chunk.
-            long chunkId = Messages.endedChunk(request.packet);
-            request.slot = inheritedLocks.slotOf(chunkId).or(() -> locks.slotOf(chunkId));
-            if (now - startedAt < ChunkLocks.LOCK_TIMEOUT
-                    && inherited.isOpen(request.session(), Messages.inode(request.packet))) {
-                request.catchingUp = true;
-                inheritedLocks.ending(chunkId, true);
-                trackBufferedWrite(request, earlierWrite(request));
-            }
+            long chunkId = Messages.endedChunk(packet);
+            slot = inheritedLocks.slotOf(chunkId).or(() -> locks.slotOf(chunkId));
+            catchingUp = now - startedAt < ChunkLocks.LOCK_TIMEOUT && inherited.isOpen(session, Messages.inode(packet));
+        }
+        return new Request(client, packet, packet.type(), slot, catchingUp, now);
+    }
+
+    private void noteArrival(Request request) {
+        chunkRepair.requested(request);
+        if (request.type == Messages.WRITE_CHUNK) {
+            trackBufferedWrite(request, request.slot.orElseThrow());
+        } else if (request.catchingUp) {
+            inheritedLocks.ending(Messages.endedChunk(request.packet), true);
+            trackBufferedWrite(request, Messages.endedSlot(request.packet));
         }
     }
 
     /** If the master knows a file's reservations, its appenders keep writing, and would only prolong the recovery. */
     private void trackBufferedWrite(Request request, Slot slot) {
         if (!request.catchingUp || !scheduler.hasAllReservations(slot.inode())) {
-            bufferedWrites.requested(request.session(), slot, request.catchingUp);
+            bufferedWrites.requested(request.session(), slot, request.catchingUp, request.arrivedAt);
         }
     }
 
-    /** Returns whether the request ends a write that was not granted through the proxy. */
-    private boolean isGrantedEarlier(Request end) {
-        return !locks.isHeld(end.session(), Messages.endedChunk(end.packet));
-    }
-
-    /**
-     * Returns a substitute position for a write that was not granted through the proxy. Old clients do not send the
-     * chunk index, so the negated chunk id is used instead.
-     */
-    private static Slot earlierWrite(Request end) {
-        return new Slot(Messages.inode(end.packet), -Messages.endedChunk(end.packet));
-    }
-
     private void onReply(Request request, Packet reply, long now) {
-        request.inFlight = false;
+        request.setInFlight(false);
         if (request.truncates()) {
             missedInvalidations.truncated(request, reply);
             request.client.truncated(Messages.inode(request.packet));
         }
-        if (request.verifiedInode.isPresent()) {
-            finishCreate(request, reply);
+        if (resentCreates.isVerifying(request)) {
+            deliver(request, resentCreates.finish(request, reply));
         } else if (chunkRepair.isQuerying(request)) {
             chunkRepair.onReply(request, reply, now);
-            if (!request.inFlight) {
-                scheduler.retryLater(request, now);
+            if (!request.isInFlight()) {
+                scheduler.retryLater(request, reply, now);
             }
         } else if (request.type == Request.OPAQUE || reply.type() != request.type + 1) {
             forget(request, now);
@@ -361,12 +374,11 @@ public final class RecoveryPolicy {
             onWriteEnded(request, reply, now);
         } else if (request.slot.isPresent()) {
             onChunkReply(request, request.slot.get(), reply, now);
-        } else if (request.interrupted && Messages.status(reply) == Messages.EINTR) {
-            request.interrupted = false;
+        } else if (Messages.status(reply) == Messages.EINTR && request.client.takeInterruption(request)) {
             scheduler.requeue(request);
         } else if (request.type == Messages.LOOKUP) {
             deliver(request, Messages.withoutUnregisteredChunk(reply));
-        } else if (request.type != Messages.CREATE || !startsVerifyingCreate(request, reply)) {
+        } else if (request.type != Messages.CREATE || !resentCreates.startsVerifying(request, reply)) {
             deliver(request, reply);
         }
     }
@@ -378,10 +390,9 @@ public final class RecoveryPolicy {
         boolean othersWait = scheduler.isContended(slot);
         boolean premature = Messages.isPremature(reply);
         boolean querying = premature && chunkRepair.starts(request, reply, now);
-        if (premature && !request.finalAttempt) {
+        if (premature && !request.attempts.isFinal()) {
             // MooseFS 4 has now asked the chunkservers to register this chunk first (MATOCS_REGISTER_FIRST).
-            request.deniedSpace |= Messages.status(reply) == Messages.NOSPACE;
-            scheduler.retryLater(request, now);
+            scheduler.retryLater(request, reply, now);
         } else if (!querying) {
             chunkRepair.remove(request);
             if (granted != 0) {
@@ -405,11 +416,11 @@ public final class RecoveryPolicy {
     private void onWriteEnded(Request end, Packet reply, long now) {
         long chunkId = Messages.endedChunk(end.packet);
         Optional<Slot> held = locks.release(end.session(), chunkId);
-        held.ifPresent(slot -> bufferedWrites.ended(end.session(), slot, now));
+        held.ifPresent(slot -> bufferedWrites.ended(end, slot, now));
         if (Messages.status(reply) == Messages.OK) {
             sessions.endedAWrite(end.session());
             if (held.isEmpty()) {
-                inheritedLocks.ended(chunkId);
+                inheritedLocks.ended(end);
             }
         }
         forget(end, now);
@@ -417,36 +428,6 @@ public final class RecoveryPolicy {
         if (held.or(() -> end.slot).filter(scheduler::isContended).isPresent()) {
             scheduler.forwardDelayed(now);
         }
-    }
-
-    /**
-     * A resent CREATE fails with EEXIST if the previous master executed it. The changelog shows which session created a name; a
-     * lookup verifies that the name still refers to that inode, and supplies the attributes for the reply.
-     */
-    private boolean startsVerifyingCreate(Request create, Packet reply) {
-        if (Messages.status(reply) != Messages.EEXIST
-                || !create.client.isSupportedVersion()
-                || !sessions.isResending(create.session(), create.arrivedAt)) {
-            return false;
-        }
-        OptionalLong inode =
-                inherited.created(create.session(), Messages.inode(create.packet), Messages.createdName(create.packet));
-        if (inode.isEmpty()) {
-            return false;
-        }
-        create.verifiedInode = inode;
-        create.inFlight = true;
-        create.client.endpoint.toMaster(Messages.lookupOf(create.packet));
-        return true;
-    }
-
-    private void finishCreate(Request create, Packet lookupReply) {
-        long inode = create.verifiedInode.orElseThrow();
-        deliver(
-                create,
-                Messages.createdFrom(lookupReply, inode)
-                        .filter(_ -> resolvedCreates.add(inode)) // One execution answers one request.
-                        .orElseGet(() -> Messages.error(Messages.CREATE, create.id, Messages.EEXIST)));
     }
 
     private static void deliver(Request request, Packet reply) {
@@ -459,6 +440,7 @@ public final class RecoveryPolicy {
         request.client.remove(request);
         scheduler.remove(request);
         chunkRepair.remove(request);
+        resentCreates.remove(request);
         request.slot.ifPresent(slot -> {
             locks.answered(request, slot);
             inheritedLocks.answered(request, slot, false, now);
@@ -466,8 +448,7 @@ public final class RecoveryPolicy {
         if (request.type == Messages.WRITE_CHUNK) {
             bufferedWrites.ended(request.session(), request.slot.orElseThrow(), now);
         } else if (request.type == Messages.WRITE_CHUNK_END && request.catchingUp) {
-            // Later writes to the same chunk must not renew the earlier one, or a busy client would prolong recovery.
-            bufferedWrites.ended(request.session(), earlierWrite(request), now);
+            bufferedWrites.ended(request, Messages.endedSlot(request.packet), now);
             inheritedLocks.ending(Messages.endedChunk(request.packet), false);
         }
     }

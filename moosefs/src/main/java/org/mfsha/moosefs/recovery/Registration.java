@@ -6,6 +6,7 @@ import java.util.Set;
 import org.mfsha.moosefs.wire.ChunkProgress;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
+import org.mfsha.moosefs.wire.MooseConstants;
 
 /**
  * Derives the progress of chunk registration from periodic samples of the master's counters.
@@ -23,8 +24,8 @@ public final class Registration {
      */
     private static final long SAME_ROUND = Duration.ofMillis(200).toNanos();
 
-    /** The master adds up the chunkservers' space on every whole second (matocsserv.c, matocsserv_calculate_space). */
-    private static final long SPACE_DELAY = Duration.ofMillis(1_100).toNanos();
+    private static final long SPACE_DELAY =
+            MooseConstants.SPACE_INTERVAL.plusMillis(100).toNanos();
 
     /** The master empties its repair queue at 500 chunks per 5 ms (chunks.c, chunk_jobs_main) and does not report when. */
     private static final long REPAIR_QUEUE_DELAY = Duration.ofMillis(250).toNanos();
@@ -67,7 +68,7 @@ public final class Registration {
      * @param finished whether the wait for chunkservers and their copies has ended, so that a chunk without a copy
      *     counts as missing
      * @param settled whether the master has been allowed to replicate, and again wakes requests that wait for a chunk
-     *     lock
+     *     lock. All other flags are then true, so the caller can stop sampling
      */
     public record Progress(
             int chunkserversConnected,
@@ -171,6 +172,8 @@ public final class Registration {
             writableAt = Optional.of(now);
         }
         finished |= complete && (!isRegistering() || stalledFor(now) >= stallTimeout());
+        boolean spaceKnown =
+                writableAt.filter(since -> now - since >= SPACE_DELAY).isPresent();
         return new Progress(
                 connected,
                 expected,
@@ -179,9 +182,12 @@ public final class Registration {
                 chunks.map(ChunkProgress::expectedCopies).orElse(0L),
                 remaining(now),
                 writableAt.isPresent(),
-                writableAt.filter(since -> now - since >= SPACE_DELAY).isPresent(),
+                spaceKnown,
                 finished,
-                replicatingAt.filter(since -> now - since >= REPAIR_QUEUE_DELAY).isPresent());
+                spaceKnown
+                        && replicatingAt
+                                .filter(since -> now - since >= REPAIR_QUEUE_DELAY)
+                                .isPresent());
     }
 
     private boolean isRegistering() {

@@ -1,7 +1,6 @@
 package org.mfsha.moosefs.recovery;
 
 import java.util.Optional;
-import java.util.OptionalLong;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.wire.Packet;
 
@@ -20,48 +19,41 @@ final class Request {
      * The chunk on which this request is serialized with others. A WRITE_CHUNK_END has one only if its session did not
      * get the lock through the proxy.
      */
-    Optional<Slot> slot;
+    final Optional<Slot> slot;
 
     /** For a write or its end: whether it may concern data from before the takeover. */
-    boolean catchingUp;
+    final boolean catchingUp;
 
-    boolean inFlight;
-    boolean wasDelayed;
+    final Attempts attempts = new Attempts();
+    private boolean inFlight;
 
-    /** Premature replies since a chunkserver last connected. */
-    int retries;
-
-    long retryAt;
-
-    /** The time of the first of those replies. */
-    long refusedAt;
-
-    /** While registration is paced, the first turn in which a retry can succeed. */
-    long retryTurn;
-
-    /** Whether it did not help to register the chunk first, for example because the chunk has lost a copy. */
-    boolean awaitsRegistration;
-
-    /** Whether registration had finished when the request was last forwarded. Its reply is then final. */
-    boolean finalAttempt;
-
-    /** Whether the master answered NOSPACE, possibly because it had not computed the available space yet. */
-    boolean deniedSpace;
-
-    /** Whether the proxy has asked the master to interrupt this lock request. */
-    boolean interrupted;
-
-    /** For a CREATE that failed: the inode that the changelog attributes to it, while a lookup verifies that. */
-    OptionalLong verifiedInode = OptionalLong.empty();
-
-    Request(Client client, Packet packet, int type, long now) {
+    Request(Client client, Packet packet, int type, Optional<Slot> slot, boolean catchingUp, long now) {
         this.client = client;
         this.packet = packet;
         this.id = Messages.id(packet);
         this.type = type;
-        this.slot = type == OPAQUE ? Optional.empty() : Messages.slot(packet);
+        this.slot = slot;
+        this.catchingUp = catchingUp;
         this.arrivedAt = now;
-        this.retryAt = now;
+    }
+
+    static Request opaque(Client client, Packet packet, long now) {
+        return new Request(client, packet, OPAQUE, Optional.empty(), false, now);
+    }
+
+    /** Sends the request, or a query with its id, to the master. */
+    void send(Packet message) {
+        inFlight = true;
+        client.endpoint.toMaster(message);
+    }
+
+    /** Records that the caller has forwarded the request itself, or that the master has replied. */
+    void setInFlight(boolean isInFlight) {
+        inFlight = isInFlight;
+    }
+
+    boolean isInFlight() {
+        return inFlight;
     }
 
     long session() {
@@ -80,11 +72,7 @@ final class Request {
         return type != OPAQUE && Messages.isBlockingLock(packet);
     }
 
-    /**
-     * Returns whether the sender already holds the chunk's lock and is requesting its locations again (writedata.c,
-     * continueop).
-     */
     boolean continuesWrite() {
-        return type == Messages.WRITE_CHUNK && Messages.hasWriteFlag(packet, Messages.CONTINUE_OPERATION);
+        return type != OPAQUE && Messages.continuesWrite(packet);
     }
 }

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.takeover.InheritedState;
+import org.mfsha.moosefs.wire.MooseConstants;
 import org.mfsha.moosefs.wire.Packet;
 
 /**
@@ -20,27 +21,16 @@ import org.mfsha.moosefs.wire.Packet;
 final class RequestScheduler {
     /**
      * How long a truncation waits for the other sessions that have the file open. The master announces the new length only
-     * to connected clients, and a client whose first reconnection failed retries after 2 s.
+     * to connected clients, and a client whose first reconnection failed sleeps first.
      */
-    static final long INVALIDATION_TIMEOUT = Duration.ofMillis(2_500).toNanos();
+    static final long INVALIDATION_TIMEOUT =
+            MooseConstants.RECONNECT_INTERVAL.plusMillis(500).toNanos();
 
     /** A CHECK changes nothing, and an operator needs it to investigate a slow registration. */
     private static final long CHECK_TIMEOUT = Duration.ofMinutes(1).toNanos();
 
-    /** A chunk that is registered first follows the packet that its chunkserver has already sent. */
-    private static final int REGISTER_FIRST_TURNS = 2;
-
-    /** A chunk that has not arrived after this time is not being registered first. */
-    private static final long REGISTER_FIRST_TIMEOUT = Duration.ofSeconds(1).toNanos();
-
-    /** mfsmount has 250 write workers (writedata.c, MAX_WORKERS), some of which may be busy with granted writes. */
-    private static final int MANY_WRITE_WORKERS = 150;
-
     /** The time allowed for a client to reconnect after its handover, which takes two round trips. */
     static final long RECONNECT_WINDOW = Duration.ofMillis(50).toNanos();
-
-    static final long MIN_RETRY_INTERVAL = Duration.ofMillis(10).toNanos();
-    static final long MAX_RETRY_INTERVAL = Duration.ofMillis(160).toNanos();
 
     final SnapshotReads snapshotReads = new SnapshotReads();
 
@@ -90,18 +80,12 @@ final class RequestScheduler {
         }
     }
 
-    /** Delays a request that got a premature reply, with exponential backoff. */
-    void retryLater(Request request, long now) {
-        if (request.retries == 0) {
-            request.refusedAt = now;
-        }
-        request.awaitsRegistration = registration.writable() && now - request.refusedAt >= REGISTER_FIRST_TIMEOUT;
-        request.retryAt = now + Math.min(MAX_RETRY_INTERVAL, MIN_RETRY_INTERVAL << Math.min(request.retries++, 8));
-        request.retryTurn = pacingTurn.orElse(0) + REGISTER_FIRST_TURNS;
+    /** Delays a request that got a premature reply. */
+    void retryLater(Request request, Packet reply, long now) {
+        request.attempts.refused(Messages.status(reply), registration, pacingTurn, now);
         delay(request);
     }
 
-    /** A retry before the chunk can have arrived would only make the master send another message to every chunkserver. */
     void updatePacing(OptionalLong turn) {
         pacingTurn = turn;
     }
@@ -118,10 +102,7 @@ final class RequestScheduler {
     /** Applies the latest registration progress. A newly connected chunkserver resets the backoff of all requests. */
     void updateRegistration(Registration.Progress progress, long now) {
         if (progress.chunkserversConnected() > registration.chunkserversConnected()) {
-            for (Request request : delayed) {
-                request.retries = 0;
-                request.retryAt = now;
-            }
+            delayed.forEach(request -> request.attempts.resetBackoff());
         }
         registration = progress;
         noteStalledSessions(now);
@@ -143,7 +124,7 @@ final class RequestScheduler {
     /** Returns whether only the end of registration can help a delayed request. */
     boolean awaitsRegistration() {
         return delayed.stream()
-                .anyMatch(request -> request.awaitsRegistration
+                .anyMatch(request -> request.attempts.awaitsRegistration()
                         || request.type == Messages.REPAIR
                         || request.type == Messages.CHECK);
     }
@@ -156,17 +137,14 @@ final class RequestScheduler {
         delayed.stream()
                 .filter(request -> request.type == Messages.WRITE_CHUNK
                         && request.catchingUp
-                        && (request.retries > 0 || !registration.writable()))
+                        && (request.attempts.wasRefused() || !registration.writable()))
                 .collect(Collectors.groupingBy(Request::session, Collectors.counting()))
-                .forEach((session, writes) ->
-                        sessions.stalled(session, writes >= MANY_WRITE_WORKERS, now + BufferedWrites.FOLLOW_UP_WINDOW));
+                .forEach((session, writes) -> sessions.stalled(
+                        session, writes >= MooseConstants.MANY_WRITE_WORKERS, now + BufferedWrites.FOLLOW_UP_WINDOW));
     }
 
     private boolean admits(Request request, long now) {
-        if (!request.client.isForwarding() || now - request.retryAt < 0) {
-            return false;
-        }
-        if (request.retries > 0 && pacingTurn.orElse(Long.MAX_VALUE) < request.retryTurn) {
+        if (!request.client.isForwarding() || !request.attempts.isDue(pacingTurn, now)) {
             return false;
         }
         if (request.changesData() && hasReconnectingOpener(Messages.inode(request.packet), now)) {
@@ -254,8 +232,7 @@ final class RequestScheduler {
     }
 
     private void delay(Request request) {
-        if (!request.wasDelayed) {
-            request.wasDelayed = true;
+        if (request.attempts.delay()) {
             delayedTotal++;
         }
         delayed.add(request);
@@ -276,8 +253,7 @@ final class RequestScheduler {
     }
 
     private void forward(Request request, long now) {
-        request.inFlight = true;
-        request.finalAttempt = registration.finished() && registration.spaceKnown();
+        request.attempts.forwarded(registration);
         Packet packet = request.packet;
         request.slot.ifPresent(slot -> locks.forwarded(request, slot));
         if (request.type == Messages.WRITE_CHUNK) {
@@ -286,7 +262,7 @@ final class RequestScheduler {
             }
             // The available space is 0 until the whole second after the chunkservers connected (matocsserv.c,
             // matocsserv_calculate_space). The choice of chunkservers for a new chunk still tests their actual space.
-            if (request.deniedSpace && !registration.spaceKnown()) {
+            if (request.attempts.wasDeniedSpace() && !registration.spaceKnown()) {
                 packet = Messages.withWriteFlags(packet, Messages.USE_RESERVED_SPACE);
             }
         } else if (request.type == Messages.SNAPSHOT || request.type == Messages.APPEND_SLICE) {
@@ -297,6 +273,6 @@ final class RequestScheduler {
         } else if (request.type == Messages.TRUNCATE && Messages.reservesAppend(packet)) {
             recordIfTimedOut(Messages.inode(packet), now);
         }
-        request.client.endpoint.toMaster(packet);
+        request.send(packet);
     }
 }

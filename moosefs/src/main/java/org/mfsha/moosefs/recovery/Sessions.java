@@ -2,29 +2,29 @@ package org.mfsha.moosefs.recovery;
 
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import org.mfsha.moosefs.wire.MooseConstants;
 
 /**
  * Tracks which sessions of the previous master have reconnected and resent their unanswered requests.
  *
- * <p>The protocol has no message for "everything is resent". The bound follows from the client's schedule: after the n-th failed
- * attempt a request sleeps for 1 + 300 (n - 1) ms, and for at most 10 s (mastercomm.c, fs_sendandreceive).
+ * <p>The protocol has no message for "everything is resent". The bound follows from the client's schedule; see
+ * {@link MooseConstants#RETRY_STEP}.
  */
 final class Sessions {
     /** Covers the third attempt, which occurs when takeovers follow each other. */
-    private static final long RESEND_WINDOW = Duration.ofMillis(700).toNanos();
+    private static final long RESEND_WINDOW =
+            MooseConstants.RETRY_STEP.multipliedBy(2).plusMillis(100).toNanos();
 
-    /** A client that missed the new leader's TCP reset drops its connection after 10 s and retries every 2 s. */
-    private static final long RECONNECT_TIMEOUT = Duration.ofSeconds(15).toNanos();
+    /** Covers a client that missed the new leader's TCP reset, and whose first reconnection fails. */
+    private static final long RECONNECT_TIMEOUT =
+            MooseConstants.SILENCE_TIMEOUT.plusSeconds(5).toNanos();
 
-    /**
-     * The client's delay after a failed reconnection (mastercomm.c, fs_receive_thread). No reconnection fails during a
-     * shorter outage.
-     */
-    private static final long RECONNECT_INTERVAL = Duration.ofSeconds(2).toNanos();
+    /** No reconnection fails during a shorter outage. */
+    private static final long RECONNECT_INTERVAL = MooseConstants.RECONNECT_INTERVAL.toNanos();
 
     /** A client that was between two connections at the takeover reconnects after at most one reconnect interval. */
     private static final long STRAGGLER_TIMEOUT =
-            RECONNECT_INTERVAL + Duration.ofSeconds(1).toNanos();
+            MooseConstants.RECONNECT_INTERVAL.plusSeconds(1).toNanos();
 
     /** Bounds memory use while a client keeps creating sessions. A session that is dropped counts as not seen yet. */
     static final int MAX_SESSIONS = 32_768;
@@ -32,8 +32,7 @@ final class Sessions {
     /** A session that loses its connection this often, for longer than a chunk lock lasts, is presumed dead. */
     private static final int MAX_DISCONNECTIONS = 10;
 
-    private static final long MAX_SLEEP = Duration.ofSeconds(10).toNanos();
-    private static final double NANOS_PER_SECOND = 1e9;
+    private static final long MAX_SLEEP = MooseConstants.MAX_RETRY_SLEEP.toNanos();
 
     private static final class Session {
         boolean connected;
@@ -45,6 +44,7 @@ final class Sessions {
         /** Since when the client's requests may have been failing. A short connection does not reset its backoff. */
         long disconnectedAt;
 
+        long backoff;
         long goneAt;
         long resendsUntil;
         long stalledUntil;
@@ -83,7 +83,7 @@ final class Sessions {
 
     /** Records that the client has unmounted. */
     void closed(long id, long now) {
-        disconnected(id, now);
+        disconnected(id, false, now);
         get(id).goneAt = now;
         get(id).unmounted = true;
     }
@@ -94,27 +94,32 @@ final class Sessions {
             return;
         }
         long disconnected = now - before.failingSince(now);
-        // n attempts take about 0.15 n^2 s, and the next sleep is 0.3 n s.
-        long sleep = Math.min(MAX_SLEEP, (long) Math.sqrt(0.6 * NANOS_PER_SECOND * disconnected));
+        // n attempts take about n^2 / 2 steps, and the next sleep is n steps.
+        long sleep = Math.min(MAX_SLEEP, (long) Math.sqrt(2.0 * MooseConstants.RETRY_STEP.toNanos() * disconnected));
         var session = new Session();
         session.connected = true;
         session.disconnectedAt = before.failingSince(now);
         session.disconnections = before.disconnections;
         session.firstDisconnectedAt = before.firstDisconnectedAt;
         session.resendsUntil = now + (disconnected < RECONNECT_INTERVAL ? RESEND_WINDOW : sleep + RESEND_WINDOW / 2);
+        session.backoff = session.resendsUntil - session.disconnectedAt;
         session.stalledUntil = now;
         put(id, session);
     }
 
-    /** Records that the session has lost its connection while it may still have had data from before the takeover. */
-    void disconnected(long id, long now) {
+    /**
+     * Records that the session has lost its connection while it may still have had data from before the takeover.
+     *
+     * @param hadResentWrite whether a resent write was still unanswered, which has then failed once more
+     */
+    void disconnected(long id, boolean hadResentWrite, long now) {
         var session = new Session();
         Session before = get(id);
         session.disconnections = before.disconnections + 1;
         session.firstDisconnectedAt = before.disconnections == 0 ? now : before.firstDisconnectedAt;
         session.abandoned = session.disconnections >= MAX_DISCONNECTIONS
                 && now - session.firstDisconnectedAt >= ChunkLocks.LOCK_TIMEOUT;
-        session.disconnectedAt = before.failingSince(now);
+        session.disconnectedAt = hadResentWrite ? now - backoff(id, now) : before.failingSince(now);
         session.goneAt = session.abandoned ? now : now + RECONNECT_TIMEOUT;
         put(id, session);
     }
@@ -150,6 +155,15 @@ final class Sessions {
         if (session.connected && (workersExhausted || !session.endedAWrite)) {
             session.stalledUntil = Math.max(session.stalledUntil, until);
         }
+    }
+
+    /**
+     * Returns the length of an outage that would make a request sleep as long as the session's resent requests will if
+     * they fail again. Waiting in the proxy does not reset their count of attempts.
+     */
+    long backoff(long id, long now) {
+        Session session = get(id);
+        return session.connected ? session.backoff : now - session.disconnectedAt;
     }
 
     void endedAWrite(long id) {

@@ -23,7 +23,9 @@ final class SnapshotReads {
 
     private static final int ID_COUNT = 1 << 30;
 
-    private final Map<Integer, Request> inFlight = new LinkedHashMap<>();
+    private record Read(Request request, long repeatAt) {}
+
+    private final Map<Integer, Read> inFlight = new LinkedHashMap<>();
     private long sent;
     private boolean enabled;
 
@@ -38,8 +40,7 @@ final class SnapshotReads {
             return read.packet;
         }
         int id = FIRST_ID + (int) (sent++ % ID_COUNT);
-        inFlight.put(id, read);
-        read.retryAt = now + REPEAT_INTERVAL;
+        inFlight.put(id, new Read(read, now + REPEAT_INTERVAL));
         return withId(read.packet, id);
     }
 
@@ -50,23 +51,24 @@ final class SnapshotReads {
             return Optional.of(reply);
         }
         return Optional.ofNullable(inFlight.get(id))
-                .filter(read -> read.client.equals(client) && inFlight.remove(id, read) && isCurrent(read))
-                .map(read -> withId(reply, read.id));
+                .filter(read -> read.request.client.equals(client) && inFlight.remove(id, read) && isCurrent(read))
+                .map(read -> withId(reply, read.request.id));
     }
 
     /** Repeats the reads that have been unanswered for {@link #REPEAT_INTERVAL}. */
     void repeat(long now) {
         inFlight.values().removeIf(read -> !isCurrent(read));
-        inFlight.forEach((id, read) -> {
-            if (now - read.retryAt >= 0) {
-                read.retryAt = now + REPEAT_INTERVAL;
-                read.client.endpoint.toMaster(withId(read.packet, id));
+        inFlight.replaceAll((id, read) -> {
+            if (now - read.repeatAt < 0) {
+                return read;
             }
+            read.request.send(withId(read.request.packet, id));
+            return new Read(read.request, now + REPEAT_INTERVAL);
         });
     }
 
-    private static boolean isCurrent(Request read) {
-        return read.client.request(read.id).equals(Optional.of(read));
+    private static boolean isCurrent(Read read) {
+        return read.request.client.request(read.request.id).equals(Optional.of(read.request));
     }
 
     private static Packet withId(Packet message, int id) {

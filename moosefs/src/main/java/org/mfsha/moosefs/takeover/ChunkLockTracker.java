@@ -13,6 +13,7 @@ import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ParsedEntry;
 import org.mfsha.moosefs.takeover.InheritedState.RecentWrite;
+import org.mfsha.moosefs.wire.MooseConstants;
 
 /**
  * Tracks the chunk locks held by unfinished writes and truncations, and the files that each session has open. Not
@@ -30,8 +31,8 @@ import org.mfsha.moosefs.takeover.InheritedState.RecentWrite;
  * minutes. For later locks, the tracker no longer assumes that only one session has the file open.
  */
 final class ChunkLockTracker implements Tracker {
-    /** The duration of a lock set by WRITE or TRUNC (chunks.c, LOCKTIMEOUT). */
-    static final long LOCK_SECONDS = 120;
+    /** The duration of a lock set by WRITE or TRUNC. */
+    static final long LOCK_SECONDS = MooseConstants.CHUNK_LOCK_TIMEOUT.toSeconds();
 
     /**
      * A lock that expires at least this far in the future only prevents the deletion of a chunk that belongs to no file
@@ -39,13 +40,8 @@ final class ChunkLockTracker implements Tracker {
      */
     private static final long FAR_FUTURE_SECONDS = 3_600;
 
-    static final long CHUNK_BYTES = 1L << 26; // MFSCHUNKSIZE, MFSCommunication.h
-
-    /**
-     * A client that has received nothing for 10 s drops its connection (mastercomm.c), so it cannot miss older
-     * messages.
-     */
-    private static final long RECENT_SECONDS = 12;
+    /** A client drops a silent connection, so it cannot miss older messages. */
+    private static final long RECENT_SECONDS = MooseConstants.SILENCE_TIMEOUT.toSeconds() + 2;
 
     private static final int MAX_RECENT_WRITES = 4_096;
 
@@ -59,10 +55,17 @@ final class ChunkLockTracker implements Tracker {
     /** No chunk has this id. */
     private static final long UNTRACKED_CHUNKS = 0;
 
+    /** @param length the length to which the write extended its file, or 0 */
+    private record WriteEnd(long seconds, long length) {}
+
     private final LinkedHashMap<Long, ChunkLock> locks = new LinkedHashMap<>(); // oldest first
-    private final LinkedHashMap<RecentWrite, Long> endedAtSeconds = new LinkedHashMap<>(); // oldest first
+    private final LinkedHashMap<RecentWrite, WriteEnd> ends = new LinkedHashMap<>(); // oldest first
     private final LinkedHashMap<Long, Long> unlockedAtSeconds = new LinkedHashMap<>(); // by chunk, oldest first
     private final OpenInodes openInodes = new OpenInodes();
+
+    /** The length that the last entry set, or 0. The end of a write logs LENGTH directly before UNLOCK. */
+    private long lastLength;
+
     private boolean openFilesComplete = true;
     private volatile boolean tooManyOpenFiles;
 
@@ -125,6 +128,7 @@ final class ChunkLockTracker implements Tracker {
                 // Does not affect locks or open files.
             }
         }
+        lastLength = entry.operation().equals("LENGTH") ? entry.number(1) : 0;
         removeExpired(entry.timestampSeconds());
     }
 
@@ -169,8 +173,8 @@ final class ChunkLockTracker implements Tracker {
 
     /** Returns the chunks whose writes ended shortly before the given time or have not ended, oldest first. */
     List<RecentWrite> recentWrites(long lastEntrySeconds) {
-        Stream<RecentWrite> ended = endedAtSeconds.entrySet().stream()
-                .filter(write -> write.getValue() >= lastEntrySeconds - RECENT_SECONDS)
+        Stream<RecentWrite> ended = ends.entrySet().stream()
+                .filter(write -> write.getValue().seconds >= lastEntrySeconds - RECENT_SECONDS)
                 .map(Map.Entry::getKey);
         Stream<RecentWrite> open =
                 locks.values().stream().filter(lock -> lock.inode() != 0).map(ChunkLockTracker::recentWrite);
@@ -184,10 +188,16 @@ final class ChunkLockTracker implements Tracker {
     }
 
     private void recordRecent(RecentWrite write, long seconds) {
-        endedAtSeconds.putLast(write, seconds);
-        if (endedAtSeconds.size() > MAX_RECENT_WRITES) {
-            endedAtSeconds.pollFirstEntry();
+        ends.putLast(write, new WriteEnd(seconds, lastLength));
+        if (ends.size() > MAX_RECENT_WRITES) {
+            ends.pollFirstEntry();
         }
+    }
+
+    /** See {@link InheritedState.OpenWrite#previousLength}. */
+    long previousLength(ChunkLock lock) {
+        WriteEnd end = ends.get(recentWrite(lock));
+        return end == null ? 0 : end.length;
     }
 
     private static RecentWrite recentWrite(ChunkLock lock) {
@@ -255,8 +265,8 @@ final class ChunkLockTracker implements Tracker {
      * Marks the write locks on chunks beyond a file's new length, because those chunks no longer belong to the file.
      */
     private void onLengthChanged(long inode, long length) {
-        locks.replaceAll(
-                (_, lock) -> lock.inode() == inode && lock.index() * CHUNK_BYTES >= length ? markShared(lock) : lock);
+        locks.replaceAll((_, lock) ->
+                lock.inode() == inode && lock.index() * MooseConstants.CHUNK_BYTES >= length ? markShared(lock) : lock);
     }
 
     private void removeExpired(long nowSeconds) {

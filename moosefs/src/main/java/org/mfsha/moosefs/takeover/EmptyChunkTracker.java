@@ -8,6 +8,7 @@ import java.util.function.LongPredicate;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.ParsedEntry;
+import org.mfsha.moosefs.wire.MooseConstants;
 
 /**
  * Tracks the chunks that were created empty, and whose first write has not ended. Not thread-safe.
@@ -68,7 +69,7 @@ final class EmptyChunkTracker implements Tracker {
         Long length = sharedUpTo.get(inode);
         if (length != null) {
             remember(inode, length);
-            if (index * ChunkLockTracker.CHUNK_BYTES >= length && isNewId.test(chunkId)) {
+            if (index * MooseConstants.CHUNK_BYTES >= length && isNewId.test(chunkId)) {
                 empty.add(chunkId);
             }
         }

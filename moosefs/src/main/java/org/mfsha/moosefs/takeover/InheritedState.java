@@ -7,14 +7,12 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.mfsha.moosefs.wire.MooseConstants;
 
 /** The activity of the previous master's clients at the takeover, as far as the changelog shows it. Immutable. */
 public final class InheritedState {
-    /**
-     * How long after its changelog entry a client may write to a chunk without contacting the master: 65 s of sending and 15 s of
-     * waiting for the chunkservers (writedata.c, WORKER_BUSY_*, 4.57.5), plus one because entries have whole seconds.
-     */
-    public static final long MAX_WRITE_SECONDS = 81;
+    /** How long after its changelog entry a client may write to a chunk. Entries have whole seconds. */
+    public static final long MAX_WRITE_SECONDS = MooseConstants.MAX_WRITE_TIME.toSeconds() + 1;
 
     /**
      * A chunk that is still locked for a write in the new master.
@@ -23,6 +21,8 @@ public final class InheritedState {
      * @param index the chunk's position in the file, counted from 0
      * @param shared whether the chunk may belong to a snapshot as well, or no longer to this file
      * @param empty whether this write created the chunk, without data
+     * @param previousLength the length in bytes to which the preceding write to the chunk extended the file; 0 if it
+     *     did not, or is unknown
      * @param writerTimeout from the takeover until the writer has certainly stopped
      * @param lockTimeout from the takeover until the lock expires by itself
      */
@@ -32,6 +32,7 @@ public final class InheritedState {
             long index,
             boolean shared,
             boolean empty,
+            long previousLength,
             Duration writerTimeout,
             Duration lockTimeout) {
         /** Returns whether inode and index are known. */
@@ -61,7 +62,7 @@ public final class InheritedState {
          * itself would hide what the truncating mount has buffered since.
          */
         public static RecentWrite ofTruncation(long inode, long length) {
-            return new RecentWrite(0, inode, Math.ceilDiv(length, 1L << 26));
+            return new RecentWrite(0, inode, Math.ceilDiv(length, MooseConstants.CHUNK_BYTES));
         }
     }
 

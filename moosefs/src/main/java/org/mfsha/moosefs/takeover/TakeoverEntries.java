@@ -254,6 +254,7 @@ public final class TakeoverEntries implements AutoCloseable {
                 lock.index(),
                 lock.cause() != ChunkLock.Cause.WRITE,
                 emptyChunks.isEmpty(lock.chunkId()),
+                locks.previousLength(lock),
                 Duration.ofSeconds(Math.max(0, InheritedState.MAX_WRITE_SECONDS - ageSeconds)),
                 Duration.ofSeconds(Math.min(ChunkLockTracker.LOCK_SECONDS, lock.lockedUntilSeconds() - nowSeconds)));
     }

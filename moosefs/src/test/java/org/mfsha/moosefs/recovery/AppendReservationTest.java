@@ -31,56 +31,6 @@ import org.mfsha.moosefs.wire.Packet;
 /** Tests that {@link RecoveryPolicy} delays append reservations until the length of the file is final. */
 final class AppendReservationTest {
     @Test
-    void delaysAppendReservationUntilResentWriteAndFollowUpWriteHaveEnded() {
-        var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
-        Mount writer = scenario.reconnect(1);
-        Mount appender = scenario.reconnect(2);
-        appender.assertDelayed(reserve(1, FILE));
-        scenario.advance(600);
-
-        for (int job = 0; job < 2; job++) {
-            writer.assertForwarded(write(1, FILE));
-            writer.assertDelivered(chunkLocationReply(WRITE, 1, CHUNK, 2));
-            scenario.advance(3_000);
-            writer.assertForwarded(writeEnd(1, FILE, CHUNK));
-            writer.assertDelivered(status(END, 1, 0));
-            scenario.advance(400);
-            appender.assertMasterReceived();
-        }
-        appender.assertForwarded(reserve(2, 6));
-
-        scenario.advance(100);
-        appender.assertMasterReceived(reserve(1, FILE));
-    }
-
-    @Test
-    void delaysAppendReservationUntilInheritedWriteOfSameSessionHasEnded() {
-        var scenario = new Scenario(Map.of((long) FILE, Set.of(1L)), openWrite(CHUNK, FILE, false));
-        Mount mount = scenario.reconnect(1);
-        mount.assertDelayed(reserve(1, FILE));
-        scenario.advance(60_000);
-
-        mount.assertForwarded(writeEnd(2, FILE, CHUNK));
-        mount.assertDelivered(status(END, 2, 0));
-        scenario.advance(490);
-        mount.assertMasterReceived();
-        scenario.advance(10);
-        mount.assertMasterReceived(reserve(1, FILE));
-    }
-
-    @Test
-    void waitsForAnAbsentSessionThatHasTheFileOpenUntilItIsPresumedDead() {
-        var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
-        Mount appender = scenario.reconnect(2);
-        appender.assertDelayed(reserve(1, FILE));
-
-        scenario.advance(14_990);
-        appender.assertMasterReceived();
-        scenario.advance(10);
-        appender.assertMasterReceived(reserve(1, FILE));
-    }
-
-    @Test
     void waitsOnlyBrieflyForASessionThatHadNoConnectionToThePreviousMaster() {
         var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
         Mount appender = scenario.reconnect(2);
@@ -188,7 +138,7 @@ final class AppendReservationTest {
         var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
         Mount appender = scenario.reconnect(2);
         scenario.advance(16_000);
-        assertThat(scenario.policy.awaitsResends(scenario.now)).isFalse();
+        assertThat(scenario.policy.unresolvedOutage(scenario.now)).isZero();
 
         scenario.policy.suspended(Duration.ofMillis(100), scenario.now);
         scenario.advance(1_000);
@@ -304,7 +254,7 @@ final class AppendReservationTest {
         assertThat(scenario.policy.pendingWork(scenario.now))
                 .containsExactly(
                         "session 1 to reconnect and resend its requests",
-                        "one of sessions [1] to unlock chunk 70 of inode 5");
+                        "one of sessions [1] to end its write to chunk 70 of inode 5");
     }
 
     @Test
@@ -370,4 +320,40 @@ final class AppendReservationTest {
         appender.assertMasterReceived(reserve(1, FILE));
         assertThat(scenario.policy.appendRisks(scenario.now).inodes()).hasSize(ends ? 0 : 1);
     }
+
+    /** The mount had failed often before the takeover. The second end does not show that it has failed again. */
+    @Test
+    void waitsForTheRetriesOfAFailedAppend() {
+        var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS, openWrite(CHUNK, FILE, false));
+        Mount writer = scenario.reconnect(1);
+        Mount appender = scenario.reconnect(2);
+        appender.assertDelayed(reserve(1, FILE));
+
+        for (int sent : new int[] {101, 50, 100}) {
+            writer.assertForwarded(writeEnd(1, FILE, CHUNK, 100, sent));
+            writer.assertDelivered(status(END, 1, 0));
+            scenario.advance(sent == 101 ? 3_000 : 3_300);
+            assertThat(appender.toMaster).hasSize(sent == 100 ? 1 : 0);
+            writer.assertForwarded(write(1, FILE));
+            writer.assertDelivered(chunkLocationReply(WRITE, 1, CHUNK, 2));
+        }
+        assertThat(scenario.policy.appendRisks(scenario.now)).isEqualTo(AppendRisks.NONE);
+    }
+
+    @Test
+    void passesTheBackoffOfAnUnansweredResentWriteToTheSuccessor() {
+        var scenario = new Scenario(inherited(OPEN_IN_BOTH_SESSIONS, Map.of()), true, Duration.ofSeconds(5));
+        scenario.reconnect(2);
+        Mount writer = scenario.reconnect(1);
+        writer.assertForwarded(write(1, FILE));
+        scenario.advance(20_000);
+        scenario.policy.suspended(Duration.ofMillis(100), scenario.now);
+        scenario.advance(2_000);
+        assertThat(scenario.policy.unresolvedOutage(scenario.now)).isGreaterThan(Duration.ofSeconds(5));
+
+        writer.assertDelivered(chunkLocationReply(WRITE, 1, CHUNK, 2));
+
+        assertThat(scenario.policy.unresolvedOutage(scenario.now)).isZero();
+    }
+
 }

@@ -41,14 +41,20 @@ final class ClientPackets {
     }
 
     static Packet writeEnd(int id, int inode, long chunk) {
+        return writeEnd(id, inode, chunk, 100, 100);
+    }
+
+    /** @param sent the number of bytes that were sent, from the start of the file */
+    static Packet writeEnd(int id, int inode, long chunk, long length, int sent) {
         return packet(
                 436,
                 buffer().putInt(id)
                         .putLong(chunk)
                         .putInt(inode)
                         .putInt(0)
-                        .putLong(100)
-                        .put(new byte[9]));
+                        .putLong(length)
+                        .put(new byte[5])
+                        .putInt(sent));
     }
 
     static Packet reserve(int id, int inode) {

@@ -1,5 +1,6 @@
 package org.mfsha.moosefs.recovery;
 
+import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.mfsha.moosefs.recovery.ClientPackets.chunkLocationReply;
 import static org.mfsha.moosefs.recovery.ClientPackets.other;
@@ -135,18 +136,6 @@ final class InheritedLocksTest {
     }
 
     @Test
-    void delaysSnapshotWhileALockIsBeingTakenOver() {
-        scenario.advance(1_000);
-        second.clientSends(write(1, FILE));
-        first.assertDelayed(other(468, 1));
-
-        second.assertDelivered(chunkLocationReply(WRITE, 1, CHUNK, 2));
-        scenario.advance(0);
-
-        first.assertMasterReceived(other(468, 1));
-    }
-
-    @Test
     void forwardsOwnersContinuedWriteEvenAfterSnapshot() {
         second.assertForwarded(other(468, 1));
 
@@ -196,20 +185,6 @@ final class InheritedLocksTest {
     }
 
     @Test
-    void usesShorterOwnerTimeoutWhenWriteEndMayBeMissingFromChangelog() {
-        var lossy = new Scenario(
-                inherited(OPEN_IN_BOTH_SESSIONS, Map.of(), openWrite(CHUNK, FILE, false)), false, Duration.ZERO);
-        lossy.reconnect(1);
-        Mount appender = lossy.reconnect(2);
-        appender.assertDelayed(reserve(1, FILE));
-
-        lossy.advance(19_990);
-        appender.assertMasterReceived();
-        lossy.advance(20);
-        appender.assertMasterReceived(reserve(1, FILE));
-    }
-
-    @Test
     void repeatsAReadThroughASnapshotAndDeliversOnlyTheFirstReply() {
         int substitute = Integer.MIN_VALUE;
         second.assertForwarded(other(468, 2));
@@ -225,4 +200,43 @@ final class InheritedLocksTest {
         second.masterSends(chunkLocationReply(Messages.READ_CHUNK, substitute, CHUNK, 2));
         second.assertClientReceived();
     }
+
+    @Test
+    void keepsAwaitingTheOwnerAfterARepeatedEndOfThePrecedingWrite() {
+        var lock = new OpenWrite(CHUNK, FILE, 0, false, false, 100, Duration.ofSeconds(81), Duration.ofMinutes(2));
+        var contended = new Scenario(OPEN_IN_BOTH_SESSIONS, lock);
+        Mount previous = contended.reconnect(1);
+        Mount owner = contended.reconnect(2);
+        previous.assertForwarded(writeEnd(1, FILE, CHUNK, 100, 100));
+        previous.assertDelivered(status(END, 1, 0));
+        previous.assertDelayed(reserve(1, FILE));
+        contended.advance(30_000);
+        previous.assertMasterReceived();
+
+        owner.assertForwarded(writeEnd(1, FILE, CHUNK, 200, 200));
+        owner.assertDelivered(status(END, 1, 0));
+        contended.advance(1_000);
+
+        previous.assertMasterReceived(reserve(1, FILE));
+    }
+
+    /** Replication or a snapshot would copy the chunk, and the owner could then change only the original. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void keepsALockThatCannotBeFencedOrWhoseOwnerMayBeStalledUntilItsWriteIsAborted(boolean shared) {
+        var lossy = new Scenario(
+                inherited(OPEN_IN_BOTH_SESSIONS, Map.of(), openWrite(CHUNK, FILE, shared)), false, Duration.ZERO);
+        lossy.registration(shared ? FINISHED : Scenario.CHUNKSERVER_ABSENT);
+        Mount connected = lossy.reconnect(1);
+        if (shared) {
+            connected.assertDelayed(read(1, FILE)); // Leaves only the absent session.
+        }
+
+        lossy.advance(80_000);
+        connected.assertMasterReceived();
+        lossy.advance(1_000);
+
+        connected.assertMasterReceived(unlock());
+    }
+
 }

@@ -215,4 +215,16 @@ final class RegistrationTest {
         scenario.advance(60_000);
         mount.assertMasterReceived(ClientPackets.other(Messages.CHECK, 3));
     }
+
+    /** The monitor stops sampling then, and the proxy would retry the requests for a lost chunk forever. */
+    @Test
+    void doesNotSettleBeforeTheSpaceIsKnown() {
+        sample(100, "+++", 1_000, false);
+        assertThat(sample(110, "+++", 1_000, false).finished()).isTrue();
+        registration.replicationAllowed(nanos(110));
+
+        assertThat(registration.progress(nanos(1_000)).settled()).isFalse();
+        assertThat(registration.progress(nanos(1_300))).returns(true, Progress::settled).returns(true, Progress::spaceKnown);
+    }
+
 }

@@ -50,8 +50,8 @@ final class UncreatedChunkTest {
     /** Starts with the locks expired, as the proxy's own unlocking has its own tests. */
     private void inherit(int chunks, boolean empty, boolean changelogComplete, Set<Long> openers) {
         List<OpenWrite> writes = LongStream.range(0, chunks)
-                .mapToObj(
-                        index -> new OpenWrite(CHUNK + index, FILE, index, false, empty, Duration.ZERO, Duration.ZERO))
+                .mapToObj(index ->
+                        new OpenWrite(CHUNK + index, FILE, index, false, empty, 0, Duration.ZERO, Duration.ZERO))
                 .toList();
         var recent = List.of(new RecentWrite(CHUNK, FILE, 0));
         scenario = new Scenario(

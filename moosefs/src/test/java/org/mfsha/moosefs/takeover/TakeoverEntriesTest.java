@@ -174,7 +174,7 @@ class TakeoverEntriesTest {
         assertThat(plan.entries()).extracting(ChangelogEntry::text).containsExactly("1000|UNLOCK(78)");
         assertThat(plan.inherited().writes())
                 .containsExactly(
-                        new OpenWrite(77, 5, 3, false, false, Duration.ofSeconds(71), Duration.ofSeconds(105)));
+                        new OpenWrite(77, 5, 3, false, false, 0, Duration.ofSeconds(71), Duration.ofSeconds(105)));
     }
 
     @Test
@@ -237,7 +237,8 @@ class TakeoverEntriesTest {
         assertThat(planner.plan(planner.nextVersion(), NOW, LostTail.NONE, false)
                         .inherited()
                         .writes())
-                .containsExactly(new OpenWrite(77, 5, 3, true, false, Duration.ofSeconds(80), Duration.ofSeconds(115)));
+                .containsExactly(
+                        new OpenWrite(77, 5, 3, true, false, 0, Duration.ofSeconds(80), Duration.ofSeconds(115)));
     }
 
     @Test
@@ -557,4 +558,19 @@ class TakeoverEntriesTest {
                 .extracting(OpenWrite::empty)
                 .containsExactly(empty);
     }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '!', textBlock = """
+            40 ! 991|LENGTH(5,40,0) 991|UNLOCK(77)
+            0  ! 991|LENGTH(6,40,0) 991|ACCESS(1) 991|UNLOCK(77)
+            """)
+    void inheritsTheLengthThatThePrecedingWriteToAChunkHasSet(long length, String end) throws Exception {
+        TakeoverEntries planner = plannerAfter(
+                Map.of(), ("990|ACQUIRE(1,5) 990|WRITE(5,0,1,1):77 " + end + " 991|WRITE(5,0,0,1):77").split(" "));
+
+        assertThat(planWithProxy(planner).inherited().writes())
+                .extracting(OpenWrite::previousLength)
+                .containsExactly(length);
+    }
+
 }

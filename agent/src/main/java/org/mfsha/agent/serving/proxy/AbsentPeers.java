@@ -11,6 +11,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.wire.MooseConstants;
 
 /**
  * Reports the clients and chunkservers that were connected to the previous leader and have not reconnected after a
@@ -20,9 +21,9 @@ final class AbsentPeers {
     private static final Logger LOG = System.getLogger(AbsentPeers.class.getName());
 
     /**
-     * The delay before the first poll. A client that missed the connection reset times out after 10 s (mastercomm.c).
+     * The delay before the first poll. It covers a client that missed the connection reset.
      */
-    private static final Duration GRACE_PERIOD = Duration.ofSeconds(15);
+    private static final Duration GRACE_PERIOD = MooseConstants.SILENCE_TIMEOUT.plusSeconds(5);
 
     private static final Duration INTERVAL = Duration.ofSeconds(5);
 

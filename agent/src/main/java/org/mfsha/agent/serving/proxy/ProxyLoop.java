@@ -104,7 +104,7 @@ final class ProxyLoop {
     private final List<InetAddress> awaitedClients;
     private final Semaphore ticks = new Semaphore(0);
     private volatile Counters counters = Counters.NONE;
-    private volatile boolean awaitsResends = true;
+    private volatile Duration unresolvedOutage;
     private volatile AppendRisks appendRisks = AppendRisks.NONE;
     private final List<InetAddress> probedClients = new CopyOnWriteArrayList<>();
     private volatile Optional<IOException> pathFailure = Optional.empty();
@@ -146,6 +146,7 @@ final class ProxyLoop {
         this.policy = policy;
         this.pacing = pacing;
         this.registration = registration;
+        this.unresolvedOutage = policy.unresolvedOutage(BootClock.nanos());
     }
 
     /**
@@ -171,7 +172,7 @@ final class ProxyLoop {
                 removeClosed();
                 failed.forEach(connection -> connection.reset(!stopped));
                 failed.clear();
-                awaitsResends = false;
+                unresolvedOutage = Duration.ZERO;
                 publish();
             }
         } finally {
@@ -227,9 +228,9 @@ final class ProxyLoop {
         return counters;
     }
 
-    /** Returns the latest value of {@link RecoveryPolicy#awaitsResends}, or false once the proxy has stopped. */
-    boolean awaitsResends() {
-        return awaitsResends;
+    /** Returns the latest value of {@link RecoveryPolicy#unresolvedOutage}, or zero once the proxy has stopped. */
+    Duration unresolvedOutage() {
+        return unresolvedOutage;
     }
 
     /**
@@ -368,13 +369,13 @@ final class ProxyLoop {
             suspendedAt = OptionalLong.empty();
             policy.updatePacing(pacing.turn());
             policy.tick(registration.get(), now);
-            awaitsResends = policy.awaitsResends(now);
             if (!handingOver
                     && (listenerClosedAt.isPresent() || (policy.isRecovered(now) && prepareMove.getAsBoolean()))) {
                 prepareHandover(selector, now);
             }
             logPendingWork(now);
         }
+        unresolvedOutage = policy.unresolvedOutage(now);
         publish();
     }
 

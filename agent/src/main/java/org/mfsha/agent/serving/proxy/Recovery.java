@@ -113,7 +113,6 @@ public final class Recovery implements AutoCloseable {
     private volatile Optional<Duration> duration = Optional.empty();
     private volatile Set<Long> notCarriedOver = Set.of();
     private volatile boolean appendsPreserved;
-    private volatile Duration outage = Duration.ZERO;
 
     private Recovery(VirtualIp virtualIp, Predecessor predecessor, DeletionRecord deletions, MasterConfig config) {
         this.virtualIp = virtualIp;
@@ -213,7 +212,7 @@ public final class Recovery implements AutoCloseable {
             Reconfiguration clientPort,
             Runnable reload) {
         long now = BootClock.nanos();
-        outage = Duration.ofNanos(now - outageStartNanos); // Includes the replay, which can be long.
+        var outage = Duration.ofNanos(now - outageStartNanos); // Includes the replay, which can be long.
         notCarriedOver = inherited.sessions().stream()
                 .filter(session -> !carriedOver.contains(session))
                 .collect(Collectors.toUnmodifiableSet());
@@ -437,12 +436,9 @@ public final class Recovery implements AutoCloseable {
         return Stream.concat(established.stream(), awaited.stream()).toList();
     }
 
-    /**
-     * Returns the duration of the outage before this takeover while clients may still be in a retry delay caused by it,
-     * and zero afterwards. If this leader also fails, its successor must allow for those delays.
-     */
+    /** See {@link RecoveryPolicy#unresolvedOutage}. */
     public Duration unresolvedOutage() {
-        return running.flatMap(Running::loop).filter(ProxyLoop::awaitsResends).isPresent() ? outage : Duration.ZERO;
+        return running.flatMap(Running::loop).map(ProxyLoop::unresolvedOutage).orElse(Duration.ZERO);
     }
 
     /**

@@ -21,6 +21,7 @@ import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.ArpSocket;
 import org.mfsha.linux.net.InterfaceAddresses;
 import org.mfsha.linux.net.TcpTickle;
+import org.mfsha.moosefs.wire.MooseConstants;
 
 /**
  * Sends and repeats the gratuitous ARPs and the tickles for the {@link VirtualIp}. At most one series of repetitions
@@ -36,8 +37,8 @@ final class Announcer {
 
     private static final long RELEASE_POLL_MILLIS = 10;
 
-    /** After this time mfsmount has closed a silent connection itself (mastercomm.c, 4.57.5). */
-    private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(10);
+    /** After this time mfsmount has closed a silent connection itself. */
+    private static final Duration RELEASE_TIMEOUT = MooseConstants.SILENCE_TIMEOUT;
 
     private final List<VirtualIpConfig> configs;
     private final int clientPort;

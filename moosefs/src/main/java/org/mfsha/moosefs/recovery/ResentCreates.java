@@ -1,0 +1,65 @@
+package org.mfsha.moosefs.recovery;
+
+import static java.util.Objects.requireNonNull;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import org.mfsha.moosefs.takeover.InheritedState;
+import org.mfsha.moosefs.wire.Packet;
+
+/**
+ * Replaces the EEXIST of a resent CREATE that the previous master executed. The changelog shows which session created a
+ * name; a lookup verifies that the name still refers to that inode, and supplies the attributes for the reply. Not
+ * thread-safe.
+ */
+final class ResentCreates {
+    private final InheritedState inherited;
+    private final Sessions sessions;
+    private final Map<Request, Long> expectedInodes = new HashMap<>();
+    private final Set<Long> resolved = new HashSet<>();
+
+    ResentCreates(InheritedState inherited, Sessions sessions) {
+        this.inherited = inherited;
+        this.sessions = sessions;
+    }
+
+    /** Handles the reply to a CREATE, and returns whether the lookup has started. */
+    boolean startsVerifying(Request create, Packet reply) {
+        if (Messages.status(reply) != Messages.EEXIST
+                || !create.client.isSupportedVersion()
+                || !sessions.isResending(create.session(), create.arrivedAt)) {
+            return false;
+        }
+        OptionalLong inode =
+                inherited.created(create.session(), Messages.inode(create.packet), Messages.createdName(create.packet));
+        if (inode.isPresent()) {
+            expectedInodes.put(create, inode.getAsLong());
+            create.send(Messages.lookupOf(create.packet));
+        }
+        return inode.isPresent();
+    }
+
+    /** Returns whether the next reply with the request's id must be passed to {@link #finish}. */
+    boolean isVerifying(Request request) {
+        return expectedInodes.containsKey(request);
+    }
+
+    /** Returns the reply for the client. */
+    Packet finish(Request create, Packet lookupReply) {
+        long inode = requireNonNull(expectedInodes.remove(create));
+        return Messages.createdFrom(lookupReply, inode)
+                .filter(_ -> resolved.add(inode)) // One execution answers one request.
+                .orElseGet(() -> Messages.error(Messages.CREATE, create.id, Messages.EEXIST));
+    }
+
+    void remove(Request request) {
+        expectedInodes.remove(request);
+    }
+
+    int resolved() {
+        return resolved.size();
+    }
+}

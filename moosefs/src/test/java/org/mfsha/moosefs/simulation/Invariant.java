@@ -1,0 +1,39 @@
+package org.mfsha.moosefs.simulation;
+
+/** What applications can rely on across a takeover. {@link Ledger} has the exceptions. */
+enum Invariant {
+    /** No append is overwritten, unless the proxy has reported the risk. */
+    APPENDS_SURVIVE,
+    /** Every valid copy of a chunk holds every confirmed write. */
+    WRITES_SURVIVE,
+    /** A read returns the last confirmed write or truncation, or a later one. */
+    NO_STALE_READ,
+    /** A chunk with confirmed data is neither erased nor set back to an outdated copy. */
+    NO_ERASED_CHUNK,
+    /** A new chunk gets two copies while two chunkservers are running. */
+    TWO_COPIES,
+    /** Each part of a snapshot reads the same every time. */
+    SNAPSHOTS_DO_NOT_CHANGE,
+    /** Each request gets one reply, and the handover causes no second execution. */
+    ONE_REPLY,
+    /** A takeover alone makes no operation fail. */
+    NO_ERROR,
+    /** After the last fault, all operations finish and all mounts connect directly. */
+    RECOVERY_ENDS;
+
+    /** Ends a run. */
+    static final class Violation extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        final Invariant invariant;
+
+        /** The file concerned; 0 for none. */
+        final int inode;
+
+        Violation(Invariant invariant, int inode, String detail) {
+            super(invariant + ": " + detail, null, false, false);
+            this.invariant = invariant;
+            this.inode = inode;
+        }
+    }
+}

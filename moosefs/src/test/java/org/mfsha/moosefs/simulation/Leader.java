@@ -1,0 +1,190 @@
+package org.mfsha.moosefs.simulation;
+
+import static org.mfsha.moosefs.simulation.Events.MILLI;
+
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.mfsha.moosefs.recovery.AppendRisks;
+import org.mfsha.moosefs.recovery.Client;
+import org.mfsha.moosefs.recovery.RecoveryPolicy;
+import org.mfsha.moosefs.recovery.Registration;
+import org.mfsha.moosefs.takeover.InheritedState;
+import org.mfsha.moosefs.wire.ChunkserverList;
+import org.mfsha.moosefs.wire.MooseVersion;
+import org.mfsha.moosefs.wire.ProtocolException;
+
+/**
+ * Drives the real {@link RecoveryPolicy} and {@link Registration} for one mfsmaster, as the agent's {@code Recovery},
+ * {@code ProxyLoop} and {@code RegistrationMonitor} do with sockets.
+ */
+final class Leader {
+    /**
+     * What a leader learns from its predecessor.
+     *
+     * @param outageStart since when clients may have been retrying
+     * @param lostHost the address of a chunkserver on the predecessor's host, if that may be down
+     */
+    record Predecessor(Set<Chunkserver> chunkservers, Set<Long> clients, Set<String> lostHost, long outageStart) {}
+
+    private final Simulation simulation;
+    private final Events events;
+    private final Master master;
+    private final Predecessor predecessor;
+    private final RecoveryPolicy policy;
+    private final Registration registration;
+    private final Set<Long> notCarriedOver;
+    private final Set<Long> awaitedClients;
+    private final Set<Chunkserver> awaitedChunkservers;
+    private Registration.Progress progress = Registration.Progress.NONE;
+    private OptionalLong drainingSince = OptionalLong.empty();
+    private long lastMessageAt;
+    private int connections;
+    private boolean handingOver;
+
+    Leader(
+            Simulation simulation,
+            Master master,
+            InheritedState inherited,
+            boolean complete,
+            Set<Long> carriedOver,
+            Predecessor predecessor) {
+        this.simulation = simulation;
+        this.events = simulation.events;
+        this.master = master;
+        this.predecessor = predecessor;
+        long now = events.now();
+        policy = new RecoveryPolicy(inherited, complete, Duration.ofNanos(now - predecessor.outageStart), now);
+        policy.reservationsCarriedOver(carriedOver);
+        notCarriedOver = inherited.sessions().stream()
+                .filter(session -> !carriedOver.contains(session))
+                .collect(Collectors.toSet());
+        awaitedClients = new HashSet<>(predecessor.clients);
+        awaitedChunkservers = predecessor.chunkservers.stream()
+                .filter(server -> !predecessor.lostHost.contains(server.address()))
+                .collect(Collectors.toSet());
+        registration = new Registration(
+                new Registration.Expectation(
+                        awaitedChunkservers.size(), predecessor.lostHost, Duration.ofSeconds(6), Duration.ofMinutes(1)),
+                now);
+        poll();
+        tick();
+    }
+
+    /** Puts the proxy into a new connection, unless mfsmaster has the client port. */
+    void accept(Connection connection) {
+        if (handingOver) {
+            return;
+        }
+        Client client = policy.open(connection, events.now());
+        connections++;
+        connection.interpose(
+                request -> {
+                    lastMessageAt = events.now();
+                    try {
+                        policy.onRequest(client, request, events.now());
+                    } catch (ProtocolException e) {
+                        throw new UncheckedIOException(e);
+                    }
+                },
+                reply -> {
+                    policy.onReply(client, reply, events.now());
+                    OptionalLong session = client.resumedSession();
+                    if (session.isPresent() && awaitedClients.remove(session.getAsLong()) && awaitedClients.isEmpty()) {
+                        policy.allConnectionsRestored();
+                    }
+                },
+                () -> {
+                    connections--;
+                    policy.close(client, events.now());
+                });
+    }
+
+    private void poll() {
+        if (!master.isAlive() || progress.settled()) {
+            return;
+        }
+        boolean finished = progress.finished();
+        if (!finished) {
+            var version = MooseVersion.ofWire(Wire.version(simulation.settings.major()));
+            List<ChunkserverList.Chunkserver> servers = simulation.chunkservers.stream()
+                    .map(server -> new ChunkserverList.Chunkserver(
+                            server.address(), 9422, version, master.chunks.isConnected(server), false))
+                    .toList();
+            registration.observe(new ChunkserverList(servers), master.chunks.progress(), events.now());
+        }
+        progress = registration.progress(events.now());
+        if (progress.finished() && !finished) {
+            events.trace(0, () -> "registration has finished");
+            master.chunks.allowReplication();
+            registration.replicationAllowed(events.now());
+        }
+        events.after(Math.clamp((events.now() - master.startedAt) / 20, 20 * MILLI, 500 * MILLI), this::poll);
+    }
+
+    private void tick() {
+        if (!master.isAlive() || hasFinished()) {
+            return;
+        }
+        long now = events.now();
+        OptionalLong suspendedAt = drainingSince.isPresent() ? drainingSince : master.repliesHeldSince(300 * MILLI);
+        if (suspendedAt.isPresent()) {
+            policy.suspended(Duration.ofNanos(now - suspendedAt.getAsLong()), now);
+        } else {
+            policy.tick(progress, now);
+            if (!handingOver && policy.isRecovered(now)) {
+                events.trace(0, () -> "the handover starts");
+                handingOver = true;
+                policy.startHandover();
+            }
+        }
+        // The proxy ticks every 5 ms. Fewer ticks during long waits make the runs much faster.
+        long idle = now - lastMessageAt;
+        events.after(
+                handingOver || idle < 20 * MILLI ? 5 * MILLI : idle < Events.SECOND ? 40 * MILLI : 100 * MILLI,
+                this::tick);
+    }
+
+    boolean hasFinished() {
+        return handingOver && connections == 0;
+    }
+
+    String waitingFor() {
+        return policy.pendingWork(events.now()).collect(Collectors.joining("; "));
+    }
+
+    void drain() {
+        drainingSince = OptionalLong.of(events.now());
+    }
+
+    AppendRisks risks() {
+        return policy.appendRisks(drainingSince.orElse(events.now()));
+    }
+
+    /** Returns the sessions for which a switchover cannot carry all reservations over. */
+    Set<Long> sessionsWithUnknownReservations(Set<Long> connected) {
+        return handingOver
+                ? risks().absentSessions().stream()
+                        .filter(session -> !connected.contains(session))
+                        .collect(Collectors.toSet())
+                : notCarriedOver;
+    }
+
+    /** Adds the peers that this leader still awaits, and the outage that its clients may not have overcome. */
+    Predecessor withAwaitedPeers(Predecessor current) {
+        Set<Chunkserver> servers = new HashSet<>(current.chunkservers);
+        Set<Long> clients = new HashSet<>(current.clients);
+        if (!progress.finished()) {
+            servers.addAll(awaitedChunkservers);
+        }
+        if (!handingOver) {
+            clients.addAll(predecessor.clients);
+        }
+        long earlierOutage = policy.unresolvedOutage(events.now()).toNanos();
+        return new Predecessor(servers, clients, current.lostHost, current.outageStart - earlierOutage);
+    }
+}

@@ -1,0 +1,388 @@
+package org.mfsha.moosefs.simulation;
+
+import static org.mfsha.moosefs.simulation.Events.MILLI;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import org.mfsha.moosefs.recovery.AppendRisks;
+
+/**
+ * Records what applications were told, and checks each {@link Invariant} against it. It knows nothing of the policy
+ * except its reports. Each exception is one that docs/reference/limitations.md or moosefs-defects.md lists.
+ */
+final class Ledger {
+    /** How long a cache invalidation may be under way: it is sent together with the writer's reply. */
+    private static final long INVALIDATION_TIME = 60 * MILLI;
+
+    /** A write or truncation of one cell. */
+    static final class Change {
+        final OpenFile file;
+        final int cell;
+
+        /** Unique for a write; 0 for a truncation. */
+        final long value;
+
+        final boolean appended;
+        long confirmedAt = Long.MAX_VALUE;
+
+        /** Since when its mount holds the chunk's lock. */
+        long lockedAt = Long.MAX_VALUE;
+
+        long sleptAt;
+        long wokeAt;
+        boolean sleepsUncounted;
+
+        Change(OpenFile file, int cell, long value, boolean appended) {
+            this.file = file;
+            this.cell = cell;
+            this.value = value;
+            this.appended = appended;
+        }
+
+        @Override
+        public String toString() {
+            return "value " + value + " in cell " + cell + " of inode " + file.inode;
+        }
+    }
+
+    private record Cell(int inode, int cell) {}
+
+    private final Simulation simulation;
+    private final Events events;
+    private final Map<Integer, TreeMap<Integer, List<Change>>> changes = new TreeMap<>();
+    private final Map<Cell, Long> snapshotReads = new HashMap<>();
+    private final Map<Integer, Integer> snapshotSources = new HashMap<>();
+    private final Set<Integer> exemptFiles = new HashSet<>();
+    private final Set<Integer> splitVersions = new HashSet<>();
+    private final Set<Long> duplicates = new HashSet<>();
+    private final Set<Cell> overwritten = new HashSet<>();
+    private final Set<Cell> torn = new HashSet<>();
+    private final Set<Long> reportedInodes = new HashSet<>();
+    private final Set<Long> reportedSessions = new HashSet<>();
+    private final Map<Integer, Long> releasedAt = new HashMap<>();
+    private final Map<Integer, Long> releasedSinceTakeoverAt = new HashMap<>();
+    private final Map<Integer, Long> truncatedAt = new HashMap<>();
+    private boolean errorsExpected;
+    private long lastValue;
+
+    Ledger(Simulation simulation) {
+        this.simulation = simulation;
+        this.events = simulation.events;
+    }
+
+    void require(boolean condition, Invariant invariant, int inode, Supplier<String> detail) {
+        if (!condition && splitVersions.contains(inode) && simulation.hasChunkserverFailed()) {
+            exempt(inode, "only an absent chunkserver executed a lost version change");
+        }
+        if (!condition && !exemptFiles.contains(inode) && simulation.checks(invariant)) {
+            throw new Invariant.Violation(invariant, inode, detail.get());
+        }
+    }
+
+    /** Stops checking a file, because of a documented exception. */
+    void exempt(int inode, String reason) {
+        if (exemptFiles.add(inode)) {
+            events.trace(inode, () -> "inode " + inode + " is exempt: " + reason);
+            simulation.count("files exempt: " + reason);
+        }
+    }
+
+    /** Records a fault with which plain MooseFS also returns errors. */
+    void expectErrors() {
+        errorsExpected = true;
+    }
+
+    void reported(AppendRisks risks) {
+        reportedInodes.addAll(risks.inodes());
+        reportedSessions.addAll(risks.absentSessions());
+    }
+
+    private List<Change> history(int inode, int cell) {
+        return changes.computeIfAbsent(inode, _ -> new TreeMap<>()).computeIfAbsent(cell, _ -> new ArrayList<>());
+    }
+
+    private Change add(OpenFile file, int cell, long value, boolean appended) {
+        var change = new Change(file, cell, value, appended);
+        history(file.inode, cell).add(change);
+        return change;
+    }
+
+    Change write(OpenFile file, int cell) {
+        return add(file, cell, ++lastValue, false);
+    }
+
+    /**
+     * Records that a write sleeps after a failure. The proxy cannot count the failures under an earlier master until it
+     * has seen one sleep, and MooseFS 3 does not show whether a write has failed.
+     */
+    void sleeps(Change change, int failures) {
+        boolean counted = change.sleptAt > simulation.master().startedAt && simulation.settings.major() == 4;
+        change.sleptAt = events.now();
+        change.wokeAt = failures <= 2 ? 0 : events.now() + Mount.backoff(failures) + simulation.settings.oversleep();
+        change.sleepsUncounted = failures > 2 && !counted;
+    }
+
+    /** Two appends with the same offset overwrite each other, in either order. */
+    Change append(OpenFile file, int cell) {
+        simulation.count("appends");
+        for (Change earlier : history(file.inode, cell)) {
+            Mount victim = earlier.file.mount;
+            simulation.leader().ifPresent(leader -> reported(leader.risks()));
+            boolean reported = reportedInodes.contains((long) file.inode) || reportedSessions.contains(victim.session);
+            boolean neverWritten =
+                    (victim.isDead() || earlier.file.hasFailed()) && earlier.confirmedAt == Long.MAX_VALUE;
+            long takeoverAt = simulation.master().startedAt;
+            boolean asleep = earlier.sleptAt < takeoverAt ? takeoverAt < earlier.wokeAt : earlier.sleepsUncounted;
+            if (asleep && !reported) {
+                exempt(file.inode, "a write was asleep after repeated failures");
+            }
+            if (!reported && earlier.lockedAt < releasedAt.getOrDefault(file.inode, Long.MIN_VALUE)) {
+                exempt(file.inode, "a stalled write lost its lock before the last takeover");
+            }
+            // A report does not excuse giving up on a write that is stalled on an absent chunkserver.
+            boolean timedOut =
+                    victim.wasCutOff() || !simulation.settings.synchronous() && !simulation.hasChunkserverFailed();
+            require(
+                    (reported && timedOut) || neverWritten,
+                    Invariant.APPENDS_SURVIVE,
+                    file.inode,
+                    () -> file.mount + " overwrites " + earlier + ", which " + victim + " appended");
+            overwritten.add(new Cell(file.inode, cell));
+            simulation.count(reported ? "appends overwritten and reported" : "appends overwritten and exempt");
+        }
+        return add(file, cell, ++lastValue, true);
+    }
+
+    /** Returns the action that confirms the truncation. */
+    Runnable truncate(OpenFile file, int cells) {
+        List<Change> removed = new ArrayList<>();
+        for (int cell = cells; cell < Application.CELLS; cell++) {
+            removed.add(add(file, cell, 0, false));
+        }
+        return () -> removed.forEach(change -> change.confirmedAt = events.now());
+    }
+
+    /** Records that the proxy has unlocked a chunk of the file, or given its lock to another writer. */
+    void lockReleased(int inode) {
+        releasedSinceTakeoverAt.put(inode, events.now());
+    }
+
+    void truncationExecuted(int inode) {
+        simulation.count("truncations");
+        truncatedAt.put(inode, events.now());
+        excuseHandovers(inode, events.now());
+    }
+
+    /** Records that fsync would now return. */
+    void confirm(Change change) {
+        change.confirmedAt = events.now();
+        excuseHandovers(change.file.inode, change.lockedAt);
+        int inode = change.file.inode;
+        Metadata metadata = simulation.master().metadata;
+        long id = metadata.chunkAt(inode, change.cell / simulation.settings.cellsPerChunk());
+        if (id != 0) {
+            copies(id, metadata.chunk(id).version)
+                    .forEach(cells -> verifyCell(inode, change.cell, cells, Invariant.WRITES_SURVIVE));
+        }
+    }
+
+    /** A mount misses a write or truncation that starts and ends while it reconnects for its handover. */
+    private void excuseHandovers(int inode, long startedAt) {
+        for (Mount mount : simulation.mounts) {
+            if (mount.handedOverAt > simulation.master().startedAt
+                    && startedAt >= mount.handedOverAt
+                    && (startedAt <= mount.registeredAt || mount.registeredAt < mount.handedOverAt)) {
+                Optional.ofNullable(mount.files.get(inode)).ifPresent(OpenFile::dropCaches);
+            }
+        }
+    }
+
+    /**
+     * Finds the commands that the crash has interrupted. A chunkserver that alone has executed a lost one can return
+     * with the version that the next master assigns to the other copies.
+     */
+    void masterStarted(Metadata metadata) {
+        releasedAt.putAll(releasedSinceTakeoverAt);
+        metadata.files.forEach((inode, file) -> file.chunks.values().forEach(id -> {
+            int version = metadata.chunk(id).version;
+            if (!copies(id, version).isEmpty() && !copies(id, version + 1).isEmpty()) {
+                splitVersions.add(inode);
+            }
+            if (duplicates.contains(id) && copies(id, 0).isEmpty()) {
+                exempt(inode, "no chunkserver executed a logged duplication");
+            }
+        }));
+    }
+
+    /** Empties the caches that are known to be stale after a reconnection. */
+    void reconnected(Mount mount, Connection connection) {
+        boolean handover = mount.handedOverAt >= connection.master.startedAt;
+        long lateness = events.now() - connection.master.startedAt;
+        for (OpenFile file : mount.files.values()) {
+            long truncation = truncatedAt.getOrDefault(file.inode, Long.MIN_VALUE);
+            boolean missedTruncation = !handover
+                    && truncation > mount.lostMasterAt - INVALIDATION_TIME
+                    && (truncation < connection.master.startedAt || lateness >= 2_400 * MILLI);
+            boolean reportedAbsent = reportedSessions.contains(mount.session)
+                    || simulation
+                            .leader()
+                            .filter(leader -> leader.risks().absentSessions().contains(mount.session))
+                            .isPresent()
+                    || (!handover
+                            && !connection.isProxied()
+                            && simulation.leader().isPresent());
+            if (missedTruncation || reportedAbsent) {
+                file.dropCaches();
+            }
+        }
+    }
+
+    /** Returns the check for the value that a read returns. A mount without a master reads its caches unchecked. */
+    LongConsumer startRead(OpenFile file, int cell) {
+        long confirmedBy = events.now() - INVALIDATION_TIME;
+        boolean informed = file.mount.isConnected() && file.mount.registeredAt < confirmedBy;
+        return value -> {
+            simulation.count("reads");
+            require(
+                    !informed || isCurrent(history(file.inode, cell), value, confirmedBy),
+                    Invariant.NO_STALE_READ,
+                    file.inode,
+                    () -> file.mount + " reads " + value + " from cell " + cell + " of inode " + file.inode);
+        };
+    }
+
+    /** Returns whether the value is that of the last change that was confirmed by the given time, or of a later one. */
+    private static boolean isCurrent(List<Change> history, long value, long confirmedBy) {
+        for (Change change : history.reversed()) {
+            if (change.value == value) {
+                return true;
+            }
+            if (change.confirmedAt <= confirmedBy) {
+                return false;
+            }
+        }
+        return value == 0;
+    }
+
+    void snapshotMade(int copy, int source) {
+        simulation.count("snapshots");
+        if (releasedSinceTakeoverAt.containsKey(source)
+                && simulation.mounts.stream().anyMatch(Mount::wasCutOff)) {
+            exempt(source, "a snapshot followed the release of an absent mount's lock");
+        }
+        snapshotSources.put(copy, source);
+    }
+
+    /** A write that stops within its chain leaves copies with the same version and different data. */
+    void copiesDiffer(Change change) {
+        torn.add(new Cell(change.file.inode, change.cell));
+    }
+
+    void snapshotRead(int inode, int cell, long value) {
+        int source = snapshotSources.getOrDefault(inode, inode);
+        long first = snapshotReads.computeIfAbsent(new Cell(inode, cell), _ -> value);
+        require(
+                first == value || torn.contains(new Cell(source, cell)),
+                Invariant.SNAPSHOTS_DO_NOT_CHANGE,
+                source,
+                () -> "cell " + cell + " of snapshot " + inode + " has changed from " + first + " to " + value);
+    }
+
+    void chunkDuplicated(long newId) {
+        duplicates.add(newId);
+    }
+
+    void chunkCreated(int inode, int copies) {
+        long running = simulation.chunkservers.stream()
+                .filter(server -> server.failedAt < 0)
+                .count();
+        require(
+                copies >= Math.min(running, Chunks.GOAL),
+                Invariant.TWO_COPIES,
+                inode,
+                () -> "a chunk of inode " + inode + " is created with " + copies + " copy");
+    }
+
+    /**
+     * Checks a repair before it takes effect.
+     *
+     * @param version the version that becomes valid; 0 if the chunk is erased
+     * @param byOperator an operator who repairs a file accepts the loss of what a failed chunkserver holds
+     */
+    void repairing(int inode, int index, long chunkId, int version, boolean byOperator) {
+        simulation.count("chunks repaired or erased");
+        if (byOperator && simulation.hasChunkserverFailed()) {
+            exempt(inode, "repaired by an operator after a chunkserver failed");
+        }
+        List<Map<Integer, Long>> contents = version == 0 ? List.of(Map.of()) : copies(chunkId, version);
+        contents.forEach(cells -> verify(inode, index, cells, Invariant.NO_ERASED_CHUNK));
+    }
+
+    private List<Map<Integer, Long>> copies(long chunkId, int version) {
+        return simulation.chunkservers.stream()
+                .flatMap(server -> server.open(chunkId, version).stream())
+                .<Map<Integer, Long>>map(copy -> copy.cells)
+                .toList();
+    }
+
+    private void verify(int inode, int index, Map<Integer, Long> cells, Invariant invariant) {
+        int size = simulation.settings.cellsPerChunk();
+        changes.getOrDefault(inode, new TreeMap<>())
+                .subMap(index * size, (index + 1) * size)
+                .keySet()
+                .forEach(cell -> verifyCell(inode, cell, cells, invariant));
+    }
+
+    private void verifyCell(int inode, int cell, Map<Integer, Long> cells, Invariant invariant) {
+        long value = cells.getOrDefault(cell % simulation.settings.cellsPerChunk(), 0L);
+        List<Change> history = history(inode, cell);
+        require(
+                isCurrent(history, value, events.now()) || overwritten.contains(new Cell(inode, cell)),
+                invariant,
+                inode,
+                () -> "a copy holds " + value + " instead of " + history.getLast());
+    }
+
+    void failed(OpenFile file, String operation) {
+        simulation.count("errors");
+        require(
+                errorsExpected,
+                Invariant.NO_ERROR,
+                snapshotSources.getOrDefault(file.inode, file.inode),
+                () -> file.mount + " reports an error for " + operation + " of inode " + file.inode);
+    }
+
+    /** Checks the chunkservers' disks against everything that was confirmed. */
+    void verifyDisks(Metadata metadata) {
+        int size = simulation.settings.cellsPerChunk();
+        changes.forEach((inode, cells) -> {
+            long length = metadata.file(inode).length / simulation.settings.cellBytes();
+            for (int index = 0; index * size <= cells.lastKey(); index++) {
+                long id = metadata.chunkAt(inode, index);
+                int visible = (int) Math.max(0, length - (long) index * size);
+                for (Map<Integer, Long> copy : id == 0 ? List.of(Map.<Integer, Long>of()) : bestCopies(id, metadata)) {
+                    verify(inode, index, new TreeMap<>(copy).headMap(visible), Invariant.WRITES_SURVIVE);
+                }
+            }
+        });
+    }
+
+    /** Without a valid copy, mfsmaster's chunk loop or an operator will accept the highest version. */
+    private List<Map<Integer, Long>> bestCopies(long id, Metadata metadata) {
+        List<Map<Integer, Long>> valid = copies(id, metadata.chunk(id).version);
+        int best = simulation.chunkservers.stream()
+                .flatMap(server -> server.open(id, 0).stream())
+                .mapToInt(copy -> copy.version)
+                .max()
+                .orElse(0);
+        return !valid.isEmpty() ? valid : best == 0 ? List.of(Map.of()) : copies(id, best);
+    }
+}

@@ -1,0 +1,234 @@
+package org.mfsha.moosefs.simulation;
+
+import static org.mfsha.moosefs.simulation.Events.SECOND;
+
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.LongConsumer;
+import org.mfsha.moosefs.wire.Packet;
+
+/**
+ * The system calls and caches for one file in one mount (mfs_fuse.c, readdata.c, extrapackets.c). mfsmount serializes
+ * these calls, so the application starts one at a time. After an error, it never continues.
+ */
+final class OpenFile {
+    final Mount mount;
+    final int inode;
+
+    private final Simulation simulation;
+    private final Events events;
+    private final int cellsPerChunk;
+    private final long cellBytes;
+    private final TreeMap<Integer, Long> pageCache = new TreeMap<>();
+    private final TreeMap<Integer, Location> locations = new TreeMap<>();
+    private final Map<Integer, WriteWorker> workers = new HashMap<>();
+    private Optional<Runnable> flushWaiter = Optional.empty();
+    private long invalidations;
+    private boolean failed;
+
+    OpenFile(Simulation simulation, Mount mount, int inode) {
+        this.simulation = simulation;
+        this.events = simulation.events;
+        this.mount = mount;
+        this.inode = inode;
+        this.cellsPerChunk = simulation.settings.cellsPerChunk();
+        this.cellBytes = simulation.settings.cellBytes();
+    }
+
+    boolean hasFailed() {
+        return failed;
+    }
+
+    void fail(String operation) {
+        failed = true;
+        events.trace(inode, () -> mount + " reports an error for " + operation);
+        simulation.ledger.failed(this, operation);
+    }
+
+    /** Reserves an offset, and returns as soon as the data is buffered (mfs_write). */
+    void append(Runnable done) {
+        var fields =
+                new Wire().u32(inode).u8(1 | 2 | Wire.TRUNCATE_RESERVE).root().u64(cellBytes);
+        mount.call(Wire.TRUNCATE, inode, fields, reply -> {
+            if (reply.isEmpty()) {
+                fail("an append");
+            } else {
+                int cell = (int) (Wire.fields(reply.get()).getLong() / cellBytes);
+                buffer(simulation.ledger.append(this, cell));
+                done.run();
+            }
+        });
+    }
+
+    void write(int cell) {
+        buffer(simulation.ledger.write(this, cell));
+    }
+
+    private void buffer(Ledger.Change change) {
+        pageCache.remove(change.cell);
+        int index = change.cell / cellsPerChunk;
+        locations.remove(index);
+        workers.computeIfAbsent(index, _ -> new WriteWorker(simulation, this, index))
+                .add(change);
+    }
+
+    boolean isFlushing() {
+        return flushWaiter.isPresent();
+    }
+
+    void flush(Runnable done) {
+        if (workers.isEmpty()) {
+            done.run();
+        } else {
+            flushWaiter = Optional.of(done);
+            workers.values().forEach(WriteWorker::flushRequested);
+        }
+    }
+
+    void workerFinished(int index) {
+        workers.remove(index);
+        if (workers.isEmpty() && flushWaiter.isPresent()) {
+            Runnable waiter = flushWaiter.get();
+            flushWaiter = Optional.empty();
+            waiter.run();
+        }
+    }
+
+    void truncate(int cells, Runnable done) {
+        flush(() -> {
+            Runnable confirmation = simulation.ledger.truncate(this, cells);
+            sendTruncation(cells, 0, () -> {
+                dropCaches();
+                confirmation.run();
+                done.run();
+            });
+        });
+    }
+
+    /** do_truncate. */
+    private void sendTruncation(int cells, int failures, Runnable done) {
+        mount.call(Wire.TRUNCATE, inode, new Wire().u32(inode).u8(1).root().u64(cells * cellBytes), reply -> {
+            int status = reply.map(Wire::status).orElse(Wire.CHUNKLOST);
+            if (status == Wire.OK) {
+                done.run();
+            } else if (status == Wire.CHUNKLOST || failures + 1 >= Mount.MAX_RETRIES) {
+                fail("a truncation");
+            } else if (status == Wire.LOCKED) {
+                mount.sleep(10 * Events.MILLI, () -> sendTruncation(cells, failures, done));
+            } else {
+                mount.sleep(Mount.backoff(failures + 1), () -> sendTruncation(cells, failures + 1, done));
+            }
+        });
+    }
+
+    /** Returns the cell's value, or 0 for a hole and beyond the end. */
+    void read(int cell, LongConsumer result) {
+        flush(() -> {
+            Long cached = pageCache.get(cell);
+            if (cached != null) {
+                result.accept(cached);
+            } else {
+                fetch(cell, 0, result);
+            }
+        });
+    }
+
+    private void fetch(int cell, int failures, LongConsumer result) {
+        int index = cell / cellsPerChunk;
+        long generation = invalidations;
+        LongConsumer caching = value -> {
+            if (value != 0 && generation == invalidations) {
+                pageCache.put(cell, value);
+            }
+            result.accept(value);
+        };
+        LongConsumer retry = delay -> {
+            locations.remove(index);
+            if (failures + 1 >= Mount.MAX_RETRIES) {
+                fail("a read");
+            } else {
+                mount.sleep(delay, () -> fetch(cell, failures + 1, result));
+            }
+        };
+        Location known = locations.get(index);
+        if (known != null) {
+            readFrom(known, cell, caching, () -> retry.accept(Mount.backoff(failures + 1)));
+            return;
+        }
+        mount.call(Wire.READ_CHUNK, inode, new Wire().u32(inode).u32(index).u8(0), reply -> {
+            if (reply.isEmpty() || Wire.status(reply.get()) == Wire.ENOENT) {
+                fail("a read");
+            } else if (Wire.status(reply.get()) != Wire.OK) {
+                retry.accept(Mount.backoff(failures + 1));
+            } else {
+                located(reply.get(), cell, caching, retry, failures);
+            }
+        });
+    }
+
+    private void located(Packet reply, int cell, LongConsumer result, LongConsumer retry, int failures) {
+        var location = Location.of(reply, simulation.chunkservers);
+        if (location.chunkId() == 0 || cell * cellBytes >= location.fileLength()) {
+            result.accept(0);
+        } else if (location.servers().isEmpty()) {
+            retry.accept(10 * SECOND);
+        } else {
+            locations.put(cell / cellsPerChunk, location);
+            readFrom(location, cell, result, () -> retry.accept(Mount.backoff(failures + 1)));
+        }
+    }
+
+    private void readFrom(Location location, int cell, LongConsumer result, Runnable failure) {
+        Chunkserver server =
+                location.servers().get(events.below(location.servers().size()));
+        Optional<Long> value = server.open(location.chunkId(), location.version())
+                .filter(_ -> !server.isSilent())
+                .map(copy -> copy.cells.getOrDefault(cell % cellsPerChunk, 0L));
+        mount.after(
+                server.isSilent() ? 5 * SECOND : simulation.latency(),
+                () -> value.ifPresentOrElse(result::accept, failure));
+    }
+
+    /** ep_thread. Without a range, a notification covers the whole chunk. */
+    void notified(int type, ByteBuffer in) {
+        invalidations++;
+        if (type == Wire.FLENG_HAS_CHANGED) {
+            dropFrom(in.getLong());
+            return;
+        }
+        int index = in.getInt();
+        long chunkId = in.getLong();
+        int version = in.getInt();
+        long length = in.getLong();
+        boolean truncated = in.get() != 0;
+        long start = index * Wire.CHUNK_BYTES + (in.hasRemaining() ? in.getInt() : 0);
+        long size = in.hasRemaining() ? in.getInt() : Wire.CHUNK_BYTES;
+        events.trace(inode, () -> mount + " invalidates " + size / cellBytes + " cells from " + start / cellBytes);
+        locations.computeIfPresent(index, (_, old) -> new Location(length, chunkId, version, old.servers()));
+        if (truncated) {
+            dropFrom(start);
+        } else {
+            pageCache
+                    .subMap((int) (start / cellBytes), (int) ((start + size) / cellBytes))
+                    .clear();
+        }
+    }
+
+    private void dropFrom(long offset) {
+        pageCache.tailMap((int) (offset / cellBytes)).clear();
+        locations.tailMap((int) (offset / Wire.CHUNK_BYTES)).clear();
+    }
+
+    void forgetLocations() {
+        locations.clear();
+    }
+
+    void dropCaches() {
+        invalidations++;
+        pageCache.clear();
+        locations.clear();
+    }
+}

@@ -1,0 +1,42 @@
+package org.mfsha.moosefs.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Set;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Runs the recovery's model with fixed seeds; {@code make simulate MODEL=recovery} tries new ones. */
+final class RecoverySimulationTest {
+    private static final int SEEDS = 600;
+
+    @Test
+    void violatesNoInvariant() {
+        var simulate = new Simulate();
+
+        simulate.run(0, SEEDS).ifPresent(report -> {
+            throw new AssertionError(report);
+        });
+
+        assertThat(simulate.counters)
+                .containsKeys("switchovers", "snapshots", "truncations", "chunks repaired or erased");
+        long exempt = simulate.counters.entrySet().stream()
+                .filter(counter -> counter.getKey().startsWith("files exempt"))
+                .mapToLong(counter -> counter.getValue())
+                .sum();
+        assertThat(exempt).as("files that were not checked").isLessThan(SEEDS / 8);
+    }
+
+    /** Real MooseFS shows these failures without the proxy; see docs/design/recovery.md. */
+    @ParameterizedTest
+    @EnumSource(names = {"APPENDS_SURVIVE", "NO_STALE_READ", "NO_ERASED_CHUNK", "TWO_COPIES"})
+    void plainMooseFsViolates(Invariant invariant) {
+        assertThat(LongStream.range(0, SEEDS)
+                        .anyMatch(seed -> new Simulation(seed, false, Set.of(invariant), false)
+                                .findViolation()
+                                .isPresent()))
+                .isTrue();
+    }
+}

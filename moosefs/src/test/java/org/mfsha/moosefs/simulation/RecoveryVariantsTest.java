@@ -1,0 +1,62 @@
+package org.mfsha.moosefs.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.OptionalLong;
+import java.util.function.LongFunction;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Verifies that the model's invariants alone reject a policy that lacks one of its protections. */
+@Tag("long")
+final class RecoveryVariantsTest {
+    private static final int SEEDS = 20_000;
+
+    /**
+     * The first seed has exposed the variant before. A change to the model or the policy makes the search longer; the
+     * output then has a new one.
+     */
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # An append waits at all.
+            RequestScheduler, admits, hasFinalLength, true, APPENDS_SURVIVE, 0
+            # An append waits for buffered writes.
+            RequestScheduler, hasFinalLength, BufferedWrites.affects, false, APPENDS_SURVIVE, 0
+            # An append waits for an inherited lock.
+            RequestScheduler, hasFinalLength, InheritedLocks.affects, false, APPENDS_SURVIVE, 0
+            # An append waits for a stalled writer.
+            InheritedLocks, hasOwnerTimedOut, mayBeStalled, false, APPENDS_SURVIVE, 0
+            # A write waits for the chunkservers.
+            RequestScheduler, admits, writable, true, TWO_COPIES, 0
+            # REPAIR waits for registration.
+            RequestScheduler, admits, finished, true, NO_ERASED_CHUNK, 0
+            # A shared chunk's lock is not taken over.
+            InheritedLocks, admits, canBeFenced, true, WRITES_SURVIVE, 0
+            # A snapshot waits while a lock is taken over.
+            RequestScheduler, admits, admitsSnapshot, true, WRITES_SURVIVE, 0
+            # A live owner's lock is not released.
+            InheritedLocks, expire, mayUnlock, true, SNAPSHOTS_DO_NOT_CHANGE, 0
+            # A truncation waits for other mounts' caches.
+            RequestScheduler, admits, reachesAllCaches, true, NO_STALE_READ, 0
+            # A version is repaired only when that is safe.
+            ChunkRepair, onChunk, hasSeenBestVersion, true, NO_ERASED_CHUNK, 0
+            # The handover waits for absent clients.
+            RecoveryPolicy, awaitsClients, awaitsResends, false, APPENDS_SURVIVE, 0
+            """)
+    void rejects(String type, String method, String call, boolean result, Invariant invariant, long firstSeed)
+            throws Exception {
+        LongFunction<String> variant = new Variant(type, method, call, result).load(invariant);
+
+        OptionalLong seed = LongStream.range(firstSeed, firstSeed + SEEDS)
+                .filter(candidate -> !variant.apply(candidate).isEmpty())
+                .findFirst();
+
+        assertThat(seed).as("a seed that violates %s", invariant).isPresent();
+        assertThat(new Simulate().run(seed.getAsLong(), 1))
+                .as("the violation with the protection")
+                .isEmpty();
+        System.out.println(call + " = " + result + ", seed " + seed.getAsLong() + ": " + variant.apply(seed.getAsLong()));
+    }
+}

@@ -1,0 +1,405 @@
+package org.mfsha.moosefs.simulation;
+
+import static org.mfsha.moosefs.simulation.Events.MILLI;
+import static org.mfsha.moosefs.simulation.Events.SECOND;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.simulation.Application.Kind;
+import org.mfsha.moosefs.simulation.Metadata.Entry;
+import org.mfsha.moosefs.takeover.LostTail;
+import org.mfsha.moosefs.takeover.TakeoverEntries;
+import org.mfsha.moosefs.testing.TestMetadataFiles;
+
+/**
+ * One run of a MooseFS cluster through up to three takeovers, determined by its seed. The master, the mounts and the
+ * chunkservers are models of MooseFS's source. The takeover entries, the inherited state and the proxy's decisions come
+ * from the production classes.
+ */
+final class Simulation {
+    private static final long TIME_LIMIT = 3_600 * SECOND;
+    private static final long START_SECONDS = 1_000_000;
+    private static final MetadataFile CHECKPOINT = emptyCheckpoint();
+
+    private record Crash(String operation, Runnable action) {}
+
+    final Events events;
+    final Settings settings;
+    final Ledger ledger;
+    final List<Mount> mounts = new ArrayList<>();
+    final List<Chunkserver> chunkservers = new ArrayList<>();
+    final Map<String, Long> counters = new TreeMap<>();
+
+    private final boolean proxied;
+    private final Set<Invariant> checked;
+    private final List<Application> applications = new ArrayList<>();
+    private final Map<Integer, Runnable> racingBackups = new TreeMap<>();
+    private Master master;
+    private Optional<Leader> leader = Optional.empty();
+    private Optional<Crash> imminentCrash = Optional.empty();
+    private int lastInode = 1;
+    private int faultsInProgress;
+    private long lastEventAt;
+    private long workloadEndsAt = Long.MAX_VALUE;
+
+    /** @param proxied false to run plain MooseFS with the takeover entries only */
+    Simulation(long seed, boolean proxied, Set<Invariant> checked, boolean tracing) {
+        this.proxied = proxied;
+        this.checked = checked;
+        this.events = new Events(seed, tracing);
+        this.settings = Settings.random(events);
+        this.ledger = new Ledger(this);
+        this.master = new Master(this, List.of());
+    }
+
+    private static MetadataFile emptyCheckpoint() {
+        try {
+            Path file = Files.createTempFile("mfsha-simulation-", ".mfs");
+            file.toFile().deleteOnExit();
+            return MetadataFile.open(TestMetadataFiles.write(file, 1, 7, Map.of()));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    Optional<Invariant.Violation> findViolation() {
+        try {
+            run();
+            return Optional.empty();
+        } catch (Invariant.Violation violation) {
+            return Optional.of(violation);
+        }
+    }
+
+    void run() {
+        events.trace(0, settings::toString);
+        for (int number = 1; number <= settings.chunkservers(); number++) {
+            chunkservers.add(new Chunkserver(this, number));
+            master.connect(chunkservers.getLast());
+        }
+        master.chunks.allowReplication();
+        for (int session = 1; session <= settings.mounts(); session++) {
+            mounts.add(new Mount(this, session));
+            mounts.getLast().connect();
+        }
+        long takeoverAt = 2 * SECOND + events.between(0, settings.chunkserverFaults() > 50 ? 14 * SECOND : SECOND);
+        for (int files = (int) events.between(1, 3); files > 0; files--) {
+            addFile(takeoverAt);
+        }
+        if (events.percent(settings.chunkserverFaults())) {
+            // Stalls the writes that are in progress at the takeover, or leaves outdated copies.
+            long lead = events.between(0, events.oneOf(SECOND, takeoverAt - SECOND));
+            events.after(takeoverAt - lead, this::failChunkserver);
+        }
+        events.after(SECOND, () -> master.log(0, "ACCESS(1)", _ -> {}));
+        int takeovers = (int) events.oneOf(1, 1, 1, 2, 2, 3);
+        during(takeoverAt, () -> stopMaster(takeovers));
+
+        boolean ended = events.runUntil(this::hasEnded, TIME_LIMIT);
+        ledger.require(ended, Invariant.RECOVERY_ENDS, 0, this::describeUnfinished);
+        ledger.verifyDisks(master.metadata);
+        count("runs");
+    }
+
+    private void addFile(long takeoverAt) {
+        int inode = newInode();
+        master.log(
+                0,
+                "CREATE(1,f" + inode + ",1,420,0,0,0,0):" + inode,
+                state -> state.files.put(inode, new Metadata.File()));
+        Kind kind = List.of(Kind.APPENDER, Kind.APPENDER, Kind.WRITER, Kind.WRITER, Kind.TRUNCATER)
+                .get(events.below(5));
+        List<Mount> users =
+                events.shuffled(mounts).subList(0, (int) events.between(events.percent(25) ? 1 : 2, mounts.size()));
+        long earlyStart = events.percent(50) ? SECOND : takeoverAt - SECOND;
+        for (Mount mount : users) {
+            var file = new OpenFile(this, mount, inode);
+            mount.files.put(inode, file);
+            master.log(0, "ACQUIRE(" + mount.session + "," + inode + ")", _ -> {});
+            boolean first = mount.equals(users.getFirst());
+            if (first && kind != Kind.APPENDER) {
+                mount.after(
+                        100 * MILLI, () -> IntStream.range(0, Application.CELLS).forEach(file::write));
+            }
+            boolean reads = !first && (kind == Kind.TRUNCATER || (kind == Kind.WRITER && events.percent(30)));
+            // A late start leaves the first user alone with the lock.
+            long startAt = reads || events.percent(first && kind != Kind.TRUNCATER ? 100 : 40)
+                    ? earlyStart
+                    : takeoverAt + events.between(0, 3 * SECOND / 2);
+            add(reads ? Kind.READER : kind, file, startAt + events.between(0, 500 * MILLI));
+        }
+        Mount admin = mounts.get(events.below(mounts.size()));
+        if (kind == Kind.WRITER && events.percent(70)) {
+            long startAt = takeoverAt + events.between(-SECOND, 5 * SECOND);
+            Application backup = add(Kind.BACKUP, new OpenFile(this, admin, inode), startAt);
+            racingBackups.put(inode, () -> admin.after(0, backup::start));
+        } else if (events.percent(15)) {
+            add(Kind.OPERATOR, new OpenFile(this, admin, inode), takeoverAt + events.between(0, 2 * SECOND));
+        }
+    }
+
+    private Application add(Kind kind, OpenFile file, long startAt) {
+        var application = new Application(this, kind, file);
+        applications.add(application);
+        file.mount.after(startAt, application::start);
+        return application;
+    }
+
+    /** Lets the file's snapshot race with a write that the proxy has just sent to mfsmaster. */
+    void writeForwarded(int inode) {
+        if (events.percent(50)) {
+            racingBackups.getOrDefault(inode, () -> {}).run();
+        }
+    }
+
+    private void failChunkserver() {
+        ledger.expectErrors();
+        anyChunkserver().fail(failureTime(), events.percent(60));
+    }
+
+    private Chunkserver anyChunkserver() {
+        return chunkservers.get(events.below(chunkservers.size()));
+    }
+
+    private long failureTime() {
+        return events.between(SECOND, events.oneOf(5 * SECOND, 15 * SECOND, 40 * SECOND, 100 * SECOND));
+    }
+
+    private void stopMaster(int takeovers) {
+        if (events.percent(30)) {
+            events.trace(0, () -> "a switchover starts");
+            count("switchovers");
+            long startedAt = events.now();
+            master.drain();
+            leader.ifPresent(Leader::drain);
+            during(events.between(120 * MILLI, 400 * MILLI), () -> replaceMaster(takeovers, true, startedAt));
+        } else {
+            // A crash does most harm just after an operation. Without one, it comes at a random time.
+            String operation =
+                    List.of("WRITE", "UNLOCK", "LENGTH", "TRUNC", "none").get(events.below(5));
+            var crash = new Crash(operation, () -> replaceMaster(takeovers, false, events.now()));
+            count("crashes");
+            imminentCrash = Optional.of(crash);
+            during(500 * MILLI, () -> trigger(crash));
+        }
+    }
+
+    void logged(String operation) {
+        imminentCrash
+                .filter(crash -> operation.startsWith(crash.operation))
+                .ifPresent(crash -> events.after(
+                        events.between(0, events.oneOf(settings.latency(), 2 * settings.lag())), () -> trigger(crash)));
+    }
+
+    private void trigger(Crash crash) {
+        if (imminentCrash.equals(Optional.of(crash))) {
+            imminentCrash = Optional.empty();
+            crash.action.run();
+        }
+    }
+
+    private void replaceMaster(int takeovers, boolean switchover, long outageStart) {
+        Master old = master;
+        boolean hostLost = !switchover && events.percent(70);
+        events.trace(0, () -> "mfsmaster " + (switchover ? "stops" : hostLost ? "loses its host" : "crashes"));
+        old.stop();
+        if (old.chunks.hasCommandsInFlight()) {
+            ledger.expectErrors();
+        }
+        List<Entry> stored = new ArrayList<>();
+        for (Entry entry : old.changelog) {
+            if (switchover || entry.storedAt() <= events.now()) {
+                stored.add(new Entry(entry.text(), entry.inode(), 0, entry.change()));
+            } else {
+                events.trace(entry.inode(), () -> "lost: " + entry.text());
+                ledger.expectErrors(); // Chunkservers may have executed it.
+                if (!settings.synchronous() && entry.inode() != 0) {
+                    ledger.exempt(entry.inode(), "asynchronous replication lost a change");
+                }
+            }
+        }
+        Set<String> lostHost = new HashSet<>();
+        if (hostLost && events.percent(settings.chunkserverFaults())) {
+            Chunkserver colocated = anyChunkserver();
+            lostHost.add(colocated.address());
+            ledger.expectErrors();
+            colocated.fail(events.percent(30) ? 2 * 60 * SECOND : failureTime(), false);
+        }
+        Set<Long> connected =
+                old.clients.stream().map(client -> client.mount.session).collect(Collectors.toSet());
+        Set<Chunkserver> servers =
+                chunkservers.stream().filter(old.chunks::isConnected).collect(Collectors.toSet());
+        var current = new Leader.Predecessor(servers, connected, lostHost, outageStart);
+        var predecessor = leader.map(known -> known.withAwaitedPeers(current)).orElse(current);
+        Set<Long> carriedOver = new HashSet<>();
+        if (switchover && proxied) {
+            mounts.forEach(mount -> carriedOver.add(mount.session));
+            leader.ifPresent(known -> carriedOver.removeAll(known.sessionsWithUnknownReservations(connected)));
+        }
+        leader.ifPresent(known -> ledger.reported(known.risks()));
+        leader = Optional.empty();
+
+        for (Mount mount : mounts) {
+            if (!mount.isDead() && events.percent(4)) {
+                ledger.expectErrors();
+                mount.die();
+            } else if (events.percent(settings.absentMounts())) {
+                mount.cutOff(events.between(0, events.oneOf(2 * SECOND, 2 * SECOND, 12 * SECOND, 30 * SECOND)));
+            }
+            mount.masterStopped(old, !hostLost && !switchover);
+        }
+        long outage = switchover
+                ? events.between(50 * MILLI, 300 * MILLI)
+                : events.between(300 * MILLI, events.oneOf(SECOND, SECOND, SECOND, 15 * SECOND));
+        during(outage, () -> {
+            startMaster(stored, switchover, carriedOver, predecessor);
+            if (switchover && proxied) {
+                master.reservations.putAll(old.reservations);
+            }
+            if (events.percent(settings.chunkserverFaults() / 4)) {
+                during(events.between(0, 3 * SECOND), this::failChunkserver);
+            }
+            if (takeovers == 1 && settings.synchronous() && events.percent(10)) {
+                during(events.between(0, 2 * SECOND), () -> master.holdReplies(events.between(0, 8 * SECOND)));
+            }
+            if (takeovers > 1) {
+                during(
+                        events.between(50 * MILLI, events.oneOf(SECOND, 4 * SECOND, 30 * SECOND)),
+                        () -> stopMaster(takeovers - 1));
+            }
+        });
+    }
+
+    private void startMaster(
+            List<Entry> stored, boolean switchover, Set<Long> carriedOver, Leader.Predecessor predecessor) {
+        events.trace(0, () -> "the next mfsmaster listens");
+        try (TakeoverEntries planner = TakeoverEntries.from(CHECKPOINT, START_SECONDS)) {
+            for (Entry entry : stored) {
+                planner.accept(new ChangelogEntry(planner.nextVersion(), entry.text()));
+            }
+            if (!planner.unrecognized().isEmpty()) {
+                throw new IllegalStateException("the model wrote invalid entries: " + planner.unrecognized());
+            }
+            LostTail lost = switchover ? LostTail.NONE : LostTail.UNACKNOWLEDGED;
+            TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), wallSeconds(), lost, proxied);
+            plan.entries().stream()
+                    .filter(entry -> !entry.text().contains("CHUNKADD")) // A thousand chunks that no file uses.
+                    .forEach(entry -> stored.add(takeoverEntry(entry)));
+            master = new Master(this, stored);
+            ledger.masterStarted(master.metadata);
+            if (proxied) {
+                boolean complete = switchover || settings.synchronous();
+                leader = Optional.of(new Leader(this, master, plan.inherited(), complete, carriedOver, predecessor));
+            } else {
+                events.after(60 * SECOND, master.chunks::allowReplication);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        mounts.forEach(Mount::masterStarted);
+        chunkservers.forEach(Chunkserver::reconnect);
+    }
+
+    private static Entry takeoverEntry(ChangelogEntry entry) {
+        String text = entry.text();
+        String[] parts = text.split("[|(,)]", -1);
+        return new Entry(text, 0, 0, state -> {
+            switch (parts[1]) {
+                case "UNLOCK" -> state.chunk(Long.parseLong(parts[2])).lockedUntil = -1;
+                case "NEXTCHUNKID" -> state.nextChunkId = Long.parseLong(parts[2]);
+                default -> {} // The model has no other state that takeover entries change.
+            }
+        });
+    }
+
+    /** Schedules the end of a fault. The workload continues until a while after the last one. */
+    void during(long duration, Runnable end) {
+        faultsInProgress++;
+        events.after(duration, () -> {
+            end.run();
+            lastEventAt = events.now();
+            if (--faultsInProgress == 0) {
+                workloadEndsAt = events.now() + events.between(2 * SECOND, 5 * SECOND);
+            }
+        });
+    }
+
+    boolean hasWorkloadEnded() {
+        return events.now() >= workloadEndsAt;
+    }
+
+    /** Returns whether no fault has started or ended recently. */
+    boolean isCalm() {
+        return events.now() - lastEventAt > 4 * SECOND;
+    }
+
+    private boolean hasEnded() {
+        return hasWorkloadEnded()
+                && leader.map(Leader::hasFinished).orElse(true)
+                && applications.stream().allMatch(Application::isFinished);
+    }
+
+    private String describeUnfinished() {
+        return Stream.of(
+                        leader.stream().map(Leader::waitingFor),
+                        applications.stream()
+                                .filter(application -> !application.isFinished())
+                                .map(Application::toString),
+                        mounts.stream().flatMap(mount -> mount.unanswered().stream()))
+                .flatMap(lines -> lines)
+                .collect(Collectors.joining("; "));
+    }
+
+    Connection accept(Mount mount) {
+        var connection = new Connection(this, mount, master);
+        leader.ifPresent(current -> current.accept(connection));
+        return connection;
+    }
+
+    boolean hasChunkserverFailed() {
+        return chunkservers.stream().anyMatch(server -> server.failedAt >= 0);
+    }
+
+    Master master() {
+        return master;
+    }
+
+    Optional<Leader> leader() {
+        return leader;
+    }
+
+    boolean checks(Invariant invariant) {
+        return checked.contains(invariant);
+    }
+
+    int newInode() {
+        return ++lastInode;
+    }
+
+    long latency() {
+        return events.between(MILLI / 20, settings.latency());
+    }
+
+    long wallSeconds() {
+        // The files that are written in the first second are old at the takeover.
+        return START_SECONDS + events.now() / SECOND + (events.now() < SECOND ? 0 : 60);
+    }
+
+    void count(String event) {
+        counters.merge(event, 1L, Long::sum);
+    }
+}
