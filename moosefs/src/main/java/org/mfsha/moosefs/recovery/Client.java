@@ -220,7 +220,7 @@ public final class Client {
                 .filter(request -> request.isInFlight())
                 .map(request -> "the reply to a request of session " + session + " (type " + request.packet.type()
                         + request.slot.map(slot -> ", inode " + slot.inode()).orElse("") + ", sent "
-                        + Duration.ofNanos(now - request.arrivedAt).toMillis() + " ms ago)");
+                        + Duration.ofNanos(now - request.attempts.forwardedAt()).toMillis() + " ms ago)");
     }
 
     void add(Request request) throws ProtocolException {
@@ -304,9 +304,11 @@ public final class Client {
         }
         boolean overdue = now - handoverDueAt.orElseThrow() >= HANDOVER_TIMEOUT;
         List<Request> inFlight = requests.values().stream()
-                .filter(request ->
-                        request.isInFlight() && (isKnown(request) || now - request.arrivedAt < REPLY_TIMEOUT))
-                .filter(request -> !(overdue && request.slot.isPresent() && now - request.arrivedAt >= DRAIN_INTERVAL))
+                .filter(request -> request.isInFlight()
+                        && (isKnown(request) || now - request.attempts.forwardedAt() < REPLY_TIMEOUT))
+                .filter(request -> !(overdue
+                        && request.slot.isPresent()
+                        && now - request.attempts.forwardedAt() >= DRAIN_INTERVAL))
                 .toList();
         if (inFlight.isEmpty() && interruptsInFlight <= 0) {
             return handOver();
@@ -327,7 +329,7 @@ public final class Client {
      */
     private boolean isLastDrainStillBlocked() {
         return requests.values().stream()
-                .anyMatch(request -> request.isInFlight() && request.arrivedAt - drainStartedAt <= 0);
+                .anyMatch(request -> request.isInFlight() && request.attempts.forwardedAt() - drainStartedAt <= 0);
     }
 
     private static boolean isKnown(Request request) {

@@ -24,7 +24,7 @@ final class Request {
     /** For a write or its end: whether it may concern data from before the takeover. */
     final boolean catchingUp;
 
-    final Attempts attempts = new Attempts();
+    final Attempts attempts;
     private boolean inFlight;
 
     Request(Client client, Packet packet, int type, Optional<Slot> slot, boolean catchingUp, long now) {
@@ -35,6 +35,7 @@ final class Request {
         this.slot = slot;
         this.catchingUp = catchingUp;
         this.arrivedAt = now;
+        this.attempts = new Attempts(now);
     }
 
     static Request opaque(Client client, Packet packet, long now) {

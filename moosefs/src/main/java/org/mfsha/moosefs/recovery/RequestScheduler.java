@@ -253,7 +253,7 @@ final class RequestScheduler {
     }
 
     private void forward(Request request, long now) {
-        request.attempts.forwarded(registration);
+        request.attempts.forwarded(registration, now);
         Packet packet = request.packet;
         request.slot.ifPresent(slot -> locks.forwarded(request, slot));
         if (request.type == Messages.WRITE_CHUNK) {

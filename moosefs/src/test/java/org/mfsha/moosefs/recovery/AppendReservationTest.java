@@ -355,5 +355,4 @@ final class AppendReservationTest {
 
         assertThat(scenario.policy.unresolvedOutage(scenario.now)).isZero();
     }
-
 }

@@ -274,4 +274,22 @@ final class HandoverTest {
         reader.assertClientReceived(
                 ClientPackets.reconnectReply(0), Messages.invalidation(new Messages.Slot(FILE, 1), 0));
     }
+
+    /** Its time in the proxy is no sign that the master will never reply. */
+    @Test
+    void awaitsTheReplyToARequestThatWasDelayedForMinutes() {
+        var slow = new Scenario(Map.of());
+        Mount operator = slow.reconnect(1);
+        operator.assertDelayed(other(466, 1));
+        slow.advance(180_000);
+        slow.registration(Scenario.FINISHED);
+        operator.assertMasterReceived(other(466, 1));
+
+        slow.policy.startHandover();
+        slow.advance(10);
+        assertThat(operator.handedOver).isFalse();
+
+        operator.assertDelivered(status(466, 1, 0));
+        assertThat(operator.handedOver).isTrue();
+    }
 }

@@ -1,6 +1,5 @@
 package org.mfsha.moosefs.recovery;
 
-import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.mfsha.moosefs.recovery.ClientPackets.chunkLocationReply;
 import static org.mfsha.moosefs.recovery.ClientPackets.other;
@@ -24,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
+import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
 import org.mfsha.moosefs.wire.Packet;
 
 /** Tests how {@link RecoveryPolicy} resolves the chunk locks that the previous master granted. */
@@ -238,5 +238,4 @@ final class InheritedLocksTest {
 
         connected.assertMasterReceived(unlock());
     }
-
 }

@@ -224,7 +224,8 @@ final class RegistrationTest {
         registration.replicationAllowed(nanos(110));
 
         assertThat(registration.progress(nanos(1_000)).settled()).isFalse();
-        assertThat(registration.progress(nanos(1_300))).returns(true, Progress::settled).returns(true, Progress::spaceKnown);
+        assertThat(registration.progress(nanos(1_300)))
+                .returns(true, Progress::settled)
+                .returns(true, Progress::spaceKnown);
     }
-
 }

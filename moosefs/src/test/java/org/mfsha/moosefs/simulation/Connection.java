@@ -89,7 +89,10 @@ final class Connection implements Client.Endpoint {
         toMount.send(() -> {
             if (master.isAlive()) {
                 simulation.ledger.require(
-                        executed.isEmpty(), Invariant.ONE_REPLY, 0, () -> mount + " will resend an executed request");
+                        executed.isEmpty(),
+                        Invariant.ONE_REPLY,
+                        0,
+                        () -> mount + " will resend the executed requests " + executed + ": " + mount.unanswered());
                 mount.disconnected(this);
                 fromMount.send(() -> {
                     proxyClose.run();

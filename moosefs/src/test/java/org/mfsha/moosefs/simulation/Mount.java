@@ -207,7 +207,8 @@ final class Mount {
 
     List<String> unanswered() {
         return calls.values().stream()
-                .map(call -> this + " awaits reply " + call.request.type() + " for inode " + call.inode)
+                .map(call -> this + " awaits reply " + call.request.type() + " to " + Wire.id(call.request)
+                        + " for inode " + call.inode)
                 .toList();
     }
 

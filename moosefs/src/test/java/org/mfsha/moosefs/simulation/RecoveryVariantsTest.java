@@ -57,6 +57,7 @@ final class RecoveryVariantsTest {
         assertThat(new Simulate().run(seed.getAsLong(), 1))
                 .as("the violation with the protection")
                 .isEmpty();
-        System.out.println(call + " = " + result + ", seed " + seed.getAsLong() + ": " + variant.apply(seed.getAsLong()));
+        System.out.println(
+                call + " = " + result + ", seed " + seed.getAsLong() + ": " + variant.apply(seed.getAsLong()));
     }
 }

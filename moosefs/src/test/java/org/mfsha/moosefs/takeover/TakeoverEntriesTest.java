@@ -572,5 +572,4 @@ class TakeoverEntriesTest {
                 .extracting(OpenWrite::previousLength)
                 .containsExactly(length);
     }
-
 }
