@@ -45,6 +45,9 @@ final class Messages {
     /** CHUNKLOST, NOCHUNKSERVERS, NOSPACE, CSNOTPRESENT and EAGAIN: these depend on which chunks are registered. */
     private static final Set<Integer> PREMATURE_STATUSES = Set.of(8, 12, NOSPACE, 43, 45);
 
+    /** EPERM, ENOENT, INDEXTOOBIG, NOCHUNK, IO, EROFS and QUOTA. */
+    private static final Set<Integer> FATAL_WRITE_STATUSES = Set.of(1, 3, 10, 13, 22, 33, 34);
+
     /** SUSTAINED_INODES (old and new), AMTIME_INODES, OPDATA and WFLAGS have neither a message id nor a reply. */
     private static final Set<Integer> ONE_WAY = Set.of(499, 700, 701, 710, 711);
 
@@ -196,12 +199,9 @@ final class Messages {
                         .array());
     }
 
-    /**
-     * Returns whether mfsmount retries a write request after this reply: a {@linkplain #isPremature premature} reply,
-     * LOCKED or CHUNKBUSY.
-     */
+    /** Returns whether mfsmount retries a write request after this reply (writedata.c, write_worker). */
     static boolean isRetriedByClient(Packet reply) {
-        return isPremature(reply) || status(reply) == 11 || status(reply) == 14;
+        return status(reply) != OK && !FATAL_WRITE_STATUSES.contains(status(reply));
     }
 
     /** Returns whether the reply is EPERM, IO or EROFS, with which the master refuses a session that may not write. */

@@ -215,7 +215,7 @@ final class AppendReservationTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"11, false", "14, false", "34, true"}) // LOCKED, CHUNKBUSY, QUOTA
+    @CsvSource({"11, false", "16, false", "34, true"}) // LOCKED, NOTDONE, QUOTA
     void waitsForARefusedWriteOnlyIfTheClientWillRetryIt(int error, boolean forwarded) {
         var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
         Mount writer = scenario.reconnect(1);

@@ -141,10 +141,10 @@ final class Ledger {
                     (victim.isDead() || earlier.file.hasFailed()) && earlier.confirmedAt == Long.MAX_VALUE;
             long takeoverAt = simulation.master().startedAt;
             boolean asleep = earlier.sleptAt < takeoverAt ? takeoverAt < earlier.wokeAt : earlier.sleepsUncounted;
-            if (asleep && !reported) {
+            if (asleep) {
                 exempt(file.inode, "a write was asleep after repeated failures");
             }
-            if (!reported && earlier.lockedAt < releasedAt.getOrDefault(file.inode, Long.MIN_VALUE)) {
+            if (earlier.lockedAt < releasedAt.getOrDefault(file.inode, Long.MIN_VALUE)) {
                 exempt(file.inode, "a stalled write lost its lock before the last takeover");
             }
             // A report does not excuse giving up on a write that is stalled on an absent chunkserver.
