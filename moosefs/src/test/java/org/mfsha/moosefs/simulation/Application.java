@@ -49,9 +49,9 @@ final class Application {
         this.thinkTime = switch (kind) {
             case BACKUP -> 200 * MILLI;
             case OPERATOR -> 2 * SECOND;
-            default -> events.oneOf(90 * MILLI, 90 * MILLI, 400 * MILLI, 3 * SECOND);
+            default -> events.oneOf(90 * MILLI, 90 * MILLI, 90 * MILLI, 400 * MILLI, 3 * SECOND);
         };
-        this.flushPercent = (int) events.oneOf(0, 0, 30, 100);
+        this.flushPercent = (int) events.oneOf(0, 0, 0, 30, 100);
         this.slowsDown = flushPercent > 0 || kind == Kind.READER || events.percent(90);
     }
 

@@ -63,8 +63,8 @@ final class Connection implements Client.Endpoint {
 
     @Override
     public void toMaster(Packet packet) {
-        if (packet.type() == Wire.WRITE_CHUNK && isProxied()) {
-            simulation.writeForwarded(Wire.fields(packet).getInt());
+        if (packet.type() == Wire.WRITE_CHUNK && isProxied() && simulation.startsBackupOf(Wire.fields(packet).getInt())) {
+            toMaster.hold(20 * Events.MILLI);
         }
         toMaster.send(() -> {
             if (master.isAlive()) {

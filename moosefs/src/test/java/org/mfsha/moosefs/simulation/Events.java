@@ -104,6 +104,11 @@ final class Events {
             this.latency = latency;
         }
 
+        /** Delivers nothing for the given time. */
+        void hold(long duration) {
+            lastArrival = Math.max(lastArrival, now + duration);
+        }
+
         void send(Runnable delivery) {
             lastArrival = Math.max(lastArrival, now + latency.getAsLong());
             after(lastArrival - now, delivery);

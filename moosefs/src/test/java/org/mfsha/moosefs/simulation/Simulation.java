@@ -159,11 +159,14 @@ final class Simulation {
         return application;
     }
 
-    /** Lets the file's snapshot race with a write that the proxy has just sent to mfsmaster. */
-    void writeForwarded(int inode) {
-        if (events.percent(50)) {
-            racingBackups.getOrDefault(inode, () -> {}).run();
+    /** Sometimes starts the file's snapshot, so that it can overtake a write on its way from the proxy to mfsmaster. */
+    boolean startsBackupOf(int inode) {
+        Runnable backup = racingBackups.remove(inode);
+        boolean starts = backup != null && events.percent(60);
+        if (starts) {
+            backup.run();
         }
+        return starts;
     }
 
     private void failChunkserver() {
